@@ -59,7 +59,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
   const crashing = { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
 
   t.equal(stateOf({ wanted, present: [], pods: [] }).state, 'disabled');
-  t.same(stateWith({}), { state: 'ready', reasons: [] });
+  t.strictSame(stateWith({}), { state: 'ready', reasons: [] });
   t.match(stateOf({ wanted, present: wanted.slice(1), pods: [] }).reasons, [
     'Deployment kube-system/log-store is missing',
     'DaemonSet kube-system/log-collector is waiting for the controller-manager',

@@ -47,10 +47,13 @@ t.test('a backup is a tar archive whose parts can be read back', async (t) => {
   const bytes = await archiveOf(entry('volumes/a', 'directory'), ...second);
   t.equal(execFileSync('tar', ['-xOf', '-', 'snapshot.db'], { input: bytes, encoding: 'utf8' }), 'snapshot');
   const archive = await readArchive(fileOf(bytes));
-  t.same([archive.manifest, archive.gaps], [manifest, ['a gap']]);
+  t.strictSame([archive.manifest, archive.gaps], [manifest, ['a gap']]);
   t.equal(Buffer.from(await archive.snapshot.read(0, 100)).toString(), 'snapshot');
-  t.same([...archive.volumes.keys()], ['volumes/a', 'volumes/b']);
-  t.same(await buffer(archive.volumes.get('volumes/b')?.() ?? Readable.from([])), Buffer.concat(second));
+  t.strictSame([...archive.volumes.keys()], ['volumes/a', 'volumes/b']);
+  t.strictSame(
+    await buffer(archive.volumes.get('volumes/b')?.() ?? Readable.from([])),
+    Buffer.concat(second),
+  );
 });
 
 t.test('every changed or missing byte is noticed, as are foreign and newer files', async (t) => {
@@ -67,7 +70,7 @@ t.test('every changed or missing byte is noticed, as are foreign and newer files
     for (const response of [await readError(changed), await readError(bytes.subarray(0, at))])
       if (!response.startsWith('UsageError: lab.tar ')) unnoticed.push(`${at}: ${response}`);
   }
-  t.same(unnoticed, []);
+  t.strictSame(unnoticed, []);
   t.match(await readError(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);
   t.match(await readError(Buffer.alloc(0)), /is empty/);
   t.match(await readError(Buffer.from('kind: Pod\n')), /is neither a kubelab backup/);
@@ -93,7 +96,7 @@ t.test('the file is private, and an earlier one stays if the new one is not fini
     throw new Error('the member is gone');
   }
   await t.rejects(writeAtomically(path, broken()), /the member is gone/);
-  t.same([readdirSync(folder), readFileSync(path, 'utf8')], [['lab.tar'], 'earlier']);
+  t.strictSame([readdirSync(folder), readFileSync(path, 'utf8')], [['lab.tar'], 'earlier']);
   await writeAtomically(path, Readable.from([Buffer.from('new')]));
   t.equal(statSync(path).mode & 0o777, 0o600);
   await t.rejects(writeAtomically(folder, broken()), /is not a file/);
@@ -104,8 +107,8 @@ t.test('a gzipped file is read without leaving a copy, and other compressions ar
   const whole = gzipSync(await archiveOf());
   const folder = t.testdir({ whole, cut: whole.subarray(0, -9), other: 'BZh91AY' });
   const file = await openFile(`${folder}/whole`);
-  t.same((await readArchive(file)).manifest, manifest);
-  t.same(readdirSync(folder), ['cut', 'other', 'whole']);
+  t.strictSame((await readArchive(file)).manifest, manifest);
+  t.strictSame(readdirSync(folder), ['cut', 'other', 'whole']);
   await file.close();
   await t.rejects(openFile(`${folder}/cut`), /cut is damaged/);
   await t.rejects(openFile(`${folder}/other`), /unpack it with bunzip2/);
@@ -145,8 +148,8 @@ t.test('a volume in any state is saved or named', async (t) => {
       },
     });
     await buffer(saver.entries([...remaining, ...deletedDuringBackup]));
-    t.same([...saver.saved], withData);
-    t.same(
+    t.strictSame([...saver.saved], withData);
+    t.strictSame(
       saver.gaps.all().map((gap) => /(\w+):/.exec(gap)?.[1]),
       ['Bound', 'foreign', 'joined', 'disk', 'deleted'],
     );
@@ -232,8 +235,8 @@ t.test('members that join become voters, and one that leaves gets no data', asyn
     'etcd-raft-1': { phase: 'replacing', joins: true },
     'etcd-raft-2': { phase: 'leaving' },
   } as const;
-  t.same(Object.keys(storeMembers({ ...cluster, own })), ['etcd-raft-0', 'etcd-raft-1']);
-  t.same(withSettledMembers({ ...cluster, own }).own, { ...own, 'etcd-raft-1': { joins: true } });
+  t.strictSame(Object.keys(storeMembers({ ...cluster, own })), ['etcd-raft-0', 'etcd-raft-1']);
+  t.strictSame(withSettledMembers({ ...cluster, own }).own, { ...own, 'etcd-raft-1': { joins: true } });
 });
 
 /** Builds store keys from objects, which are given by their paths below /registry/. */
@@ -293,24 +296,27 @@ t.test('objects are adapted to another cluster', async (t) => {
   const { keys, values, at } = keysOf(fromCompose);
   values.set('/kubelab/clusterips/10.96.3.4', 'default/web');
   t.equal(adaptToTarget(keys, targetOf(cluster, 'new')).length, 4);
-  t.same(at('core/services/default/web').spec, { clusterIP: '127.103.3.4', clusterIPs: ['127.103.3.4'] });
-  t.same(at('core/services/default/web').status.loadBalancer.ingress, [{ ip: '127.167.0.1' }]);
-  t.same(
+  t.strictSame(at('core/services/default/web').spec, {
+    clusterIP: '127.103.3.4',
+    clusterIPs: ['127.103.3.4'],
+  });
+  t.strictSame(at('core/services/default/web').status.loadBalancer.ingress, [{ ip: '127.167.0.1' }]);
+  t.strictSame(
     [...values].filter(([key]) => key.startsWith('/kubelab/')),
     [['/kubelab/clusterips/127.103.3.4', 'default/web']],
   );
   t.equal(at('core/services/default/headless').spec.clusterIP, 'None');
   t.equal(at('core/nodes/node-1').spec.podCIDR, '127.71.1.0/24');
-  t.same([at('core/nodes/node-2'), at('core/pods/default/daemon')], [null, null]);
-  t.same(at('core/pods/default/stays').status, { phase: 'Pending', conditions: [] });
-  t.same(at('core/pods/default/moves').spec, {});
+  t.strictSame([at('core/nodes/node-2'), at('core/pods/default/daemon')], [null, null]);
+  t.strictSame(at('core/pods/default/stays').status, { phase: 'Pending', conditions: [] });
+  t.strictSame(at('core/pods/default/moves').spec, {});
   t.equal(at('core/pods/default/done').status.phase, 'Succeeded');
-  t.same(at('core/persistentvolumes/pvc-1').spec, {
+  t.strictSame(at('core/persistentvolumes/pvc-1').spec, {
     hostPath: { path: '/new/volumes/pvc-1' },
     nodeAffinity: onNode('node-1'),
   });
-  t.same(at('core/configmaps/default/kube-root-ca.crt').data, { 'ca.crt': 'new' });
-  t.same(at('core/secrets/default/token').data, {});
+  t.strictSame(at('core/configmaps/default/kube-root-ca.crt').data, { 'ca.crt': 'new' });
+  t.strictSame(at('core/secrets/default/token').data, {});
 });
 
 t.test('Nodes keep the labels and taints that the cluster configures for them', async (t) => {
@@ -320,16 +326,16 @@ t.test('Nodes keep the labels and taints that the cluster configures for them', 
   const { keys, at } = keysOf({ 'core/nodes/node-1': saved, 'core/nodes/node-2': saved });
   const own = { 'node-1': { labels: { disk: 'ssd' }, taints: ['gpu=true:NoSchedule'] } };
   adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, own }, ''));
-  t.same(at('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
-  t.same(at('core/nodes/node-1').spec.taints, [{ key: 'gpu', value: 'true', effect: 'NoSchedule' }]);
-  t.same(at('core/nodes/node-2').metadata.labels, saved.metadata.labels);
+  t.strictSame(at('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
+  t.strictSame(at('core/nodes/node-1').spec.taints, [{ key: 'gpu', value: 'true', effect: 'NoSchedule' }]);
+  t.strictSame(at('core/nodes/node-2').metadata.labels, saved.metadata.labels);
 });
 
 t.test('the volumes of a missing node move to a node without taints', async (t) => {
   const { keys, at } = keysOf(fromCompose);
   const own = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
   adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
-  t.same(at('core/persistentvolumes/pvc-1').spec.nodeAffinity, onNode('node-1'));
+  t.strictSame(at('core/persistentvolumes/pvc-1').spec.nodeAffinity, onNode('node-1'));
 });
 
 t.test(
@@ -337,8 +343,8 @@ t.test(
   async (t) => {
     const { keys, values } = keysOf(fromCompose);
     const before = [...values];
-    t.same(adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
-    t.same([...values], before);
+    t.strictSame(adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
+    t.strictSame([...values], before);
     t.throws(() => adaptToTarget(keys, targetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
     const ipv6 = keysOf({ 'core/services/default/six': { spec: { clusterIP: 'fd00::5' } } });
     t.throws(() => adaptToTarget(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);

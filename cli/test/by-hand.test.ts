@@ -40,7 +40,7 @@ const startError = (known: Facts, name: string) => startProblem(known, factsOf(k
 
 t.test('the steps are the numbered sections of the guide', async (t) => {
   const guide = readFileSync(new URL('../../../docs/start/by-hand.md', import.meta.url), 'utf8');
-  t.same(
+  t.strictSame(
     guide.match(/(?<=^## )\d+\. .*/gm),
     steps.map(({ title }, at) => `${at + 1}. ${title}`),
   );
@@ -55,7 +55,7 @@ t.test('the next step follows the last finished step; only required steps count 
   );
   const known = facts({ ...base, 'controller-manager-0': up, 'node-1': up });
   t.match(progressOf(known).next, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
-  t.same(problemsOf(known), [
+  t.strictSame(problemsOf(known), [
     "step 8 (The scheduler) was skipped, so pods are not scheduled: 'kubelab by-hand start scheduler-0'",
   ]);
 });
@@ -166,7 +166,7 @@ t.test("only processes of a component's program with a certificate of this folde
     for (const child of children) child.kill();
   });
   await Promise.all(children.map(({ stdout }) => once(stdout, 'data')));
-  t.same(await componentProcesses(`${cwd}/own`), [
+  t.strictSame(await componentProcesses(`${cwd}/own`), [
     { name: 'scheduler-1', pid: children[0]?.pid, isInPod: false },
   ]);
 });

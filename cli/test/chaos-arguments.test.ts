@@ -91,7 +91,7 @@ const rows: readonly (readonly [string, FaultOptions, Fault])[] = [
 
 t.test('a fault is parsed from command-line arguments', async (t) => {
   for (const [words, options, fault] of rows)
-    t.same(parseFaultArguments(words.split(' '), options), fault, words);
+    t.strictSame(parseFaultArguments(words.split(' '), options), fault, words);
 });
 
 t.test('a wrong argument gives an error with the expected value, and exit code 2', async (t) => {

@@ -14,7 +14,7 @@ t.test('a file system without locks is reported to the user', async (t) => {
   const directory = t.testdir();
   const words = { holder: 'the test', advice: '' };
   await (await lockCluster({ world, terminal }, directory, words)).release();
-  t.same(progress, []);
+  t.strictSame(progress, []);
   const lock = async () => ({ unsupported: 'ENOTSUP', release: async () => {} });
   const disk = new Proxy(world.disk, {
     get: (target, name) => (name === 'lock' ? lock : Reflect.get(target, name)),

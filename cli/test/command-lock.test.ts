@@ -61,7 +61,7 @@ for (const [name, known] of Object.entries({ processes, containers }))
       await command('restore', 0);
       await Promise.all([first, command('add', 10_000)]);
     });
-    t.same(lines, [refusal, "waiting for 'kubelab backup'", 'backup done', 'add done']);
+    t.strictSame(lines, [refusal, "waiting for 'kubelab backup'", 'backup done', 'add done']);
   });
 
 t.test('a command starts without the supervisor, and keeps the lock across its restart', async (t) => {
@@ -78,5 +78,5 @@ t.test('a command starts without the supervisor, and keeps the lock across its r
     await serve({});
     await command('add', 0);
   });
-  t.same(lines, [refusal, refusal, 'backup done', 'add done']);
+  t.strictSame(lines, [refusal, refusal, 'backup done', 'add done']);
 });

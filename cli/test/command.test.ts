@@ -62,7 +62,7 @@ t.test('commands for faults and for observation have examples in their help, and
 
 t.test('a compose file publishes the chosen NodePorts and the Ingress ports, each once', async (t) => {
   const { stdout } = run('compose-file', '--nodes=1', '--node-ports=31000-31099');
-  t.same(stdout.match(/(?<=:)3[\d-]{4,}$/gm), ['31000-31099', '31443']);
+  t.strictSame(stdout.match(/(?<=:)3[\d-]{4,}$/gm), ['31000-31099', '31443']);
   t.match(stdout, '--preferred-node-ports=31000-31099');
   t.notMatch(stdout, 'cloud-controller-manager-1', 'one node needs no second cloud controller');
 });

@@ -67,7 +67,7 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
       `--kubeconfig=${out}/kubeconfig`,
     );
   await setUp();
-  t.same(clusterFiles(), before);
+  t.strictSame(clusterFiles(), before);
   await lock.release();
   await setUp();
   t.match(
@@ -82,13 +82,13 @@ t.test('commands use published ports from the machine, and service names inside 
     (await loadCluster(`${out}/compose`)).cluster,
     (await loadCluster(state)).cluster,
   ];
-  t.same(addressesOf(machine, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
-  t.same(addressesOf(tools, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
-  t.same(nodePortAddress(machine, 30_080), { host: '127.0.0.1', port: 20_080 });
+  t.strictSame(addressesOf(machine, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
+  t.strictSame(addressesOf(tools, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
+  t.strictSame(nodePortAddress(machine, 30_080), { host: '127.0.0.1', port: 20_080 });
   t.equal(nodePortAddress(machine, 32_000), undefined, 'port 32000 is not published');
-  t.same(supervisorAddress(machine), { host: '127.0.0.1', port: 26_495 });
-  t.same(supervisorAddress(tools), { host: 'supervisor', port: 6495 });
-  t.same(
+  t.strictSame(supervisorAddress(machine), { host: '127.0.0.1', port: 26_495 });
+  t.strictSame(supervisorAddress(tools), { host: 'supervisor', port: 6495 });
+  t.strictSame(
     [6464, 30_080].map((port) => publishedPort(tools, port)),
     [26_464, 20_080],
   );
@@ -117,10 +117,11 @@ t.test('`kubelab env prometheus` prints host ports and paths, even in a containe
   const scrapeConfigOf = async (data: string) =>
     parse(await kubelab(data, 'env', 'prometheus')).scrape_configs[0];
   const [onMachine, inContainer] = [await scrapeConfigOf(`${out}/compose`), await scrapeConfigOf(state)];
-  t.same(onMachine.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets, [
-    '127.0.0.1:27000',
-  ]);
-  t.same(inContainer.static_configs, onMachine.static_configs);
+  t.strictSame(
+    onMachine.static_configs.find(({ labels }: TargetGroup) => labels.instance === 'chaos-0').targets,
+    ['127.0.0.1:27000'],
+  );
+  t.strictSame(inContainer.static_configs, onMachine.static_configs);
   t.equal(inContainer.tls_config.key_file, '.kubelab/compose/pki/prometheus.key');
   t.equal(onMachine.tls_config.key_file, `${out}/compose/pki/prometheus.key`);
   t.match(readFileSync(onMachine.tls_config.key_file, 'utf8'), 'PRIVATE KEY');
@@ -151,7 +152,7 @@ t.test('commands prefer a running cluster (processes first), then the one starte
   t.equal(await chosen(3), 'compose', 'only the containers run');
   await t.rejects(kubelab(out, 'down', '--wipe'), /'docker compose down --volumes'/);
   await composeSupervisor.close(0);
-  t.same([await chosen(1), await chosen(3)], ['compose', 'processes'], 'neither cluster runs');
+  t.strictSame([await chosen(1), await chosen(3)], ['compose', 'processes'], 'neither cluster runs');
 });
 
 t.test('if no container runs, the error says how to start the containers', async (t) => {

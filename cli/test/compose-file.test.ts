@@ -30,7 +30,7 @@ t.test('no service depends on a component, so starting a service starts no other
     Object.keys(propertiesOf(service).depends_on ?? {}),
   );
   t.ok(needed.includes('set-up'));
-  t.same(
+  t.strictSame(
     needed.filter((name) => instanceNamed(name) || name === 'supervisor'),
     [],
   );

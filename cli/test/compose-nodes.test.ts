@@ -29,12 +29,12 @@ const services = servicesOf(composeFile({ nodes: 3 }));
 
 t.test('only nodes that run containers get more privileges than Docker grants by default', async (t) => {
   const { process: forProcesses } = servicesOf(readFileSync(join(root, 'deploy/compose/rights.yml'), 'utf8'));
-  t.same(Object.keys(forProcesses ?? {}), ['security_opt']);
+  t.strictSame(Object.keys(forProcesses ?? {}), ['security_opt']);
   for (const [name, service] of Object.entries(services)) {
     const isNode = name.startsWith('node-');
     const { privileged, cap_drop: dropped, cap_add: added = [] } = service;
     const options = (isNode ? forProcesses : service)?.security_opt;
-    t.same(
+    t.strictSame(
       [
         privileged,
         dropped,
@@ -46,7 +46,7 @@ t.test('only nodes that run containers get more privileges than Docker grants by
     );
     t.match(options?.[0], /^no-new-privileges:/, name);
     const hasMachineFiles = service.volumes?.some((mount) => /^[.$]/.test(mount));
-    t.same(options?.slice(1), hasMachineFiles ? ['label=disable'] : [], `SELinux and ${name}`);
+    t.strictSame(options?.slice(1), hasMachineFiles ? ['label=disable'] : [], `SELinux and ${name}`);
   }
 });
 
@@ -57,7 +57,7 @@ t.test("each container in a machine's network watches that machine", async (t) =
   t.ok(sharing.length > 6);
   for (const [name, { network_mode: mode = '', entrypoint = [] }] of sharing) {
     const [, lock] = services[mode.replace('service:', '')]?.entrypoint ?? [];
-    t.same(entrypoint.slice(0, 2), ['deploy/compose/on-machine.sh', lock], name);
+    t.strictSame(entrypoint.slice(0, 2), ['deploy/compose/on-machine.sh', lock], name);
   }
 });
 
@@ -77,7 +77,7 @@ trap 'echo stopped >&2; exit' TERM; echo "runs with $1" >&2; while :; do sleep 0
     if (line.startsWith('runs with')) script.kill('SIGTERM');
   }
   t.match(lines, [/code 3;.* in 0\.1 s/, /code 3;.* in 0\.2 s/, 'runs with --runtime=process', 'stopped']);
-  t.same(await closed, [0, null]);
+  t.strictSame(await closed, [0, null]);
 });
 
 t.test('a node without the privileges for containers says what to do', async (t) => {

@@ -65,7 +65,7 @@ t.test('no change alters a service that stays, so Compose recreates none', async
       .filter(
         ([name, fields]) => before.has(name) && JSON.stringify(before.get(name)) !== JSON.stringify(fields),
       );
-    t.same(changed, [], JSON.stringify(change));
+    t.strictSame(changed, [], JSON.stringify(change));
     cluster = applyChanges(cluster, change);
   }
 });
@@ -74,7 +74,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   const grown = applyChanges(defaults, add('kubelet', { cpu: '1' }), add('etcd-raft'));
   const first = topologyFile(file, grown, parseTopologyServices(file, ''));
   const { services, volumes } = parseCompose(first);
-  t.same(Object.keys(services), [
+  t.strictSame(Object.keys(services), [
     'set-up',
     'supervisor',
     'etcd-raft-3',
@@ -89,7 +89,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   const shrunk = applyChanges(grown, remove('node-1'), remove('etcd-raft-3'), add('kubelet', { cpu: '2' }));
   const second = parseCompose(topologyFile(file, shrunk, parseTopologyServices(file, first))).services;
   t.match(second['etcd-raft-3'], { profiles: ['removed'], image: String });
-  t.same(second.supervisor, services.supervisor, 'the supervisor stays');
+  t.strictSame(second.supervisor, services.supervisor, 'the supervisor stays');
   t.ok(second['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');
 });
 
@@ -100,7 +100,7 @@ t.test('a custom program is mounted, even if its service is in the compose file'
     .services['scheduler-1'];
   t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
   t.ok(command.includes('--program=/program/kube-scheduler'));
-  t.same(
+  t.strictSame(
     String(command).match(/\$\W?\w*/g),
     ['${KUBELAB_TIMINGS', '${KUBELAB_STRICT'],
     'Compose finds no other variable',
@@ -163,7 +163,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
     const child = admit();
     t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 is waiting');
     await Promise.all([once(child, 'exit'), release()]);
-    t.same(readdirSync(data), ['.erased', 'started'], 'the member starts without data');
+    t.strictSame(readdirSync(data), ['.erased', 'started'], 'the member starts without data');
   };
   const small = { ...defaults, nodes: 1, members: 1, dataDirectory: folder };
   await writeCluster(world, small);
@@ -178,9 +178,9 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
   await machinery.erase('etcd-raft-1');
   await startsOnlyAfter(() => machinery.start('etcd-raft-1'));
   await machinery.apply(applyChanges(small, add('etcd-raft'), remove('etcd-raft-0')));
-  t.same(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
+  t.strictSame(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
   t.notOk(existsSync(`${keys}/erase`));
-  t.same((await chooseInstances({ world, env: {} }, folder, file)).numbers, { 'etcd-raft': [1] });
+  t.strictSame((await chooseInstances({ world, env: {} }, folder, file)).numbers, { 'etcd-raft': [1] });
 });
 
 t.test('new volumes start with the last topology; a file cannot change existing members', async (t) => {
@@ -191,7 +191,7 @@ t.test('new volumes start with the last topology; a file cannot change existing 
     parseTopologyServices(file, ''),
   );
   const env = parseCompose(text).services['set-up'].environment;
-  t.same(await chooseInstances({ world, env }, state, file), {
+  t.strictSame(await chooseInstances({ world, env }, state, file), {
     ...file,
     numbers: { 'etcd-raft': [1, 2, 3] },
     own: undefined,
@@ -258,12 +258,12 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
   const { cluster, places, open, read } = await mockCliContainer(t);
   const docker = await open();
   await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
-  t.same(readdirSync(places.machineCopy), ['pki'], 'a refusal leaves nothing');
+  t.strictSame(readdirSync(places.machineCopy), ['pki'], 'a refusal leaves nothing');
 
   await writeCluster(world, applyChanges(cluster, add('kubelet'), remove('node-1')));
   for (const attempt of ['first', 'second']) {
     t.ok(await (await open()).accepted(attempt));
-    t.same(read('.compose/steps').split('\n'), [
+    t.strictSame(read('.compose/steps').split('\n'), [
       'compose rm --stop --force machine-1 cloud-controller-manager-0 node-1 kube-proxy-1',
       'volume rm --force my_lab_node-1',
       'compose up --detach --no-deps supervisor machine-3 cloud-controller-manager-2 node-3 kube-proxy-3',
@@ -273,8 +273,12 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
   }
   t.match(read('.env'), /^A=1\n#.*\nCOMPOSE_FILE=docker-compose.yml:.*\n$/);
   t.match(read('.compose/shape2.yml'), '  node-3:');
-  t.same(parseCompose(read('.compose/shape.yml')), { services: {} }, 'other projects keep their topology');
-  t.same((await readCluster(world, places.machineCopy))?.numbers, { kubelet: [2, 3] });
+  t.strictSame(
+    parseCompose(read('.compose/shape.yml')),
+    { services: {} },
+    'other projects keep their topology',
+  );
+  t.strictSame((await readCluster(world, places.machineCopy))?.numbers, { kubelet: [2, 3] });
 });
 
 t.test('a change continues if the response of the supervisor is lost', async (t) => {
@@ -283,7 +287,7 @@ t.test('a change continues if the response of the supervisor is lost', async (t)
     await writeCluster(world, beginChange(cluster, add('etcd-raft')).cluster);
     throw new NoSupervisor(cluster);
   };
-  t.same(await (await open()).noting(request), ['etcd-raft-3']);
+  t.strictSame(await (await open()).noting(request), ['etcd-raft-3']);
 });
 
 t.test('a node that Docker has failed to start can be removed without another attempt', async (t) => {

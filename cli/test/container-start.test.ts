@@ -22,7 +22,7 @@ t.test('a container runs a component with the settings of kubelab up', async (t)
   const flags = memoryFlags('etcd-raft');
   t.not(flags.length, 0);
   const variables = [...allocator, 'MALLOC_TOP_PAD_=16384'].sort();
-  t.same(runStartScript([program, '--name=a b']), [
+  t.strictSame(runStartScript([program, '--name=a b']), [
     '--use-openssl-ca',
     ...flags,
     program,
@@ -38,7 +38,7 @@ t.test("components that call the outside keep Node.js' certificate authorities",
 });
 
 t.test('other programs get their arguments unchanged', async (t) => {
-  t.same(runStartScript(['dist/kubelab.mjs', 'status']), ['dist/kubelab.mjs', 'status', ...allocator]);
+  t.strictSame(runStartScript(['dist/kubelab.mjs', 'status']), ['dist/kubelab.mjs', 'status', ...allocator]);
 });
 
 t.test('the settings of a kind replace the general ones', async (t) => {

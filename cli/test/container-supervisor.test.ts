@@ -135,12 +135,12 @@ t.test('the supervisor records its start, which resolves the incident for its ex
 
 t.test('the supervisor waits until all components are ready, and names the missing ones', async (t) => {
   const [report, stuck] = [createSlowStartReporter(), await client.status()];
-  t.same(report(stuck), ['kubelab is still starting; waiting for node-1, kube-proxy-1']);
+  t.strictSame(report(stuck), ['kubelab is still starting; waiting for node-1, kube-proxy-1']);
   t.strictSame(report(stuck, 'overloaded'), [
     'kubelab is starting slowly: overloaded. Waiting for node-1, kube-proxy-1',
   ]);
   const lines = report(stuck);
-  t.same(report(stuck), []);
+  t.strictSame(report(stuck), []);
   t.match(lines[0], /still waiting for: node-1 \(stopped\), kube-proxy-1 \(stopped\)$/);
   t.equal(lines.at(-1), 'Check the logs first: docker compose logs node-1');
   t.match(containerFindings({ runtime: 'namespace' }, await client.status()), [{ ok: false }, { ok: false }]);
@@ -153,11 +153,11 @@ t.test('the supervisor waits until all components are ready, and names the missi
 
 t.test('a kill counts as a restart, and the next action waits for the new process', async (t) => {
   const before = await statusOf('node-1');
-  t.same(await control('kill', 'kubelet'), ['node-1 running']);
+  t.strictSame(await control('kill', 'kubelet'), ['node-1 running']);
   t.notOk((await statusOf('node-1'))?.needsDocker, 'Docker restarts it automatically');
-  t.same(await control('pause', 'node-1'), ['node-1 running']);
+  t.strictSame(await control('pause', 'node-1'), ['node-1 running']);
   t.match(await statusOf('node-1'), { state: 'paused', needsDocker: undefined });
-  t.same(await control('resume', 'node-1'), ['node-1 paused']);
+  t.strictSame(await control('resume', 'node-1'), ['node-1 paused']);
   await supervisor.untilReady();
   const after = await statusOf('node-1');
   t.match(after, { state: 'running', restarts: 1 });
@@ -169,9 +169,9 @@ t.test('`kubelab stop` leaves pods running, and --whole-node stops them even aft
   await control('stop', 'node-1');
   t.match(await statusOf('node-1'), { state: 'stopped', needsDocker: undefined });
   t.notOk(podsStopped());
-  t.same(await control('kill', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 running']);
+  t.strictSame(await control('kill', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 running']);
   while (!podsStopped()) await world.timers.sleep(10);
-  t.same(await control('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
+  t.strictSame(await control('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
   await supervisor.untilReady();
   t.match((await client.status()).components, [{ restarts: 1 }, { restarts: 0 }], 'start does not count');
 });
@@ -182,7 +182,7 @@ t.test('an expired certificate is shown, and `kubelab renew` replaces it', async
   await t.rejects(control('kill', 'node-1'), /run 'kubelab renew node-1'/);
   await control('renew', 'node-1');
   await supervisor.untilReady();
-  t.same(reissued, ['node-1']);
+  t.strictSame(reissued, ['node-1']);
 });
 
 t.test('faults caused with Docker are distinguished, with the command that undoes each', async (t) => {

@@ -29,7 +29,7 @@ t.test('files from the container belong to the owner of the checkout', async (t)
   const { uid, gid } = statSync(sample);
   for (const path of ['out', 'out/kubeconfig']) t.match(statSync(pathTo(path)), { uid, gid }, path);
   t.equal(statSync(pathTo('out/kubeconfig')).mode & 0o777, 0o600, 'only the owner can read the kubeconfig');
-  t.same(readdirSync(pathTo('identities/scheduler-0')).sort(), [
+  t.strictSame(readdirSync(pathTo('identities/scheduler-0')).sort(), [
     'ca.crt',
     'scheduler-0.crt',
     'scheduler-0.expired.crt',

@@ -14,11 +14,11 @@ t.test('`kubelab kill` accepts an instance, a kind or a role, like faults', asyn
     { name: 'scheduler-0', kind: 'scheduler', role: 'standby' },
     { name: 'scheduler-1', kind: 'scheduler', role: 'active' },
   ] as const;
-  t.same(resolveTargets('leader', components), ['etcd-raft-1']);
-  t.same(resolveTargets('active scheduler', components), ['scheduler-1']);
-  t.same(resolveTargets('etcd-raft', components), ['etcd-raft-0', 'etcd-raft-1']);
-  t.same(resolveTargets('scheduler-0', components), ['scheduler-0']);
-  t.same(resolveTargets('active etcd-raft', components), []);
+  t.strictSame(resolveTargets('leader', components), ['etcd-raft-1']);
+  t.strictSame(resolveTargets('active scheduler', components), ['scheduler-1']);
+  t.strictSame(resolveTargets('etcd-raft', components), ['etcd-raft-0', 'etcd-raft-1']);
+  t.strictSame(resolveTargets('scheduler-0', components), ['scheduler-0']);
+  t.strictSame(resolveTargets('active etcd-raft', components), []);
   const former = { name: 'etcd-raft-2', kind: 'etcd-raft', role: 'leader' } as const;
   t.equal(resolveTargets('leader', [...components, former]).length, 1, 'a stale leader is not counted too');
 });

@@ -221,7 +221,7 @@ t.test('a plugin is registered while its socket exists, and learns why it is ref
     await node.advance(50);
     return (await node.get<CSINode>(csiNodeKind, 'node-1')).spec.drivers ?? [];
   };
-  t.same(await drivers(), [
+  t.strictSame(await drivers(), [
     { name: id.driver, nodeID: 'n1', topologyKeys: ['disk.example/rack'], allocatable: { count: 3 } },
   ]);
   t.match(await node.get(nodeKind, 'node-1'), { metadata: { labels: { 'disk.example/rack': 'a' } } });
@@ -231,9 +231,9 @@ t.test('a plugin is registered while its socket exists, and learns why it is ref
     nodeId: 'n1',
     accessibleTopology: { segments: { 'disk.example/rack': 'b' } },
   });
-  t.same(await drivers(), []);
+  t.strictSame(await drivers(), []);
   t.match(node.calls[0], { request: { pluginRegistered: false, error: /topology value collision/ } });
-  t.same(node.errors, []);
+  t.strictSame(node.errors, []);
 });
 
 t.test(
@@ -245,7 +245,7 @@ t.test(
     const b = await node.pod('b', { persistentVolumeClaim: { claimName: 'c', readOnly: true } });
     await t.rejects(node.setUp(a), /not attached yet/);
     await attach(node);
-    t.same([node.woken.splice(0), node.taken()], [['default/a'], ['notify']]);
+    t.strictSame([node.woken.splice(0), node.taken()], [['default/a'], ['notify']]);
     await node.setUp(a);
     const common = {
       volumeId: 'x',
@@ -263,20 +263,20 @@ t.test(
         },
       },
     ]);
-    t.same(await node.inUse(), [uniqueVolumeName(id)]);
+    t.strictSame(await node.inUse(), [uniqueVolumeName(id)]);
     await node.setUp(b);
     t.match(node.calls.splice(0).at(-1), { request: { readonly: true } });
 
     await node.patch(volumeKind, 'v', { spec: { capacity: { storage: '2Gi' } } });
     for (const pod of [a, a, b]) await node.setUp(pod);
-    t.same(node.taken(), ['expand']);
+    t.strictSame(node.taken(), ['expand']);
     t.match(await node.get(claimKind, 'c'), { status: { capacity: { storage: '2Gi' } } });
 
     await node.restart();
-    t.same(node.woken.sort(), ['default/a', 'default/b']);
+    t.strictSame(node.woken.sort(), ['default/a', 'default/b']);
     await node.act(() => node.manager.tearDown('default/a'));
     await node.act(() => node.manager.tearDown('default/b', b.metadata.uid));
-    t.same(node.taken(), ['notify', 'unpublish']);
+    t.strictSame(node.taken(), ['notify', 'unpublish']);
     const { nodeUnstageVolume } = node.plugin;
     node.plugin.nodeUnstageVolume = () => Promise.reject(new GrpcError(13, 'busy'));
     await node.restart();
@@ -284,12 +284,12 @@ t.test(
       node.act(() => node.manager.tearDown('default/b')),
       /UnmountDevice failed .* code = Internal desc = busy/,
     );
-    t.same(await node.inUse(), [uniqueVolumeName(id)]);
+    t.strictSame(await node.inUse(), [uniqueVolumeName(id)]);
     Object.assign(node.plugin, { nodeUnstageVolume });
     await node.restart();
     node.taken();
     await node.act(() => node.manager.tearDown('default/b'));
-    t.same([node.taken(), await node.inUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);
+    t.strictSame([node.taken(), await node.inUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);
   },
 );
 
@@ -309,7 +309,7 @@ t.test('an inline volume needs a driver that supports ephemeral volumes, but no 
     { name: 'publish', request: { targetPath: path, secrets: { key: 'word' }, volumeContext } },
   ]);
   await node.setUp(pod);
-  t.same([node.taken(), await node.inUse()], [['publish', 'publish'], undefined]);
+  t.strictSame([node.taken(), await node.inUse()], [['publish', 'publish'], undefined]);
   await node.act(() => node.world.disk.writeFileAtomic(`${path}/file`, ''));
   await t.rejects(
     node.act(() => node.manager.tearDown('default/a')),

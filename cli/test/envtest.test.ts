@@ -40,7 +40,7 @@ t.test('the programs behave as envtest expects', async (t) => {
     '/apis/storage.k8s.io/v1/storageclasses',
     '/apis/node.k8s.io/v1/runtimeclasses',
   ])
-    t.same((await json(`GET ${path}`)).items, [], path);
+    t.strictSame((await json(`GET ${path}`)).items, [], path);
   t.notMatch((await call('GET /apis/rbac.authorization.k8s.io/v1/clusterroles')).text, '"name":"kubelab:');
   const created = await json(`POST ${core}/pods`, pod('first', true));
   t.match(created.spec.tolerations, [{ tolerationSeconds: 300 }, { tolerationSeconds: 300 }]);
@@ -88,7 +88,7 @@ t.test('the programs behave as envtest expects', async (t) => {
     '--service-node-port-range=20000-20000',
     `--token-auth-file=${directory}/tokens.csv`,
   ]);
-  t.same(await json(`GET ${core}/pods/first`), created, 'objects survive a restart');
+  t.strictSame(await json(`GET ${core}/pods/first`), created, 'objects survive a restart');
   t.equal((await call('GET /api', undefined, token)).code, 200, 'tokens survive a restart');
   const second = await json(`POST ${core}/pods`, pod('second'));
   t.ok(Number(second.metadata.resourceVersion) > Number(created.metadata.resourceVersion));
@@ -117,7 +117,7 @@ t.test('the programs behave as envtest expects', async (t) => {
   t.equal((await call(`POST ${core}/configmaps`, blocking)).code, 201);
   const audited = () => readFileSync(join(directory, 'audit.log'), 'utf8').split('\n').slice(0, -1);
   await until('both stages of three requests are audited', async () => audited().length === 6);
-  t.same(
+  t.strictSame(
     audited()
       .flatMap((line) => JSON.parse(line).responseStatus?.code ?? [])
       .sort(),
@@ -142,7 +142,7 @@ t.test('environment variables add controllers and nodes', async (t) => {
   await t.rejects(startApiserver(), /serves one apiserver at a time/);
   await first.stop();
   t.match(first.errorOutput(), 'warning: --feature-gates has no effect in kubelab');
-  t.same(
+  t.strictSame(
     readdirSync(directory).filter((name) => name.startsWith('kubelab')),
     [],
     'no temporary folder is left',
@@ -185,7 +185,7 @@ t.test("flags are read as Kubernetes' programs read them", async (t) => {
   const flags = read(
     '--cert_dir a  -v=4 --constructor x --api-audiences=a,b --api-audiences c --allow-privileged',
   );
-  t.same(
+  t.strictSame(
     [flags.text('cert-dir'), flags.wholeNumber('v', 0), flags.list('api-audiences')],
     ['a', 4, ['a', 'b', 'c']],
   );
@@ -194,12 +194,12 @@ t.test("flags are read as Kubernetes' programs read them", async (t) => {
   t.throws(() => read('--cert-dir'), /needs a value/);
   const plugins = (line: string) =>
     [...readPlugins(read(line), warn)].flatMap(([name, isOn]) => (isOn ? [name] : []));
-  t.same(plugins('--admission-control=Priority,AlwaysPullImages --allow-privileged'), ['Priority']);
+  t.strictSame(plugins('--admission-control=Priority,AlwaysPullImages --allow-privileged'), ['Priority']);
   t.notOk(plugins('').includes('NodeRestriction'));
   t.throws(() => plugins('--allow-privileged=yes'), /true or false/);
   t.throws(() => plugins('--disable-admission-plugins=RoleEscalation'), /no admission plugin/);
   t.throws(() => plugins('--enable-admission-plugins=Priority --disable-admission-plugins=Priority'), /both/);
-  t.same(warnings, [
+  t.strictSame(warnings, [
     '--constructor has no effect in kubelab',
     'the admission plugin AlwaysPullImages has no effect in kubelab',
   ]);

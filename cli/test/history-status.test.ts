@@ -15,7 +15,7 @@ const healthy: HistoryStatus = {
 };
 
 t.test('each part has its size, its limit and its oldest record', async (t) => {
-  t.same(statusLines(terminal, healthy), [
+  t.strictSame(statusLines(terminal, healthy), [
     'PART   SIZE      LIMIT     OLDEST RECORD',
     'logs   1.5 MiB   512 MiB   2026-01-01T12:00:00Z',
     'gaps   0 B       16 KiB    -',
@@ -32,7 +32,7 @@ t.test('dropped records are added up, and lost components and a full disk are na
     { source: 'default/flood/main', lane: 'logs', count: 50, timeMs: noon + 2_000 },
   ];
   const status = { ...healthy, gaps, unreached: ['node-2', 'kube-proxy-2'], problem: 'no space left' };
-  t.same(statusLines(terminal, status).slice(-7), [
+  t.strictSame(statusLines(terminal, status).slice(-7), [
     'SOURCE               RECORDS   DROPPED   LAST TIME',
     'node-1               spans     3         2026-01-01T12:00:01Z',
     'default/flood/main   logs      750       2026-01-01T12:00:02Z',

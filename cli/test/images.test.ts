@@ -81,7 +81,7 @@ t.test('load, list and remove an image', async (t) => {
   t.match((await kubelab('images')).text, /^REPOSITORY +TAG .*\nweb +dev +[0-9a-f]{12} +2\.0 MB +file\n$/);
   t.match(await kubelab('image', 'rm', 'web:dev', 'other'), { code: 1, text: /no such image: other/ });
   t.match(await kubelab('image', 'rm', 'web:dev'), { code: 0, text: 'Removed image: web:dev' });
-  t.same(readdirSync(join(data, 'images/blobs/sha256')), []);
+  t.strictSame(readdirSync(join(data, 'images/blobs/sha256')), []);
   t.match(await kubelab('image', 'load', 'web:dev'), {
     code: 1,
     text: /there is no file 'web:dev'; .* docker save web:dev \| kubelab image load -/,
@@ -115,7 +115,7 @@ t.test('pull with the credentials of docker login', async (t) => {
     { credsStore: 'absent', credHelpers: { [registry.host]: 'mine' } },
   ]) {
     write('.docker/config.json', config);
-    t.same(await kubelab('image', 'pull', name), { code: 0, text: `Pulled image: ${name}\n` });
+    t.strictSame(await kubelab('image', 'pull', name), { code: 0, text: `Pulled image: ${name}\n` });
   }
   write('.docker/config.json', { credsStore: 'absent' });
   t.match(await kubelab('image', 'pull', name), {
@@ -174,8 +174,11 @@ t.test('the images of a cluster in containers are managed by a kubelet', async (
   write('large/manifest.json', [{ Config: 'config.json', RepoTags: ['web:1'], Layers: ['layer.tar'] }]);
   const [folder, archive] = [join(directory, 'large'), join(directory, 'large.tar')];
   execFileSync('tar', ['-cf', archive, '-C', folder, ...readdirSync(folder)]);
-  t.same(await command('image', 'load', folder), { code: 0, text: 'Loaded image: web:1\n' });
-  t.same(await command('image', 'load', archive, '--name=web:2'), { code: 0, text: 'Loaded image: web:2\n' });
+  t.strictSame(await command('image', 'load', folder), { code: 0, text: 'Loaded image: web:1\n' });
+  t.strictSame(await command('image', 'load', archive, '--name=web:2'), {
+    code: 0,
+    text: 'Loaded image: web:2\n',
+  });
   t.match(await command('image', 'rm', 'web:1'), { code: 0 });
   t.match((await command('images')).text, /^REPOSITORY .*\nweb +2 +\w+ +20\.0 MB +file\n$/);
   t.match(await command('image', 'load', `${folder}/layer.tar`), {

@@ -15,12 +15,12 @@ t.test('each change of an incident is reported once', async (t) => {
     stepCount: 1,
   };
   const linesAfter = (change: Partial<IncidentSummary>) => news.linesOf({ ...incident, ...change });
-  t.same(linesAfter({}), ['Incident 1: dns-0 ended']);
-  t.same(linesAfter({ id: 2 }), ['Incident 2: dns-0 ended']);
-  t.same(linesAfter({ remedies: ['Down for 900 ms: start it.'] }), [
+  t.strictSame(linesAfter({}), ['Incident 1: dns-0 ended']);
+  t.strictSame(linesAfter({ id: 2 }), ['Incident 2: dns-0 ended']);
+  t.strictSame(linesAfter({ remedies: ['Down for 900 ms: start it.'] }), [
     'Incident 1: Down for 900 ms: start it.',
   ]);
-  t.same(linesAfter({ remedies: ['Down for 1.9 s: start it.'] }), []);
+  t.strictSame(linesAfter({ remedies: ['Down for 1.9 s: start it.'] }), []);
   t.match(linesAfter({ state: 'resolved' }), [/has recovered/, /kubelab incidents 1/]);
-  t.same(linesAfter({ state: 'resolved' }), []);
+  t.strictSame(linesAfter({ state: 'resolved' }), []);
 });

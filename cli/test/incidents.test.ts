@@ -75,7 +75,7 @@ function mockHistory(known: () => readonly Incident[]): QueryHistory {
 t.test('an incident report shows times, actors, causes, waits and inferences', async (t) => {
   const incident = incidentOf(kill, { state: 'recovered', open: ['node-1 is down'], omitted: 1 });
   const rows = timelineRows(incident, { all: false });
-  t.same(rowLines(terminal, incident, rows), [
+  t.strictSame(rowLines(terminal, incident, rows), [
     '*   1   +0.000 s  supervisor            kills etcd-raft-2',
     '*   2   +0.010 s  etcd-raft-2           ends (inferred)  <- 1',
     '*   3   +0.090 s  etcd-raft-0           leads in term 4  <- 2',
@@ -129,7 +129,7 @@ t.test('--follow shows each step once, also a late one, and survives a restart o
   );
   await simulation.run({ untilMs: 5_000 });
   t.equal((await following).state, 'resolved');
-  t.same(shown, ['1 kills etcd-raft-2', '2 ends 1', '3 loses its leader 1', '4 leads in term 4 3']);
+  t.strictSame(shown, ['1 kills etcd-raft-2', '2 ends 1', '3 loses its leader 1', '4 leads in term 4 3']);
 });
 
 t.test(
@@ -140,13 +140,13 @@ t.test(
     let elapsedMs = 0;
     const observe = (earlierMs: number) =>
       recoveryFromIncident(queryHistory, { victim: 'etcd-raft-2', earlierMs, elapsedMs: () => elapsedMs })();
-    t.same(await observe(0), {
+    t.strictSame(await observe(0), {
       succession: 'etcd-raft-0 leads after 0.09 s',
       back: 'etcd-raft-2 was started again and is ready after 1.5 s',
       source: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
     });
     const earlierMs = await lastExitMs(queryHistory, 'etcd-raft-2');
-    t.same(await observe(earlierMs), { source: 'history-0 has not recorded the kill yet' });
+    t.strictSame(await observe(earlierMs), { source: 'history-0 has not recorded the kill yet' });
     elapsedMs = 6_000;
     await t.rejects(observe(earlierMs), { message: 'history-0 has not recorded the kill' });
     known = incidentOf([

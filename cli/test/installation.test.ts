@@ -6,7 +6,7 @@ const read = (path: string) => readFileSync(new URL(`../../../${path}`, import.m
 
 t.test('the package requires the versions of Node.js that its bundler needs', async (t) => {
   const { packages } = JSON.parse(read('package-lock.json'));
-  t.same(JSON.parse(read('package.json')).engines, packages['node_modules/rolldown'].engines);
+  t.strictSame(JSON.parse(read('package.json')).engines, packages['node_modules/rolldown'].engines);
 });
 
 t.test(

@@ -47,7 +47,7 @@ t.test('only the API and DNS are served at the advertised address', async (t) =>
     ({ name, args }) =>
       args.flatMap((value, at) => (value.includes('192.0.2.77') ? [`${name} ${args[at - 1]}`] : [])),
   );
-  t.same(flagsWithAddress.filter((line) => line.endsWith('listen')).sort(), [
+  t.strictSame(flagsWithAddress.filter((line) => line.endsWith('listen')).sort(), [
     'apiserver-0 --secure-listen',
     'apiserver-1 --secure-listen',
     'dns-0 --dns-listen',
@@ -61,7 +61,7 @@ t.test('a new node gets routes to the pods of all others', async (t) => {
     node('10.64.1.0/24', '10.64.1.1', 'v1.33.0+kubelab'),
     node('10.64.128.0/24', '192.0.2.8', 'v1.34.3'),
   ];
-  t.same(routes(networkCommands(processJoinNetwork(cluster, '192.0.2.7'), nodes)), [
+  t.strictSame(routes(networkCommands(processJoinNetwork(cluster, '192.0.2.7'), nodes)), [
     '10.64.0.0/16 via 192.0.2.7',
     '10.64.128.0/24 via 192.0.2.8',
   ]);
@@ -71,7 +71,7 @@ t.test('a new node gets routes to the pods of all others', async (t) => {
     node('0.0.0.0/0', '172.30.64.201', 'v1.34.3'),
     node('10.244.0.0/14', '172.30.64.202', 'v1.34.3'),
   ];
-  t.same(routes(networkCommands(containerJoinNetwork('172.30.64.10:6443'), containers)), [
+  t.strictSame(routes(networkCommands(containerJoinNetwork('172.30.64.10:6443'), containers)), [
     'unreachable 10.244.0.0/16',
     '10.244.1.0/24 via 172.30.64.101',
   ]);
@@ -93,7 +93,9 @@ t.test('no packet for pods or Services leaves a new node, with or without kube-p
     ${send}
     iptables -t nat -A OUTPUT -d 10.96.0.10 -j DNAT --to-destination 192.0.2.2
     ${send}`);
-  t.same(stdout.match(/(?<=packets )\d+/g), ['3', '3', '4'], 'only a translated packet passes', { stderr });
+  t.strictSame(stdout.match(/(?<=packets )\d+/g), ['3', '3', '4'], 'only a translated packet passes', {
+    stderr,
+  });
 });
 
 t.test('no packet of a new node leaves through a Compose machine that is still starting', async (t) => {

@@ -43,7 +43,7 @@ t.test('the context is added, selected and removed again', async (t) => {
   t.match(merged, /# work.*name: prod # careful.*extension: 7/s);
   t.equal(addContext(merged, entry), merged, 'adding the context again changes nothing');
   const removed = removeContext(merged, { name: 'kubelab', authority: undefined, previous: 'prod' });
-  t.same(parseYaml(removed ?? ''), parseYaml(userKubeconfig));
+  t.strictSame(parseYaml(removed ?? ''), parseYaml(userKubeconfig));
   t.equal(
     removeContext(userKubeconfig, { name: 'kubelab', authority: undefined, previous: undefined }),
     undefined,
@@ -145,16 +145,20 @@ t.test(
     chmodSync(path, 0o600);
     warnings.length = 0;
     t.equal(await first.merge(), 'kubelab', 'a killed cluster reuses its context');
-    t.same(warnings, []);
+    t.strictSame(warnings, []);
     t.equal(await second.merge(), 'kubelab-2');
     t.match(warnings, [/has a context kubelab for another cluster, so this one is named kubelab-2/]);
-    t.same(contexts(), ['kubelab-2', 'kubelab', 'kubelab-2']);
+    t.strictSame(contexts(), ['kubelab-2', 'kubelab', 'kubelab-2']);
     t.equal(await third.merge(), 'kubelab', 'a new cluster on the same port takes over the context');
     await first.unmerge();
-    t.same(contexts(), ['kubelab', 'kubelab-2', 'kubelab'], 'the first cluster has no context to remove');
+    t.strictSame(
+      contexts(),
+      ['kubelab', 'kubelab-2', 'kubelab'],
+      'the first cluster has no context to remove',
+    );
     await third.unmerge();
     await second.unmerge();
-    t.same(parseYaml(readFileSync(path, 'utf8')), {
+    t.strictSame(parseYaml(readFileSync(path, 'utf8')), {
       ...propertiesOf(parseYaml(userKubeconfig)),
       'current-context': '',
     });

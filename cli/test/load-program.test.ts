@@ -47,7 +47,7 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   rmSync(cache);
   mkdirSync(cache);
   t.equal(start(), 'undefined', 'the program starts even if the cache cannot be written');
-  t.same(readdirSync(folder).sort(), ['load-program.cjs', 'main.cjs', 'main.cjs.cache']);
+  t.strictSame(readdirSync(folder).sort(), ['load-program.cjs', 'main.cjs', 'main.cjs.cache']);
 });
 
 t.test('a running program loads its other files after a new build has deleted them', async (t) => {
@@ -62,7 +62,7 @@ console.log(require('./later.cjs').text, require('./later.cjs') === require('./l
   writeFileSync(join(folder, 'program/later.cjs'), "exports.text = 'after ' + require('./main.cjs').name;");
   const script = `require('${folder}/load-program.cjs'); require('${folder}/program/main.cjs');`;
   const { stdout, stderr } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' });
-  t.same([stdout, stderr], ['after main true\n', '']);
+  t.strictSame([stdout, stderr], ['after main true\n', '']);
 });
 
 t.test('files of other packages are loaded as usual', async (t) => {
@@ -75,7 +75,7 @@ t.test('files of other packages are loaded as usual', async (t) => {
   const script = `require('${folder}/dist/load-program.cjs'); require('${folder}/other.cjs');`;
   const { stdout } = spawnSync(process.execPath, ['-e', script], { encoding: 'utf8' });
   t.equal(stdout, 'naïve – 日本\n');
-  t.same(readdirSync(folder).sort(), ['dist', 'other.cjs']);
+  t.strictSame(readdirSync(folder).sort(), ['dist', 'other.cjs']);
 });
 
 t.test('errors have a stack when the tables of source lines are gone', async (t) => {

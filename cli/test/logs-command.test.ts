@@ -13,15 +13,22 @@ const filterFor = (selection: Selection) => JSON.parse(JSON.stringify(buildLogFi
 
 t.test('a target is a kubectl-style object reference or a component name', async (t) => {
   const pods = { of: 'pods', namespace: 'default' };
-  t.same(filterFor({}), {});
-  t.same(filterFor({ target: 'web-1' }), { ...pods, pod: 'web-1' });
-  t.same(filterFor({ target: 'po/dns-0', namespace: 'x' }), { of: 'pods', namespace: 'x', pod: 'dns-0' });
-  t.same(filterFor({ target: 'deploy/web' }), { ...pods, owner: 'deployment/web' });
-  t.same(filterFor({ target: 'Rollout/web', allNamespaces: true }), { of: 'pods', owner: 'rollout/web' });
-  t.same(filterFor({ target: 'node/node-1' }), { of: 'pods', node: 'node-1' });
-  t.same(filterFor({ selector: 'app=web' }), { of: 'pods', selector: 'app=web' });
+  t.strictSame(filterFor({}), {});
+  t.strictSame(filterFor({ target: 'web-1' }), { ...pods, pod: 'web-1' });
+  t.strictSame(filterFor({ target: 'po/dns-0', namespace: 'x' }), {
+    of: 'pods',
+    namespace: 'x',
+    pod: 'dns-0',
+  });
+  t.strictSame(filterFor({ target: 'deploy/web' }), { ...pods, owner: 'deployment/web' });
+  t.strictSame(filterFor({ target: 'Rollout/web', allNamespaces: true }), {
+    of: 'pods',
+    owner: 'rollout/web',
+  });
+  t.strictSame(filterFor({ target: 'node/node-1' }), { of: 'pods', node: 'node-1' });
+  t.strictSame(filterFor({ selector: 'app=web' }), { of: 'pods', selector: 'app=web' });
   for (const target of ['node-1', 'kubelet', 'supervisor'])
-    t.same(filterFor({ target }), { component: target });
+    t.strictSame(filterFor({ target }), { component: target });
   t.throws(() => filterFor({ target: 'dns-0', namespace: 'x' }), /write pod\/dns-0/);
   t.throws(() => filterFor({ target: 'svc/web' }), /-l app=web/);
   t.throws(() => filterFor({ target: 'cj/nightly' }), /job\/NAME/);
@@ -97,14 +104,14 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
 
 t.test('several pages of lines are printed in order, with each gap in its place', async (t) => {
   const { run, gap } = setUpCommand([...'abcdefghijk']);
-  t.same(await run({}), [...'abcdefghijk']);
-  t.same(await run({}, { tail: 7 }), [...'efghijk']);
+  t.strictSame(await run({}), [...'abcdefghijk']);
+  t.strictSame(await run({}, { tail: 7 }), [...'efghijk']);
   gap(2);
   gap(9);
   const lost = (count: number) => `-- ${count} lines of node-1 were lost`;
-  t.same(await run({}), [...'ab', lost(2), ...'cdefghi', lost(9), ...'jk']);
-  t.same(await run({}, { tail: 4 }), [...'hi', lost(9), ...'jk']);
-  t.same(await run({}, { tail: 0 }), []);
+  t.strictSame(await run({}), [...'ab', lost(2), ...'cdefghi', lost(9), ...'jk']);
+  t.strictSame(await run({}, { tail: 4 }), [...'hi', lost(9), ...'jk']);
+  t.strictSame(await run({}, { tail: 0 }), []);
 });
 
 t.test('--follow prints every line and gap once, also after history-0 was down', async (t) => {
@@ -123,7 +130,7 @@ t.test('--follow prints every line and gap once, also after history-0 was down',
     await finished;
   };
   await Promise.all([work(), simulation.run({ untilMs: world.clock.nowMs() + 60_000 })]);
-  t.same(printed, [
+  t.strictSame(printed, [
     'b',
     '-- history-0 is not responding. Waiting for it.',
     '-- history-0 is responding again',
@@ -148,7 +155,7 @@ t.test('lines of components are readable, and control characters are escaped', a
 t.test('--trace takes a prefix of a trace id', async (t) => {
   const traceId = '0af76519'.repeat(4);
   const { run } = setUpCommand([{ text: traceId, traceId }, 'only mentions 0af76519']);
-  t.same(await run({ traceId: '0af76519' }), [traceId]);
+  t.strictSame(await run({ traceId: '0af76519' }), [traceId]);
   await t.rejects(run({ traceId: 'ffffffff' }), /no stored log line has a trace ID/);
 });
 
@@ -157,7 +164,7 @@ t.test('an empty result says what to try', async (t) => {
   const pod = { namespace: 'shop', pod: 'web-1' };
   t.match(await run({ ...pod, grep: 'b' }), [/^-- no line matches; .* the last line is from \d{4}-/]);
   t.match(await run({ grep: 'role=leader' }), [/Components write JSON/]);
-  t.same(await run({ component: 'dns-0' }), ['-- no logs from dns-0 are stored']);
+  t.strictSame(await run({ component: 'dns-0' }), ['-- no logs from dns-0 are stored']);
   await t.rejects(run({ ...pod, namespace: 'default' }), /pod\/web-1 in namespace default .*try -n shop/);
   await t.rejects(run({ ...pod, container: 'side' }), /containers with lines: main/);
   await t.rejects(run({ ...pod, pod: 'web' }), /pods with recent lines: shop\/web-1/);

@@ -44,7 +44,7 @@ t.test('the first runtime that starts a container is chosen', async (t) => {
     'a test container to start, but crun and runc failed (no space); built-in failed (exit code 1); try this',
   ];
   t.hasStrict(await search({ runtimes }, 'user-namespace'), { missing });
-  t.same(propertiesOf(await search({ runtimes })).missing, missing, 'root gets each failure once');
+  t.strictSame(propertiesOf(await search({ runtimes })).missing, missing, 'root gets each failure once');
 });
 
 t.test('root gets containers wherever an ordinary user would', async (t) => {
@@ -63,8 +63,8 @@ t.test('root gets containers wherever an ordinary user would', async (t) => {
 });
 
 t.test('an existing cluster keeps its placement', async (t) => {
-  t.same(await search({ network: 'forwarding' }, 'machine'), { missing: ['forwarding'], attempts: [] });
-  t.same((await search({}, 'namespaces')).attempts, ['namespaces crun']);
+  t.strictSame(await search({ network: 'forwarding' }, 'machine'), { missing: ['forwarding'], attempts: [] });
+  t.strictSame((await search({}, 'namespaces')).attempts, ['namespaces crun']);
   const [root, user, runtime] = [{ uid: 0 }, { uid: 1000 }, 'namespace'];
   t.equal(placementOf(root, { runtime }), 'machine', 'earlier releases stored no placement');
   t.equal(placementOf(user, { runtime }), 'user-namespace');
@@ -82,7 +82,7 @@ t.test('the results of test containers are cached until a program or a script ch
   mkdirSync(`${root}/dist`);
   for (const file of ['node', 'dist/kubelet.mjs', 'supervisor/assets/init.sh']) {
     await writeOutcomes(disk, path, currentFingerprint(), outcomes);
-    t.same(await readOutcomes(disk, path, currentFingerprint()), outcomes);
+    t.strictSame(await readOutcomes(disk, path, currentFingerprint()), outcomes);
     writeFileSync(`${root}/${file}`, 'changed');
     t.equal((await readOutcomes(disk, path, currentFingerprint())).size, 0, file);
   }
@@ -114,7 +114,7 @@ t.test('doctor gives advice for each failed check', async (t) => {
     kubectl: undefined,
   });
   t.match(first, { subject: 'containers', ok: true, text: /^run with built-in, in a user namespace/ });
-  t.same(
+  t.strictSame(
     others.filter(({ ok, advice }) => ok || advice.length === 0),
     [],
   );

@@ -31,16 +31,16 @@ t.test('the commands in messages select the same cluster', async (t) => {
 });
 
 t.test('--data and --name work in any position, but not among the arguments of kubectl', async (t) => {
-  t.same(clusterOptionsFirst(['status', '--name', 'a', '-o', 'json']), [
+  t.strictSame(clusterOptionsFirst(['status', '--name', 'a', '-o', 'json']), [
     '--name',
     'a',
     'status',
     '-o',
     'json',
   ]);
-  t.same(clusterOptionsFirst(['down', '--data=/x', '--wipe']), ['--data=/x', 'down', '--wipe']);
-  t.same(clusterOptionsFirst(['kubectl', 'get', '--name', 'a']), ['kubectl', 'get', '--name', 'a']);
-  t.same(clusterOptionsFirst(['--name', 'a', 'kubectl', 'run', '--data', 'b']), [
+  t.strictSame(clusterOptionsFirst(['down', '--data=/x', '--wipe']), ['--data=/x', 'down', '--wipe']);
+  t.strictSame(clusterOptionsFirst(['kubectl', 'get', '--name', 'a']), ['kubectl', 'get', '--name', 'a']);
+  t.strictSame(clusterOptionsFirst(['--name', 'a', 'kubectl', 'run', '--data', 'b']), [
     '--name',
     'a',
     'kubectl',
@@ -48,8 +48,8 @@ t.test('--data and --name work in any position, but not among the arguments of k
     '--data',
     'b',
   ]);
-  t.same(clusterOptionsFirst(['status', '--data']), ['--data', 'status']);
-  t.same(clusterOptionsFirst(['trace', '--from', 'kubectl', '--name', 'a']), [
+  t.strictSame(clusterOptionsFirst(['status', '--data']), ['--data', 'status']);
+  t.strictSame(clusterOptionsFirst(['trace', '--from', 'kubectl', '--name', 'a']), [
     '--name',
     'a',
     'trace',

@@ -39,7 +39,7 @@ const linesOf = ({ states }: Awaited<ReturnType<typeof read>>, spans: SpanRecord
 
 t.test('without the store: a deleted and recreated object, and a write that nobody reported', async (t) => {
   const records = [record(1, 0), record(3, 2), record(4, 3, { type: 'deleted' }), record(5, 0)];
-  t.same(
+  t.strictSame(
     linesOf(await read(records)).filter((line) => line !== 'by ada'),
     [
       '1 00:00:01.001 kubectl created',
@@ -55,7 +55,7 @@ t.test('without the store: a deleted and recreated object, and a write that nobo
 t.test('the store supplies the writes that the history lacks, without a time or an author', async (t) => {
   const retained = [2, 3, 4, 5, 6].map((revision) => [revision, revision] as const);
   const found = await read([record(3, 2), record(5, 4)], retained);
-  t.same(linesOf(found), [
+  t.strictSame(linesOf(found), [
     '2 time unknown ? the oldest known state',
     '3 00:00:03.001 kubectl step 2 -> 3',
     'by ada',
@@ -103,7 +103,7 @@ t.test('a failover names its root cause, and a binding names the custom schedule
   });
   const traced = (id: number) => ({ trace: `00-${traceId}-${spanId(id)}-01` });
   const found = await read([record(1, 0, traced(4)), record(2, 1, traced(6))]);
-  t.same(linesOf(found, spans), [
+  t.strictSame(linesOf(found, spans), [
     '1 00:00:01.001 kubectl created',
     'controller-manager-0: reconcile replicaset, after pods default/old changed',
     'root cause: controller-manager-0: node lost node-1',

@@ -39,7 +39,7 @@ t.test('startCluster() with simulated nodes works on simulated macOS and Windows
     );
     t.match(stdout, output, stderr || system);
   }
-  t.same(readdirSync(directory), []);
+  t.strictSame(readdirSync(directory), []);
 });
 
 t.test(
@@ -65,6 +65,6 @@ t.test(
       t.match(stderr, message);
       t.equal(status, 1);
     }
-    t.same(readdirSync(directory), []);
+    t.strictSame(readdirSync(directory), []);
   },
 );

@@ -27,9 +27,12 @@ const phasesOf = ({ own = {} }: ClusterOptions) =>
 t.test('a new instance gets the lowest free number, and a removed one loses its settings', async (t) => {
   const { cluster: leaving } = beginChange(baseCluster, { action: 'remove', name: 'node-1', force: false });
   const smaller = finish(leaving, 'node-1');
-  t.same([smaller.nodes, namesIn(smaller, 'kube-proxy'), smaller.own], [1, ['kube-proxy-2'], undefined]);
-  t.same(beginChange(smaller, addition('node')).names, ['node-1']);
-  t.same(beginChange(leaving, addition('node')).names, ['node-3']);
+  t.strictSame(
+    [smaller.nodes, namesIn(smaller, 'kube-proxy'), smaller.own],
+    [1, ['kube-proxy-2'], undefined],
+  );
+  t.strictSame(beginChange(smaller, addition('node')).names, ['node-1']);
+  t.strictSame(beginChange(leaving, addition('node')).names, ['node-3']);
   t.throws(() => beginChange(leaving, { action: 'remove', name: 'node-2', force: true }), /the last node/);
 });
 
@@ -66,7 +69,7 @@ t.test(
       baseCluster,
       addition('node', { cpu: '500m', zone: 'b', label, taint: ['a:NoExecute'] }),
     );
-    t.same(
+    t.strictSame(
       ['--node-cpu', '--node-labels', '--register-with-taints'].map((flag) =>
         flagOf(cluster, 'node-3', flag),
       ),
@@ -95,14 +98,14 @@ t.test('operators such as chaos-0 may not change the topology', async (t) => {
       peer: { organizations: [group] as readonly string[] },
     } as RequestContext);
   await t.rejects(requestAs('kubelab:operators'), { code: 'permissionDenied' });
-  t.same((await requestAs('system:masters'))?.head, { names: ['node-3'] });
+  t.strictSame((await requestAs('system:masters'))?.head, { names: ['node-3'] });
 });
 
 t.test('an omitted kind can be added back', async (t) => {
   const cluster = withoutKinds(baseCluster, ['kube-proxy', 'scheduler']);
-  t.same([namesIn(cluster, 'kube-proxy'), namesIn(cluster, 'scheduler')], [[], []]);
-  t.same(beginChange(cluster, addition('kube-proxy')).names, ['kube-proxy-1', 'kube-proxy-2']);
-  t.same(beginChange(cluster, addition('scheduler')).names, ['scheduler-0']);
+  t.strictSame([namesIn(cluster, 'kube-proxy'), namesIn(cluster, 'scheduler')], [[], []]);
+  t.strictSame(beginChange(cluster, addition('kube-proxy')).names, ['kube-proxy-1', 'kube-proxy-2']);
+  t.strictSame(beginChange(cluster, addition('scheduler')).names, ['scheduler-0']);
   t.throws(() => withoutKinds(baseCluster, ['apiserver']), /omitted, not 'apiserver'/);
 });
 
@@ -123,8 +126,8 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
   const results = stored(baseCluster).then(async (first) => [first, await stored(cluster)]);
   await simulation.run({ untilMs: 10_000 });
   const [first, second] = await results;
-  t.same([first?.format, second?.format], [1, 2]);
-  t.same([second?.read?.numbers, second?.read?.own], [cluster.numbers, cluster.own]);
+  t.strictSame([first?.format, second?.format], [1, 2]);
+  t.strictSame([second?.read?.numbers, second?.read?.own], [cluster.numbers, cluster.own]);
 });
 
 const configOf = (text: string) => parseClusterConfig(text, '/home');
@@ -137,22 +140,22 @@ nodes: [{cpu: 2}, {zone: no, labels: {gpu: yes}}, ~]
 without: [dns]
 schedulerConfig: s.yaml`);
   const cluster = withConfig(baseCluster, config, false);
-  t.same([cluster.members, cluster.nodes, namesIn(cluster, 'dns')], [5, 3, []]);
-  t.same(cluster.own, {
+  t.strictSame([cluster.members, cluster.nodes, namesIn(cluster, 'dns')], [5, 3, []]);
+  t.strictSame(cluster.own, {
     'node-1': { cpu: '2' },
     'node-2': { labels: { gpu: 'yes', 'topology.kubernetes.io/zone': 'no' }, phase: 'joining' },
     'scheduler-1': { program: { path: '/home/mine', args: ['--v=2'] } },
   });
-  t.same(config.options, [{ name: 'schedulerConfig', text: '/home/s.yaml', line: 6 }]);
+  t.strictSame(config.options, [{ name: 'schedulerConfig', text: '/home/s.yaml', line: 6 }]);
 });
 
 t.test('in a cluster that has run, the file lets members and nodes join and leave', async (t) => {
   const grown = withConfig(withoutKinds(baseCluster, ['dns']), configOf('members: 5\nnodes: 1'), true);
-  t.same(phasesOf(grown), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
-  t.same([grown.own?.['etcd-raft-0'], namesIn(grown, 'dns').length], [{ joins: true }, 2]);
-  t.same(withConfig(grown, configOf('members: 5\nnodes: 1'), true), grown);
+  t.strictSame(phasesOf(grown), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
+  t.strictSame([grown.own?.['etcd-raft-0'], namesIn(grown, 'dns').length], [{ joins: true }, 2]);
+  t.strictSame(withConfig(grown, configOf('members: 5\nnodes: 1'), true), grown);
   const shrunk = withConfig(baseCluster, configOf('members: 1'), true);
-  t.same(phasesOf(shrunk), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);
+  t.strictSame(phasesOf(shrunk), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);
 });
 
 t.test('errors in the file are reported with their line', async (t) => {

@@ -69,7 +69,7 @@ t.test('a recording can be saved and opened, compressed or not', async (t) => {
   for (const name of ['plain.ndjson', 'small.ndjson.gz']) {
     const { header, entries: read, truncated } = await readRecordingFile(disk, await write(name));
     t.equal(header.startedAtMs, startedAtMs);
-    t.same(read, JSON.parse(JSON.stringify(entries)), name);
+    t.strictSame(read, JSON.parse(JSON.stringify(entries)), name);
     t.equal(truncated, false);
   }
 });
@@ -105,7 +105,7 @@ t.test('`trace replay` prints the recorded messages, notes and role changes', as
   const path = await write('replayed.ndjson.gz');
   const all = replay(path, '--speed', 'max');
   t.equal(all.status, 0, all.stderr);
-  t.same(
+  t.strictSame(
     all.stdout.split('\n').map((line) => line.replaceAll(/ +/g, ' ')),
     [
       '12:00:00.000 -- etcd-raft-1 is follower in term 3',

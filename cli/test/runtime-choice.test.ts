@@ -27,7 +27,7 @@ t.test('flags and the cluster determine the runtime, or leave it to the machine'
   for (const [requested, before, expected] of rows) {
     const name = JSON.stringify([requested, before]);
     if (expected instanceof RegExp) t.throws(() => chooseRuntime(requested, before), expected, name);
-    else t.same(chooseRuntime(requested, before), expected, name);
+    else t.strictSame(chooseRuntime(requested, before), expected, name);
   }
 });
 
@@ -47,13 +47,13 @@ t.test('new clusters have containers where the machine allows them', async (t) =
         onUnavailable: (feature) => unavailable.push(feature),
       },
     );
-  t.same(await choose({}, {}), { runtime: 'namespace', ...found });
-  t.same(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
-  t.same(await choose({}, { before: {} }), { runtime: 'process' }, 'old clusters keep processes');
-  t.same(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');
-  t.same(unavailable, []);
-  t.same(await choose({}, {}, 'a setting', 'a program'), { runtime: 'process' });
-  t.same(unavailable, ['containers (pods run as host processes)']);
+  t.strictSame(await choose({}, {}), { runtime: 'namespace', ...found });
+  t.strictSame(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
+  t.strictSame(await choose({}, { before: {} }), { runtime: 'process' }, 'old clusters keep processes');
+  t.strictSame(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');
+  t.strictSame(unavailable, []);
+  t.strictSame(await choose({}, {}, 'a setting', 'a program'), { runtime: 'process' });
+  t.strictSame(unavailable, ['containers (pods run as host processes)']);
   for (const before of [undefined, { runtime: 'namespace' }] as const)
     await t.rejects(
       choose(before === undefined ? { runtime: 'namespace' } : {}, { before }, 'a setting'),

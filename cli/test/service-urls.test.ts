@@ -43,7 +43,7 @@ function lines(inContainers: boolean, range: string): string[] {
 }
 
 t.test('with processes, URLs have NodePorts and the addresses of load balancers', async (t) => {
-  t.same(lines(false, '127.160.0'), [
+  t.strictSame(lines(false, '127.160.0'), [
     'NAME   TYPE           PORT       URL',
     'web    LoadBalancer   443/TCP    https://127.0.0.1:30081',
     'web    LoadBalancer   443/TCP    https://127.160.0.1:443',
@@ -63,7 +63,7 @@ t.test('a database gets no URL for HTTP', async (t) => {
   ];
   const services = [service('db', { type: 'LoadBalancer', ports }, '127.160.0.1')];
   const urls = serviceUrls({ services, ingresses: [], ingressService: undefined, inContainers: false });
-  t.same(
+  t.strictSame(
     urls.map(({ url }) => url?.split(':')[0]),
     ['tcp', 'tcp', 'tcp', 'http'],
   );
@@ -85,7 +85,7 @@ t.test('a web interface that is named after a database gets a URL for HTTP', asy
 });
 
 t.test('in containers, URLs have the published ports', async (t) => {
-  t.same(lines(true, '10.97.0'), [
+  t.strictSame(lines(true, '10.97.0'), [
     'NAME   TYPE           PORT      URL',
     'web    LoadBalancer   443/TCP   https://127.0.0.1:50081',
     'dns    NodePort       53/UDP    <none>',

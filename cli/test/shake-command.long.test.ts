@@ -140,5 +140,5 @@ t.test('Ctrl-C leaves no process and no folder', { timeout }, async (t) => {
   );
   t.equal(code, 130);
   t.throws(() => process.kill(Number(started.exec(stderr)?.[1]), 0), { code: 'ESRCH' });
-  t.same(readdirSync(join(folder, 'clusters')), []);
+  t.strictSame(readdirSync(join(folder, 'clusters')), []);
 });

@@ -25,8 +25,8 @@ t.test('generated and random names, uids, times and random keys do not count as 
     change(1, { name: `job-${digit}f` }, { data: { [`key-${digit}`]: 'x' } }),
     change(1, a, { data: { child: `web-abcd${digit}`, uid: uid(digit), at: `2026-01-0${digit}T00:00:00Z` } }),
   ];
-  t.same(differences(scenario), []);
-  t.same(differences(scenario, [...scenario(3), change(2, { name: 'job-77' })]), [
+  t.strictSame(differences(scenario), []);
+  t.strictSame(differences(scenario, [...scenario(3), change(2, { name: 'job-77' })]), [
     'job-* exists 2 times instead of once',
   ]);
 });
@@ -36,7 +36,7 @@ t.test('generated names are distinguished by their owners', async (t) => {
     const entry = change(1, { name, generateName: 'web-' });
     return { ...entry, target: { ...entry.target, owner: change(1, { name: owner }).target } };
   };
-  t.same(
+  t.strictSame(
     differences(() => [child('web-1', 'a'), child('web-2', 'b')], [child('web-3', 'a'), child('web-4', 'a')]),
     ['web-* of a exists 2 times instead of once', 'web-* of b is missing'],
   );
@@ -49,7 +49,7 @@ t.test('a reference to an earlier object of the same name differs', async (t) =>
     change(2, { ...a, uid: uid(digit + 5) }),
     change(2, { name: 'b' }, { owner: uid(referenced) }),
   ];
-  t.same(differences(scenario, scenario(3, 3)), [
+  t.strictSame(differences(scenario, scenario(3, 3)), [
     'b .owner is "<uid of a deleted a>" instead of "<uid of a>"',
   ]);
 });
@@ -60,9 +60,9 @@ t.test('a random value must be present, equal its copies, and not change', async
     change(2, a, secret(digit)),
     change(2, { name: 'b' }, copy),
   ];
-  t.same(differences(scenario), []);
-  t.same(differences(scenario, scenario(3, {})), ['b .key is absent']);
-  t.same(differences(scenario, scenario(3, secret(4))), [
+  t.strictSame(differences(scenario), []);
+  t.strictSame(differences(scenario, scenario(3, {})), ['b .key is absent']);
+  t.strictSame(differences(scenario, scenario(3, secret(4))), [
     'b .key differs from a .key; without faults they are equal',
   ]);
   const retained = (digit: number) => [change(1, a, secret(digit))];
@@ -77,9 +77,9 @@ t.test('fields are compared without the order of lists, unless they are ignored'
     { type: 'Full', status: 'False' },
   ];
   const scenario = () => [change(1, a, { conditions: [ready, full] })];
-  t.same(differences(scenario, [change(1, a, { conditions: [full, ready] })]), []);
+  t.strictSame(differences(scenario, [change(1, a, { conditions: [full, ready] })]), []);
   const actual = [change(1, a, { conditions: [full, { ...ready, status: 'False' }] })];
-  t.same(differences(scenario, actual), ['a .conditions[Ready].status is "False" instead of "True"']);
+  t.strictSame(differences(scenario, actual), ['a .conditions[Ready].status is "False" instead of "True"']);
   for (const [ignore, count] of Object.entries({
     '*:.conditions': 0,
     'configmaps/a*:.conditions[*].status': 0,
@@ -93,16 +93,16 @@ t.test('fields are compared without the order of lists, unless they are ignored'
 t.test('an operator may skip a state that it missed, and revisit one that a stale list showed', async (t) => {
   const scenario = () => [change(1, a), change(2, a, {}, 'DELETED')];
   const trigger = { action: 'ADDED', object: 'configmaps/default/a', occurrence: 1 };
-  t.same(differences(scenario, []), ['a was created 0 times instead of once']);
-  t.same(differences(scenario, [], { plan: { kind: 'miss', step: 1, until: 2, trigger } }), []);
+  t.strictSame(differences(scenario, []), ['a was created 0 times instead of once']);
+  t.strictSame(differences(scenario, [], { plan: { kind: 'miss', step: 1, until: 2, trigger } }), []);
   const plan: Plan = { kind: 'stale', step: 2, from: 2, side: 'before', resource: 'shops' };
-  t.same(differences(scenario, [...scenario(), ...scenario()], { plan }), []);
+  t.strictSame(differences(scenario, [...scenario(), ...scenario()], { plan }), []);
   const revisited = [change(1, a), change(1, a, {}, 'DELETED'), change(2, a)];
-  t.same(
+  t.strictSame(
     differences(() => [change(2, a)], revisited, { plan: { ...plan, step: 1, from: 1 } }),
     [],
   );
-  t.same(
+  t.strictSame(
     differences(() => [change(1, a)], [...scenario(), change(2, a)], { plan }),
     ['a was created 2 times instead of once'],
   );
@@ -119,7 +119,7 @@ t.test('a stale list may roll a Deployment back and forth, but must leave its po
   const scenario = () => [revision('2', 'ADDED'), pod('a-1', 'ADDED')];
   const rolled = [...scenario(), revision('4', 'MODIFIED'), pod('a-1', 'DELETED'), pod('a-2', 'ADDED')];
   const plan: Plan = { kind: 'stale', step: 1, from: 1, side: 'before', resource: 'shops' };
-  t.same(differences(scenario, rolled, { plan }), []);
+  t.strictSame(differences(scenario, rolled, { plan }), []);
   t.match(differences(scenario, rolled.slice(0, -1), { plan }), [/^pods.* is missing/]);
   t.match(differences(scenario, rolled), [/was created 2 times/, /revision is "4"/]);
 });

@@ -55,7 +55,7 @@ function settingsOf(command: readonly string[], patienceMs: number): RunSettings
 
 t.setTimeout(450_000);
 t.jobs = 2;
-t.same(
+t.strictSame(
   rows.map(([, , mistake]) => mistake),
   Object.keys(symptoms),
   'the README has a plan for each bug',
@@ -90,7 +90,7 @@ for (const [operator, command] of Object.entries(commands))
           symptoms[mistake],
           mistake,
         );
-        t.same([wrong.hasFired, correct.hasFired, correct.differences], [true, true, []], text);
+        t.strictSame([wrong.hasFired, correct.hasFired, correct.differences], [true, true, []], text);
       }
     },
   );

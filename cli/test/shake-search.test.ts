@@ -52,7 +52,7 @@ function searchWith(result: (request: RunRequest) => Partial<Run>, options: Part
 
 t.test('a short budget covers each kind of plan, and the report names the rest', async (t) => {
   const report = await searchWith(() => ({}), { budgetMs: 10_000 });
-  t.same(
+  t.strictSame(
     report.plans.filter(({ outcome }) => outcome === 'passed').map(({ kind }) => kind),
     planKinds,
   );
@@ -98,7 +98,7 @@ t.test(
       },
       { jobs: 3 },
     );
-    t.same(
+    t.strictSame(
       report.findings.map(({ plan, plans, command }) => [plan, plans.length, command]),
       [['step 3: kill after create configmaps/default/a3', 4, '0,1,3']],
     );
@@ -117,7 +117,7 @@ t.test('symptoms that overlap are one finding, with only an excerpt of the outpu
     ({ plan }) => ({ output, differences: symptoms[plan?.step ?? 0]?.map(lacks) ?? [] }),
     { kinds: ['down'] },
   );
-  t.same(
+  t.strictSame(
     report.findings.map(({ plans }) => plans),
     [['step 1: down', 'step 2: down'], ['step 3: down']],
   );

@@ -33,7 +33,7 @@ explanation: None.`;
 
     await writeSite(host, folder, { ...options, play: false });
     const material = readdirSync(join(folder, 'assets')).find((name) => /^material-.*json$/.test(name)) ?? '';
-    t.same(
+    t.strictSame(
       [...new Map(JSON.parse(readFileSync(join(folder, 'assets', material), 'utf8'))).keys()],
       ['own/exercises/mine.yaml', 'own/exercises/manifests/web.yaml'],
     );

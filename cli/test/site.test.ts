@@ -40,7 +40,7 @@ t.test('custom labs and exercises change the build id, and unused files are not 
   t.equal(statSync(join(folder, 'index.html')).mode & 0o044, 0o044 & ~process.umask(), 'world-readable');
   const files = JSON.parse(readFileSync(join(folder, `assets/material-${buildOf(folder)}.json`), 'utf8'));
   const paths = [...new Map<string, string>(files).keys()];
-  t.same(
+  t.strictSame(
     paths.filter((path) => path.includes('/mine/')),
     ['examples/labs/mine/lab.yaml', 'examples/labs/mine/ns.yaml'],
   );

@@ -15,7 +15,7 @@ t.test('`kubelab status` shows the values of running components, and dashes for 
     { ...common, name: 'b', state: 'stopped', role: '', pid: null, memoryBytes: null },
     { ...common, name: 'c', state: 'starting', role: 'lost', pid: 7, memoryBytes: null },
   ]);
-  t.same(
+  t.strictSame(
     lines.map((line) => line.split(/ {3,}/)),
     [
       ['NAME', 'STATE', 'ROLE', 'PID', 'ADDRESS', 'RESTARTS', 'MEMORY'],

@@ -29,7 +29,7 @@ const stack: Stack = parse(text, { merge: true });
 t.test('each component runs in one container of the stack', async (t) => {
   const placed = containers.flatMap(({ components }) => components.map(({ name }) => name));
   const all = instancesOf(swarmTopology).map(({ name }) => name);
-  t.same(placed.toSorted(), all.toSorted());
+  t.strictSame(placed.toSorted(), all.toSorted());
 });
 
 t.test('if any one machine fails, each kind of component still runs, except for observers', async (t) => {
@@ -39,7 +39,7 @@ t.test('if any one machine fails, each kind of component still runs, except for 
       .filter(({ machine }) => machine !== failed)
       .flatMap(({ components }) => components);
     const missing = needed.filter((kind) => !survivors.some(({ description }) => description === kind));
-    t.same(
+    t.strictSame(
       missing.map(({ kind }) => kind),
       [],
       `machine ${failed}`,
@@ -63,7 +63,7 @@ t.test('each volume stays on the same machine as in released versions', async (t
 
 t.test('each /pki file that a flag names is a Swarm secret, and the CA key is left out', async (t) => {
   const files = [...text.matchAll(/=\/pki\/([\w.-]+)/g)].map(([, file]) => `kubelab-${file}`);
-  t.same(new Set(files), new Set(Object.keys(stack.secrets)));
+  t.strictSame(new Set(files), new Set(Object.keys(stack.secrets)));
   t.notMatch(text, /\bca\.key/);
 });
 
@@ -71,7 +71,7 @@ t.test('for pods as containers, each node gets the capabilities that it has in d
   const read = (path: string) => parse(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
   const wanted = read('deploy/compose/rights.yml').services.namespace.cap_add;
   const { services } = read('deploy/swarm/namespace.yml');
-  for (const machine of machines) t.same(services[`machine-${machine}`].cap_add, wanted);
+  for (const machine of machines) t.strictSame(services[`machine-${machine}`].cap_add, wanted);
 });
 
 t.test('components get the version from a secret, so a deploy cannot forget it', async (t) => {
@@ -79,7 +79,7 @@ t.test('components get the version from a secret, so a deploy cannot forget it',
   const versionedServices = Object.values(stack.services).filter(({ command }) =>
     command.join().includes(flag),
   );
-  t.same(
+  t.strictSame(
     new Set(versionedServices.map(({ entrypoint }) => entrypoint?.[0])),
     new Set(['deploy/swarm/run.sh']),
   );

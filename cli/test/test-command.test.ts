@@ -43,7 +43,7 @@ t.test('the command gets the cluster, its arguments and the streams, and no file
     KUBERNETES_SERVICE_HOST: '127.0.0.1',
   });
   child.stdin.end('input\n');
-  t.same(await ended, { code: 7, files: [], stdout: 'input\n1\n--name $x *\n', stderr: '' });
+  t.strictSame(await ended, { code: 7, files: [], stdout: 'input\n1\n--name $x *\n', stderr: '' });
 });
 
 t.test('a signal reaches the command, and an interrupted run is not kept', async (t) => {
@@ -58,7 +58,7 @@ t.test('a signal reaches the command, and an interrupted run is not kept', async
   await printed('stdout', /runs/);
   child.stdout.destroy(); // Other commands of kubelab exit with 0 when their pipe is closed.
   child.kill('SIGTERM');
-  t.same(await ended, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
+  t.strictSame(await ended, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
 });
 
 t.test('in a terminal, the command can open /dev/tty and gets Ctrl-C once', async (t) => {
@@ -88,13 +88,13 @@ t.test('--keep prints a link that signs in to the dashboard', async (t) => {
   t.equal((await fetch(`${link.origin}/api/v1/namespaces`)).status, 401);
   child.kill('SIGINT');
   const { code, files, stdout } = await ended;
-  t.same([code, files, stdout], [3, [], '']);
+  t.strictSame([code, files, stdout], [3, [], '']);
 });
 
 t.test('the error names a wrong flag, and no file is left', async (t) => {
   const { code, files, stderr } = await run(t, [...minimalTestCommand, '--crds', 'missing', '--', 'true'])
     .ended;
-  t.same([code, files], [2, []]);
+  t.strictSame([code, files], [2, []]);
   t.match(stderr, /^kubelab: --crds names '.*missing', which cannot be read/);
 });
 

@@ -37,7 +37,7 @@ function shown(follow: boolean, limit: number): string[] {
 }
 
 t.test('a limit selects the latest recorded messages, or the first ones with --follow', async (t) => {
-  t.same(shown(false, 3), ['key-3', 'key-4', 'key-5']);
+  t.strictSame(shown(false, 3), ['key-3', 'key-4', 'key-5']);
   t.equal(shown(true, 3).length, 3);
 });
 
@@ -144,7 +144,7 @@ t.test("reads of the store are hidden if only a command's request can have cause
     message('ReadIndex', '', ms),
   ]);
   for (const entry of [...requests, ...reads.flat()]) routine.observe(entry);
-  t.same(
+  t.strictSame(
     reads.map((both) => both.map((read) => routine.hides(read, { all: false }))),
     [
       [true, true],

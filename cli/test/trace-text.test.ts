@@ -59,7 +59,7 @@ t.test('the path to an effect lists each cause, slow steps, and the time per com
   t.equal(effect?.name, 'store txn');
   if (effect === undefined) return;
   const event = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], request);
-  t.same(causalPathLines(terminal, 'How it came', causalPathTo([...spans, event], effect)), [
+  t.strictSame(causalPathLines(terminal, 'How it came', causalPathTo([...spans, event], effect)), [
     'How it came: 490 ms in 7 steps',
     '',
     '      0.0     10.0 ms              apiserver-0  PATCH pods',
@@ -92,7 +92,7 @@ t.test('the tree shows a user request as a root, Raft details once, and conflict
     ...original,
     kind: original.name === 'PATCH pods' ? ('server' as const) : original.kind,
   }));
-  t.same(treeLines(terminal, { spans: all, silent: ['node-3'] }, false), [
+  t.strictSame(treeLines(terminal, { spans: all, silent: ['node-3'] }, false), [
     '     0.0 +    20.0 ms  apiserver-0  PATCH pods',
     '    10.0 +    10.0 ms  apiserver-0  └ store txn (etcd-raft-0 is the leader, fsync on 2 members) default/web',
     '    20.0 +     1.0 ms  apiserver-0    └ watch pods default/web',
@@ -130,7 +130,7 @@ t.test('revisions of an object: when, who, what changed and the cause', async (t
       },
     },
   ];
-  t.same(historyLines(terminal, historyOf(states, spans, false), 0), [
+  t.strictSame(historyLines(terminal, historyOf(states, spans, false), 0), [
     '2026-01-01',
     '      7  00:00:00.010  kubectl  created',
     '                       apiserver-0: PATCH pods by kubernetes-admin',

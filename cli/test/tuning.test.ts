@@ -45,7 +45,11 @@ t.test('the options reach the components, and later starts keep the values of om
   const later = chooseTuning(flagsOf('--history-hours', '9'), await stored);
   t.match(argsOf({ ...baseCluster, ...later }, 'history-0'), '--max-size 64 --max-age 9');
   t.match(argsOf({ ...baseCluster, ...later }, 'etcd-raft-2'), '--elect-on-disconnect false');
-  t.same(chooseTuning(flagsOf(...tuningArguments(later)), undefined), later, 'up --detach passes them on');
+  t.strictSame(
+    chooseTuning(flagsOf(...tuningArguments(later)), undefined),
+    later,
+    'up --detach passes them on',
+  );
 });
 
 t.test('strict mode reaches the components, is remembered, and can be turned off', async (t) => {
@@ -74,7 +78,7 @@ t.test('without the options, the components keep their defaults', async (t) => {
   const cluster = { ...baseCluster, ...chooseTuning(flagsOf(), undefined) };
   t.notMatch(argsOf(cluster, 'history-0'), /--max-/);
   t.notMatch(argsOf(cluster, 'etcd-raft-0'), /--elect-on-disconnect/);
-  t.same(tuningArguments(cluster), []);
+  t.strictSame(tuningArguments(cluster), []);
 });
 
 t.test('an invalid value is refused with the name of its option or variable', async (t) => {

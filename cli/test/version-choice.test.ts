@@ -19,10 +19,10 @@ t.test('a new cluster gets the newest version; an existing one keeps or upgrades
   t.equal(choose(''), newestVersion);
   t.equal(choose('', {}), undefined);
   t.equal(choose('', { kubernetesVersion }), kubernetesVersion);
-  t.same(choose('1.36', {}), { minor: 36, isStrict: false }, 'an upgrade keeps the leniency');
-  t.same(choose('1.36', { kubernetesVersion }), kubernetesVersion);
-  t.same(choose('1.36'), kubernetesVersion);
-  t.same(notes, [
+  t.strictSame(choose('1.36', {}), { minor: 36, isStrict: false }, 'an upgrade keeps the leniency');
+  t.strictSame(choose('1.36', { kubernetesVersion }), kubernetesVersion);
+  t.strictSame(choose('1.36'), kubernetesVersion);
+  t.strictSame(notes, [
     'note: upgrading Kubernetes from 1.34 to 1.36',
     'note: this cluster keeps lenient validation; strict validation needs a new cluster',
   ]);
@@ -59,7 +59,7 @@ t.test('containers learn the version from their peer files', async (t) => {
   const withVersionFlag = instancesOf(topology).filter(
     (instance) => peerFlagsOf(composeDeployment(topology), instance)['kubernetes-version'] === '1.36',
   );
-  t.same(
+  t.strictSame(
     new Set(withVersionFlag.map(({ description }) => description.kind)),
     new Set(['apiserver', 'controller-manager', 'scheduler', 'kubelet']),
   );

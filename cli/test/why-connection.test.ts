@@ -84,7 +84,7 @@ function explain(to: string | undefined, changed: Partial<ConnectionObjects> = {
 }
 
 t.test('for a blocked connection, the policy is named', async (t) => {
-  t.same(explain('service/db:80'), [
+  t.strictSame(explain('service/db:80'), [
     'default/web-0 cannot connect to service/db:80 in default',
     '  default/db-0 port 8080/TCP: closed',
     '    egress of default/web-0: allowed, because no NetworkPolicy selects it',
@@ -95,12 +95,12 @@ t.test('for a blocked connection, the policy is named', async (t) => {
 t.test('an endpoint with both IP families is listed once', async (t) => {
   const [endpoint] = slice.endpoints ?? [];
   const second = { ...slice, addressType: 'IPv6', endpoints: [{ ...endpoint, addresses: ['fd00::7'] }] };
-  t.same(explain('service/db:80', { slices: [slice, second] }), explain('service/db:80'));
+  t.strictSame(explain('service/db:80', { slices: [slice, second] }), explain('service/db:80'));
 });
 
 t.test('an open connection names the rule that allows it', async (t) => {
   const api = pod('api-0', 1);
-  t.same(explain('pod/db-0:http', { pods: [...objects.pods, api] }, 'pod/api-0'), [
+  t.strictSame(explain('pod/db-0:http', { pods: [...objects.pods, api] }, 'pod/api-0'), [
     'default/api-0 can connect to pod/db-0:http in default',
     '  default/db-0 port 8080/TCP: open',
     '    egress of default/api-0: allowed, because no NetworkPolicy selects it',
@@ -109,7 +109,7 @@ t.test('an open connection names the rule that allows it', async (t) => {
 });
 
 t.test('for an Ingress, the result is about the connections of its controller', async (t) => {
-  t.same(explain(undefined, {}, 'ingress/shop'), [
+  t.strictSame(explain(undefined, {}, 'ingress/shop'), [
     'the ingress controller cannot connect to the backends of default/shop',
     '  there is no Service gone',
     '  default/db-0 port 8080/TCP: closed',
@@ -135,7 +135,7 @@ t.test('the class of an Ingress may be an annotation', async (t) => {
   const { ingressClassName: _, ...spec } = shop.spec ?? {};
   const old = { ...shop, metadata: { ...shop.metadata, annotations }, spec };
   const without = { policies: [] };
-  t.same(
+  t.strictSame(
     explain(undefined, { ...without, ingresses: [old] }, 'ingress/shop'),
     explain(undefined, without, 'ingress/shop'),
   );

@@ -47,7 +47,7 @@ const record: DecisionRecord = {
 };
 
 t.test('a decision shows which plugin rejected which node, and all scores', async (t) => {
-  t.same(whyLines(terminal, record, false), [
+  t.strictSame(whyLines(terminal, record, false), [
     'default/web was scheduled to node-2 (attempt 2, 2026-01-01T00:00:00.000Z, profile default-scheduler, 0.50 ms)',
     '2 of 3 checked nodes were feasible; the cluster has 3',
     '',

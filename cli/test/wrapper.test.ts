@@ -56,7 +56,7 @@ t.test('the wrapper mounts the whole checkout, and passes on arguments, input an
     code: '3',
   });
   t.has(result, { status: 3, stdout: 'piped', stderr: 'a message\n' });
-  t.same(recorded(), [
+  t.strictSame(recorded(), [
     checkout,
     ...'compose run --rm --no-deps -T'.split(' '),
     '--volume',
@@ -119,7 +119,7 @@ esac`;
   ]);
   t.match(add('compose fails\ncompose never\n'), { status: 7, stderr: "'../kubelab finish' completes" });
   t.equal(recorded().at(-1), '|compose fails');
-  t.same(readdirSync(join(home, '.compose')), []);
+  t.strictSame(readdirSync(join(home, '.compose')), []);
 });
 
 t.test("during a scenario, the wrapper runs only the known tools, in the user's directory", async (t) => {

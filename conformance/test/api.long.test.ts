@@ -24,7 +24,7 @@ t.test('behaviours that need only the API agree with the record', async (t) => {
     isKnown: () => true, // No check gets a second try.
   });
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
-  t.same(regressions(record, outcomes), [], 'every behaviour that is recorded as passing still passes');
+  t.strictSame(regressions(record, outcomes), [], 'every behaviour that is recorded as passing still passes');
   const lost = outcomes.filter(
     (outcome) => outcome.state === 'not applicable' && findOutcome(record, outcome)?.state !== outcome.state,
   );

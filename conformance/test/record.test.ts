@@ -20,26 +20,26 @@ t.test('a record is read as it was written', async (t) => {
     { ...outcome('names', 'not run', 'needs cluster DNS'), area: 'network' },
   ];
   const text = recordText(outcomes, 'v1.33.0');
-  t.same(readRecord(recordJson(outcomes)), outcomes);
-  t.same(readRecord(recordJson(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
+  t.strictSame(readRecord(recordJson(outcomes)), outcomes);
+  t.strictSame(readRecord(recordJson(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
   t.notMatch(text, 'pods \\| run', 'the page has no row for a check that passes');
   t.match(text, '| pods end | fails | status is "a\\|b" &lt;none> |');
   t.match(text, /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
-  t.same([...countsByArea(outcomes).keys()], ['apps', 'network']);
+  t.strictSame([...countsByArea(outcomes).keys()], ['apps', 'network']);
 });
 
 t.test('a behaviour that passed before and fails now is a regression', async (t) => {
   const before = [outcome('a', 'passes'), outcome('b', 'fails'), outcome('c', 'passes')];
   const now = [outcome('a', 'fails'), outcome('b', 'fails'), outcome('c', 'not run'), outcome('d', 'fails')];
-  t.same(regressions(before, now), [outcome('a', 'fails')]);
+  t.strictSame(regressions(before, now), [outcome('a', 'fails')]);
 });
 
 t.test('a check that passes only when it is repeated is recorded with its first failure', async (t) => {
   const failure = outcome('a', 'fails', 'too slow');
   const repeated = afterRetry(failure, outcome('a', 'passes'));
-  t.same(readRecord(recordJson([repeated])), [outcome('a', 'second try', 'too slow')]);
-  t.same(afterRetry(failure, failure), failure);
-  t.same(regressions([repeated], [failure]), [failure]);
+  t.strictSame(readRecord(recordJson([repeated])), [outcome('a', 'second try', 'too slow')]);
+  t.strictSame(afterRetry(failure, failure), failure);
+  t.strictSame(regressions([repeated], [failure]), [failure]);
 });
 
 t.test('the first difference from a pattern is reported', async (t) => {

@@ -104,7 +104,7 @@ let loss: { readonly id: number; readonly traces: Awaited<ReturnType<typeof node
 
 t.test("the tour's kills are incidents, with the lost pod's log and the earlier usage", async (t) => {
   const incident = await waitForIncident(cluster, 'node-1');
-  t.same(mainChainOf(incident), nodeChain);
+  t.strictSame(mainChainOf(incident), nodeChain);
   // Kills that follow each other within half a second share an incident.
   t.match((await incidentsOf(cluster)).map(({ title }) => title).join('\n'), /etcd-raft-\d \(the leader\)/);
   await until('the first terminal tells it', async () => upOutput().includes(`Incident ${incident.id}: `), {
@@ -179,7 +179,7 @@ t.test('the state is the same after all containers have exited and started', asy
     await cluster.compose(end);
     await cluster.compose(...(begin as [string]));
     await cluster.untilReady();
-    t.same(await namesOf(cluster.kubectl, 'configmaps'), before, `after ${end}`);
+    t.strictSame(await namesOf(cluster.kubectl, 'configmaps'), before, `after ${end}`);
     await untilEchoRuns(cluster);
     const responds = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
     await until('the NodePort answers', responds, { timeoutMs: waitTimeoutMs });
@@ -215,7 +215,7 @@ t.test('a second cluster of another size runs alongside it, with docker-compose 
   t.teardown(second.remove);
   await second.compose('up', '--detach');
   const status = await second.untilReady();
-  t.same([status.match(/^etcd-raft-/gm)?.length, status.match(/^node-/gm)?.length], [5, 3]);
+  t.strictSame([status.match(/^etcd-raft-/gm)?.length, status.match(/^node-/gm)?.length], [5, 3]);
   t.match(await cluster.untilReady(), '6443 is ready', 'the first cluster keeps running');
   await cluster.compose('stop');
   const auditLog = (service: string) =>

@@ -187,7 +187,7 @@ const everyKind = groups.map(
       await writes.stop();
       const stored = await namesOf(cluster.kubectl, 'configmaps');
       const lost = writes.attempts.filter(({ ok, what }) => ok && !stored.has(what));
-      t.same(lost, [], `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`);
+      t.strictSame(lost, [], `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`);
       await untilEchoRuns(cluster);
       // The verdict runs in chaos-0, so it must be restarted if chaos-0 was hit.
       if (hits('chaos-0')) await cluster.kubelab('verdict', 'start');

@@ -192,7 +192,7 @@ const faults: ClusterTest = {
     t.ok(before);
     await cluster.kubelab('kill', 'node-2');
     await untilRecovered(0);
-    t.same(await pidsOfPods(), before, 'the same processes run after the kubelet was killed');
+    t.strictSame(await pidsOfPods(), before, 'the same processes run after the kubelet was killed');
 
     await cluster.compose('restart', 'node-2');
     await untilRecovered(1);

@@ -34,7 +34,7 @@ const growsAndShrinks: ClusterTest = {
     await expectChange(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
     t.match(await kubelab('add', 'node'), 'node-4 added', 'also from the machine');
     const node = await kubectl.json('get', 'node', '--selector=topology.kubernetes.io/zone=b');
-    t.same(
+    t.strictSame(
       node.items().map((item) => [item.at('metadata.name'), item.at('status.capacity.cpu')]),
       [['node-3', '3']],
     );
@@ -42,7 +42,7 @@ const growsAndShrinks: ClusterTest = {
     t.has(grown, before, 'no container was started again');
     t.hasProps(grown, [isBrief ? 'etcd-raft-3' : 'etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
     await compose('up', '--detach');
-    t.same(await startTimesOf(cluster), grown, '`docker compose up` restarts none either');
+    t.strictSame(await startTimesOf(cluster), grown, '`docker compose up` restarts none either');
 
     await expectChange(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
     await expectChange(t, cluster, 'remove node-1', 'node-1 removed');
@@ -58,8 +58,8 @@ const growsAndShrinks: ClusterTest = {
     await expectChange(t, cluster, 'finish', 'all changes are complete');
 
     const status = await cluster.untilReady();
-    t.same(membersIn(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
-    t.same([...(await namesOf(kubectl, 'nodes'))], ['node-2', 'node-3']);
+    t.strictSame(membersIn(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
+    t.strictSame([...(await namesOf(kubectl, 'nodes'))], ['node-2', 'node-3']);
     t.notMatch(status, 'finish');
     const { 'cloud-controller-manager-2': moved, ...others } = await startTimesOf(cluster);
     t.ok(moved, 'node-3 has taken the cloud-controller-manager of node-1');
@@ -68,7 +68,7 @@ const growsAndShrinks: ClusterTest = {
     t.notMatch(await docker('volume', 'ls'), volumeOf(cluster, 'node-1'));
     await writes.stop();
     const stored = await namesOf(kubectl, 'configmaps');
-    t.same(
+    t.strictSame(
       writes.attempts.filter(({ ok, what }) => ok && !stored.has(what)),
       [],
       'no acknowledged write is lost',
@@ -103,7 +103,7 @@ const losesTwoDisks: ClusterTest = {
     t.equal(code, 0, 'the restore succeeds', { stderr });
     await cluster.untilReady();
     const stored = await namesOf(kubectl, 'configmaps');
-    t.same(
+    t.strictSame(
       acknowledged.filter(({ what }) => !stored.has(what)),
       [],
       'no write from before the backup is lost',

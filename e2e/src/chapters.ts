@@ -27,7 +27,11 @@ function commandsByPage(file: string, languages: readonly string[]): string[][] 
  */
 export async function runChapterInTab(t: Test, runLine: RunLine, file: string): Promise<void> {
   for (const commands of commandsByPage(file, ['sh'])) {
-    t.same([...new Set(commands)], commands, 'the steps of a page differ, so that each has its own tick');
+    t.strictSame(
+      [...new Set(commands)],
+      commands,
+      'the steps of a page differ, so that each has its own tick',
+    );
     for (const { line, comment } of commands.map(splitComment)) {
       await runLine('sleep 1');
       const printed = await runLine(line);

@@ -38,7 +38,7 @@ export async function tryExercises(
   const { exercises, invalid }: ExerciseList = JSON.parse(
     await mustRunLine(runLine, 'kubelab exercise list -o json'),
   );
-  t.same(invalid, []);
+  t.strictSame(invalid, []);
   t.ok(exercises.some(isChosen));
   for (const { name, topic } of exercises.filter(isChosen))
     await t.test(name, (t) => tryExercise(t, runLine, name, topic === 'Pods' ? 15 : 2));

@@ -93,7 +93,7 @@ export async function expectNoTemporaryGrant(t: Test, runLine: RunLine): Promise
     'validatingwebhookconfigurations,flowschemas,prioritylevelconfigurations',
   ];
   const { code, output } = await runLine(`kubectl get ${kinds.join()} -A -o name`);
-  t.same(
+  t.strictSame(
     { code, left: output.match(/.*(scenario-loan|\blab\b).*/g) },
     { code: 0, left: null },
     'no permissions or cluster-wide objects are left',

@@ -63,5 +63,5 @@ export function serviceLoad(urls: readonly string[], options: Omit<LoadConfig, '
 
 export function expectNoFailures(t: Test, load: ServiceLoad, during: string): void {
   const errors = load.failures().map(({ what }) => what);
-  t.same(errors, [], `no request failed ${during} (${load.answered()} were answered)`);
+  t.strictSame(errors, [], `no request failed ${during} (${load.answered()} were answered)`);
 }

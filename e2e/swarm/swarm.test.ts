@@ -165,7 +165,7 @@ step('the commands of docs/tasks/swarm.md start a cluster on three machines', as
   await kubectl(first, 'apply', '--filename', 'examples/echo.yaml');
   await kubectl(first, 'create', 'ingress', 'echo', '--default-backend=echo:80');
   await untilServed(machines);
-  t.same([...(await readyPods(first)).values()].sort(), machines.map(nodeOf), 'each node has a pod');
+  t.strictSame([...(await readyPods(first)).values()].sort(), machines.map(nodeOf), 'each node has a pod');
 });
 
 step('the web page has a link, and the rules of "Access" close the ports to other machines', async (t) => {
@@ -197,7 +197,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     t.comment(`the pods have moved after ${secondsSince(killedMs)}`);
     await untilServed(others);
     t.comment(`the pods answer after ${secondsSince(killedMs)}`);
-    t.same(await lostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
+    t.strictSame(await lostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
     // Swarm's own election can outlast kubelab's whole recovery: each round takes 10 to 20 s.
     const listNodes = () => survivor.run('docker', 'node', 'ls');
     t.match(await until('Swarm answers', listNodes, waitOptions), /Leader/, 'Swarm has a leader');
@@ -209,7 +209,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     await untilClusterReady();
     await untilServed(machines);
     t.comment(`the cluster is ready ${secondsSince(bootedMs)} after the boot`);
-    t.same(await lostWrites(writers, victim), [], 'no acknowledged write is lost');
+    t.strictSame(await lostWrites(writers, victim), [], 'no acknowledged write is lost');
     const pausesMs = [...writers].filter(([at]) => at !== victim).map(([, load]) => longestPauseMs(load));
     t.comment(`the longest pause between writes on the survivors: ${Math.round(Math.max(...pausesMs))} ms`);
   });

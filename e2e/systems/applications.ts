@@ -125,7 +125,7 @@ async function query(session: Session, name: string, statement: string): Promise
 async function assertNginx(t: Test, session: Session): Promise<void> {
   await session.wait('rollout', 'status', 'deployment/nginx');
   const response = await until('nginx answers', () => curl('http://127.0.0.1:30081/'), { timeoutMs });
-  t.same(response, { code: 200, body: 'Welcome to nginx!\n' }, 'nginx behind its Service');
+  t.strictSame(response, { code: 200, body: 'Welcome to nginx!\n' }, 'nginx behind its Service');
 }
 
 async function assertLister(t: Test, { kubectl }: Session): Promise<void> {

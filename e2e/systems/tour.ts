@@ -20,7 +20,7 @@ export async function assertSystem(t: Test, system: System): Promise<void> {
     'no-forwarding': read('/proc/sys/net/ipv4/ip_forward') === '0\n',
   };
   const traits = Object.entries(has).flatMap(([trait, isPresent]) => (isPresent ? [trait] : []));
-  t.same(
+  t.strictSame(
     [parseInt(read('/etc/debian_version'), 10), parseInt(process.versions.node, 10), traits.sort()],
     [system.debian, system.node, [...system.traits].sort()],
     'the system is as described',
@@ -84,7 +84,7 @@ async function assertContainer(t: Test, session: Session, pod: string): Promise<
   const lines = (await session.exec(pod, 'sh', '-c', script, 'sh', ...links)).trim().split('\n');
   t.match(lines, [/^mnt:/, /^pid:/, /^net:/, /^uts:/, /^ipc:/, 'own files'], `${pod} has its own files`);
   const shared = links.filter((link) => lines.includes(readlinkSync(link)));
-  t.same(shared, [], `${pod} has its own namespaces`);
+  t.strictSame(shared, [], `${pod} has its own namespaces`);
 }
 
 export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Promise<void> {

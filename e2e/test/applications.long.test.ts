@@ -135,7 +135,7 @@ t.test('the guestbook finds its leader and its followers by name', async (t) => 
   for (const name of ['redis-leader', 'redis-follower', 'frontend'])
     await kubectl('rollout', 'status', `deployment/${name}`, '--timeout=50s');
   const url = `http://127.0.0.1:${nodePort}`;
-  t.same(await curl(`${url}/set/message/hello`, 10_000), { code: 200, body: '+OK\r\n' });
+  t.strictSame(await curl(`${url}/set/message/hello`, 10_000), { code: 200, body: '+OK\r\n' });
   const read = async () => (await curl(`${url}/get/message`, 10_000)).body === '$5\r\nhello\r\n';
   await until('a follower has the message', read, { timeoutMs });
   const responses = await Promise.all(Array.from({ length: 12 }, read));

@@ -129,7 +129,7 @@ stringData:
     for (const name of readdirSync(logs)) {
       const text = readFileSync(join(logs, name), 'utf8');
       const refused = text.split('\n').filter((line) => line.includes('is forbidden: User'));
-      t.same(refused, [], `${name}: nothing was refused`);
+      t.strictSame(refused, [], `${name}: nothing was refused`);
       t.notMatch(text, /eyJ[\w-]+\.eyJ/, `${name}: no token`);
     }
   });

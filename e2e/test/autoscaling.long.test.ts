@@ -111,7 +111,7 @@ t.test('pods scale up under load and down after it, and no request fails', async
   await load.stop();
   await until('one replica is left', async () => (await replicas()) === 1, waitOptions);
   t.match(await kubectl('describe', 'hpa', 'web'), /New size: 1; reason: All metrics below target/);
-  t.same(
+  t.strictSame(
     load.failures().map(({ what }) => what),
     [],
   );

@@ -127,7 +127,7 @@ t.test('watches, controllers and kubelets follow a restore', { timeout }, async 
     async () => (await isSleepRunning('36001')) && !(await isSleepRunning('36002')),
     waitOptions,
   );
-  t.same(await untilPods(kubectl, 3), pods, 'other pods keep running');
+  t.strictSame(await untilPods(kubectl, 3), pods, 'other pods keep running');
   t.equal(readFileSync(notePath(cluster), 'utf8'), 'changed');
   await kubectl('scale', 'deployment', 'echo', '--replicas=1');
   await untilPods(kubectl, 1);
@@ -170,16 +170,16 @@ spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce], claimRef: {namesp
   });
   t.match((await cluster.kubelabResult('remove', node)).stderr, volume);
   await cluster.kubelab('remove', node, '--force');
-  t.same([notePath(cluster), notePath(cluster, 'volumes/disks')].map(existsSync), [false, true]);
+  t.strictSame([notePath(cluster), notePath(cluster, 'volumes/disks')].map(existsSync), [false, true]);
 });
 
 t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { timeout }, async (t) => {
   await kubectl('create', 'configmap', 'lost');
   t.match(await runGuide(1), /restored revision 1000000\d{3} for etcd-raft-2/);
-  t.same([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
+  t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
   await kubectl('create', 'configmap', 'lost');
   await cluster.kubelab('restore', snapshot, '--yes');
-  t.same([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
+  t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
   await cluster.down();
 });
 

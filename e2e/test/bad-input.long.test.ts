@@ -126,9 +126,9 @@ t.test('a second cluster in the folder of a running one is refused, and changes 
       /is in use by the cluster at port 14443 \(process \d+ on .*For a second cluster, use --name NAME/,
     );
   }
-  t.same(filesOf(), before);
+  t.strictSame(filesOf(), before);
   await cluster.untilReady();
-  t.same(await pids(), pidsBefore, 'the same processes run');
+  t.strictSame(await pids(), pidsBefore, 'the same processes run');
 });
 
 t.test('pods and data of a cluster that does not respond are kept', async (t) => {

@@ -108,7 +108,7 @@ t.test('docs/start/by-hand.md works as written, for an ordinary user with either
     await mistakesAfter.get(step.command)?.(t);
     mistakesAfter.delete(step.command);
   }
-  t.same([...mistakesAfter.keys()], [], 'each mistake follows a command of the guide');
+  t.strictSame([...mistakesAfter.keys()], [], 'each mistake follows a command of the guide');
   const left = await run('find', ['/proc', '-maxdepth', '2', '-name', 'cwd', '-lname', `${copy}*`]);
   t.equal(left.stdout.trim().split('\n').length, 1, `only the shell is left:\n${left.stdout}`);
 });

@@ -88,7 +88,7 @@ t.test('lines of init containers, containers and deleted pods are stored', async
     initContainers: [shell('init', 'echo prepared')],
     containers: [shell('main', "trap 'printf bye; exit' TERM; echo hello >&2; while :; do sleep 0.1; done")],
   });
-  t.same(await untilLine({ selector: 'app=short' }, 'hello'), ['prepared', 'hello']);
+  t.strictSame(await untilLine({ selector: 'app=short' }, 'hello'), ['prepared', 'hello']);
   await sendRequest(credentials, `${pods}/short`, { method: 'DELETE' });
   t.ok(await untilLine({ pod: 'short', container: 'main', node: 'node-1' }, 'bye'));
 });
@@ -136,7 +136,7 @@ t.test('a static pod has its labels, and RBAC can allow the log of a single pod'
     },
     waitOptions,
   );
-  t.same(visible, ['from a file']);
+  t.strictSame(visible, ['from a file']);
   await t.rejects(textsOf({ as, namespace: 'default', pod: 'short' }, dashboard), {
     code: 'permissionDenied',
   });
@@ -164,5 +164,5 @@ t.test('no line is lost or repeated when history-0 is down and the kubelet is ki
   );
   const texts = await textsOf({ selector: 'app=counter', limit: 10_000 });
   t.match(texts.pop(), /^end \d+$/);
-  t.same(texts, Array.from(texts.keys(), String));
+  t.strictSame(texts, Array.from(texts.keys(), String));
 });

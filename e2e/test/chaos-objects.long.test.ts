@@ -66,7 +66,7 @@ t.test('faults of all kinds at once; deleting the objects ends them', async (t) 
   const patch = ['patch', 'fault', 'stop', '--type=merge', '-p', '{"spec":{"target":"leader"}}'];
   t.match((await kubectl.result(patch)).stderr, /cannot change/);
   await kubectl('delete', 'faults', '--all', '--timeout=60s');
-  t.same(await subject.broken(), []);
+  t.strictSame(await subject.broken(), []);
   await cluster.untilReady();
   await subject.untilVerdictIsClean(t);
 });
@@ -91,7 +91,7 @@ t.test('a killed chaos engine heals its faults; a killed target gets its fault a
   await eventually('the engine heals', async () => {
     return (await cluster.kubelabResult('chaos', 'heal')).code === 0;
   });
-  t.same(await subject.broken(), []);
+  t.strictSame(await subject.broken(), []);
   t.match(await cluster.kubelab('chaos', 'heal'), /no fault was active/);
 });
 

@@ -26,7 +26,7 @@ async function injectAndHeal(
   );
   await eventually(`${words.join(' ')} shows`, () => effect(targets));
   await cluster.kubelab('chaos', 'heal', id);
-  t.same(await subject.broken(), [], `${words.join(' ')} is healed`);
+  t.strictSame(await subject.broken(), [], `${words.join(' ')} is healed`);
 }
 
 const pidOf = async (name = '') => (await subject.component(name)).pid;
@@ -125,7 +125,7 @@ t.test('requests to the API: both apiservers count together, and the list shows 
   const conflicts = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=2'];
   const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...conflicts, '-o', 'json'));
   const create = async () => (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;
-  t.same([await create(), await create(), await create()], [1, 1, 0]);
+  t.strictSame([await create(), await create(), await create()], [1, 1, 0]);
   await cluster.kubelab('chaos', 'heal', id);
   t.match(await cluster.kubelab('chaos', 'list'), /command +2 +API for all clients .* fail with 409/);
 });

@@ -92,7 +92,7 @@ t.test('create, read, list, replace, delete', async (t) => {
   });
   t.ok(created.metadata?.creationTimestamp instanceof Date);
   const { items, metadata } = await core().listNamespacedConfigMap({ namespace, labelSelector: 'set=one' });
-  t.same(
+  t.strictSame(
     items.map((item) => item.metadata?.name),
     ['cm'],
   );
@@ -102,7 +102,7 @@ t.test('create, read, list, replace, delete', async (t) => {
     name: 'cm',
     body: { ...created, data: { a: '2' } },
   });
-  t.same(replaced.data, { a: '2' });
+  t.strictSame(replaced.data, { a: '2' });
   const first = await core().listNamespacedConfigMap({ namespace, limit: 1 });
   const rest = await core().listNamespacedConfigMap({ namespace, _continue: first.metadata?._continue });
   t.equal(first.items.length, 1);
@@ -124,14 +124,14 @@ t.test('all four kinds of patch', async (t) => {
   const json = await patch(PatchStrategy.JsonPatch, [
     { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'x' },
   ]);
-  t.same(images(json), ['a x', 'b busybox']);
+  t.strictSame(images(json), ['a x', 'b busybox']);
   const containers = [{ name: 'b', image: 'y' }];
   const strategic = await patch(PatchStrategy.StrategicMergePatch, {
     spec: { template: { spec: { containers } } },
   });
-  t.same(images(strategic)?.sort(), ['a x', 'b y'], 'containers merge by name');
+  t.strictSame(images(strategic)?.sort(), ['a x', 'b y'], 'containers merge by name');
   const merge = await patch(PatchStrategy.MergePatch, { spec: { template: { spec: { containers } } } });
-  t.same(images(merge), ['b y'], 'a list is replaced');
+  t.strictSame(images(merge), ['b y'], 'a list is replaced');
   const applied = await patch(PatchStrategy.ServerSideApply, {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -191,7 +191,7 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
   t.equal(invalid.code, 422);
   t.equal(invalid.status.reason, 'Invalid');
   const causes = invalid.status.details?.causes ?? [];
-  t.same(causes.map(({ field }) => field).sort(), [
+  t.strictSame(causes.map(({ field }) => field).sort(), [
     'metadata.name',
     'spec.containers[0].ports[0].containerPort',
   ]);
@@ -260,15 +260,15 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   await writeDuringKills('seen', 30, killApiserverInRound);
   const names = Array.from({ length: 30 }, (_, index) => `seen-${index}`);
   const { items } = await list();
-  t.same(items.map(({ metadata }) => metadata?.name).sort(), [...names].sort());
+  t.strictSame(items.map(({ metadata }) => metadata?.name).sort(), [...names].sort());
   await until('all 30 are cached', async () => informer.list().length === 30, { timeoutMs: waitTimeoutMs });
-  t.same([...added].sort(), [...names].sort(), 'each ConfigMap is added once');
-  t.same(removed, []);
+  t.strictSame([...added].sort(), [...names].sort(), 'each ConfigMap is added once');
+  t.strictSame(removed, []);
   await core().deleteCollectionNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
   await until('the informer is empty', async () => informer.list().length === 0, {
     timeoutMs: waitTimeoutMs,
   });
-  t.same([...removed].sort(), [...names].sort());
+  t.strictSame([...removed].sort(), [...names].sort());
   stopped = true;
   await informer.stop();
   t.comment(`the watch broke ${disconnects} times`);
@@ -342,7 +342,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   );
   await following;
   const names = Array.from({ length: 30 }, (_, index) => `resumed-${index}`);
-  t.same(seen, names, 'in order, without gap and without repetition');
+  t.strictSame(seen, names, 'in order, without gap and without repetition');
   t.ok(disconnects >= 2, 'the watch broke at least twice');
 });
 

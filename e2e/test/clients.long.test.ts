@@ -82,7 +82,7 @@ t.test('Helm installs, upgrades, rolls back, tests and uninstalls a chart', asyn
   t.equal(await replicas(), '1');
   t.match(await helm('test', 'shop', '--timeout=60s'), /Phase: +Succeeded/);
   await helm('upgrade', 'shop', chartDirectory, '--set=replicas=2,greeting=bye', '--wait', '--timeout=60s');
-  t.same([await replicas(), await greeting()], ['2', 'bye']);
+  t.strictSame([await replicas(), await greeting()], ['2', 'bye']);
   await helm('rollback', 'shop', '1', '--wait', '--timeout=60s');
   t.equal(await greeting(), 'hello');
   const history: unknown = JSON.parse(await helm('history', 'shop', '-o', 'json'));
@@ -134,7 +134,7 @@ except client.ApiException as error:
     env: { KUBECONFIG: cluster.kubeconfig },
     timeoutMs: 120_000,
   });
-  t.same(printed.trim().split('\n'), [
+  t.strictSame(printed.trim().split('\n'), [
     'watched 3',
     'listed 2 and more',
     'exec 42',
@@ -188,7 +188,7 @@ t.test(
     const constantCounts = { ingress: 1, node: 1, service: 1 };
     const targets = await untilFound({ ...constantCounts, endpoints: 3, pod: 3 });
     const addresses = await kubectlInNamespace('get', 'pods', '-o=jsonpath={.items[*].status.podIP}');
-    t.same(
+    t.strictSame(
       targets.flatMap((target) => (target.job === 'pod' ? [target.__address__] : [])).sort(),
       addresses
         .split(' ')

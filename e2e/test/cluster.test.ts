@@ -48,11 +48,11 @@ t.test('a Service distributes connections over its pods, at its ClusterIP and it
   await until('the Service answers', async () => (await curl(clusterIp)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
-  t.same(await podsBehind(clusterIp, 12), names, 'ClusterIP');
+  t.strictSame(await podsBehind(clusterIp, 12), names, 'ClusterIP');
   await until('the NodePort answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
-  t.same(await podsBehind(echoUrl, 12), names, 'NodePort');
+  t.strictSame(await podsBehind(echoUrl, 12), names, 'NodePort');
 });
 
 t.test(
@@ -60,7 +60,7 @@ t.test(
   async (t) => {
     const { name } = await cluster.withRole('etcd-raft', 'leader');
     const outcome = await underLoad(cluster, 'leader', () => kill(cluster, name));
-    t.same(outcome.lost, []);
+    t.strictSame(outcome.lost, []);
     await cluster.untilReady();
   },
 );
@@ -105,7 +105,7 @@ t.test('the state is the same after `kubelab down` and `kubelab up`', async (t) 
   for (const pid of pids) t.throws(() => process.kill(pid ?? 0, 0), 'no process is left');
   await cluster.up();
   t.equal(await digest(), before);
-  t.same(new Set((await untilPods(kubectl, 3)).map((pod) => pod.uid)), uids);
+  t.strictSame(new Set((await untilPods(kubectl, 3)).map((pod) => pod.uid)), uids);
   await until('the Service answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });

@@ -55,7 +55,7 @@ t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {
   await t.test('the job ran each index once', async (t) => {
     await kubectl('wait', '--for=condition=Complete', 'job/work', '--timeout=60s');
     const logs = await kubectl('logs', '-l', 'job-name=work', '--prefix=false');
-    t.same(logs.trim().split('\n').sort(), ['index 0', 'index 1', 'index 2']);
+    t.strictSame(logs.trim().split('\n').sort(), ['index 0', 'index 1', 'index 2']);
   });
 
   await t.test('the StatefulSet created its pods in order', async (t) => {

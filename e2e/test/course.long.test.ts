@@ -18,7 +18,7 @@ t.test('the chapters link to every exercise', async (t) => {
     await mustSucceed('kubelab exercise list -o json'),
   );
   const text = chapterFiles.map(courseText).join('');
-  t.same(
+  t.strictSame(
     exercises.filter(({ name }) => !text.includes(`/exercises/${name}.yaml)`)),
     [],
   );

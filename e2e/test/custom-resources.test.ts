@@ -236,7 +236,7 @@ t.test('custom resources with kubectl', async (t) => {
         database('small', '{ storage: { size: 1Gi, class: fast }, users: [{ name: app }] }'),
       );
       await kubectl('apply', '-f', small);
-      t.same((await kubectl.json('get', 'pgc', 'small')).at('spec'), {
+      t.strictSame((await kubectl.json('get', 'pgc', 'small')).at('spec'), {
         instances: 3,
         mode: 'primary',
         storage: { size: '1Gi', class: 'fast' },

@@ -86,9 +86,9 @@ t.test('the topology keeps a failure visible while a client repeats a change', w
   await page.getByRole('timer').filter({ hasNotText: /^0:/ }).waitFor();
   // A paused cluster still serves reads, and its views hold still.
   await press('Pause');
-  t.same(await layoutProblemsOf('terminal'), []);
+  t.strictSame(await layoutProblemsOf('terminal'), []);
   await press('Hide');
-  t.same(await layoutProblemsOf('topology'), []);
+  t.strictSame(await layoutProblemsOf('topology'), []);
 });
 
 /** The path of each view, and an element that appears with its content. */
@@ -116,24 +116,24 @@ const views = {
 t.test('the text of every view is readable', waitOptions, async (t) => {
   for (const [name, [path, selector]] of Object.entries(views)) {
     await open(path, selector);
-    t.same(await layoutProblemsOf(name), [], name);
+    t.strictSame(await layoutProblemsOf(name), [], name);
   }
   await page.getByRole('link', { name: 'create Deployment default/web' }).click();
   await waitForVisible('.tree-span');
-  t.same(await layoutProblemsOf('trace'), [], 'trace');
+  t.strictSame(await layoutProblemsOf('trace'), [], 'trace');
   await press('Sequence');
   await waitForVisible('.sequence-label');
-  t.same(await layoutProblemsOf('sequence'), [], 'sequence');
+  t.strictSame(await layoutProblemsOf('sequence'), [], 'sequence');
   await open('/objects/pods', '.o-grid-row');
   await page
     .getByRole('link', { name: /^payment-gateway-/ })
     .first()
     .click();
   await waitForVisible('.pod-findings li');
-  t.same(await layoutProblemsOf('pod'), [], 'pod');
+  t.strictSame(await layoutProblemsOf('pod'), [], 'pod');
   await page.getByRole('link', { name: 'Why this node?' }).click();
   await waitForVisible('.o-matrix');
-  t.same(await layoutProblemsOf('decision'), [], 'decision');
+  t.strictSame(await layoutProblemsOf('decision'), [], 'decision');
 });
 
 t.test('after a reload, the Raft view lists the earlier election', waitOptions, async (t) => {
@@ -144,7 +144,7 @@ t.test('after a reload, the Raft view lists the earlier election', waitOptions, 
 
 t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   await open('/start/4', '.guide ~ main .pod');
-  t.same(await layoutProblemsOf('first-steps'), [], 'first steps');
+  t.strictSame(await layoutProblemsOf('first-steps'), [], 'first steps');
   await open('/start/10', '.elector-leader');
   await press('Kill the leader, and stop time');
   const words = page.locator('.stepper[aria-busy=false] .stepper-words');
@@ -161,8 +161,8 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
     'unknown values',
   );
   t.ok((await page.locator('.elector-entry-committed').count()) > 0);
-  t.same(await layoutProblemsOf('election'), [], 'election');
-  t.same(errors, []);
+  t.strictSame(await layoutProblemsOf('election'), [], 'election');
+  t.strictSame(errors, []);
 });
 
 t.test('the layout check finds each kind of problem', waitOptions, async (t) => {

@@ -152,7 +152,7 @@ t.test(
     t.equal(await page.getByRole('columnheader', { name: 'Name' }).getAttribute('aria-sort'), 'descending');
     const names = await page.locator('.o-grid-row .o-name').allTextContents();
     const { compare } = new Intl.Collator('en', { numeric: true });
-    t.same(names, [...names].sort(compare).reverse(), 'sorted in descending order');
+    t.strictSame(names, [...names].sort(compare).reverse(), 'sorted in descending order');
 
     await grid.focus();
     await page.keyboard.press('End');
@@ -283,7 +283,7 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
   );
   const [first = ''] = seen;
   const numbers = seen.map((_, index) => `line ${Number(first.slice(5)) + index}`);
-  t.same(seen, numbers, 'no line is lost or repeated');
+  t.strictSame(seen, numbers, 'no line is lost or repeated');
 
   await page.getByRole('searchbox', { name: 'Find' }).fill('LINE ');
   t.match(await page.locator('mark').first().textContent(), /^line $/, 'the search ignores case');
@@ -441,5 +441,5 @@ t.test('the scheduler explains its decision for each node', { timeout: 150_000 }
 });
 
 t.test('the dashboard did not violate its Content Security Policy, and no script failed', async (t: Test) => {
-  t.same(currentDashboard().errors, []);
+  t.strictSame(currentDashboard().errors, []);
 });

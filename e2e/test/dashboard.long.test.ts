@@ -94,13 +94,13 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
   t.equal(await tab.title(), 'other');
   t.equal(await tab.evaluate('localStorage.length'), 0);
   t.ok(seen.length > 0);
-  for (const headers of seen) t.same([headers.cookie, headers.authorization], [undefined, undefined]);
+  for (const headers of seen) t.strictSame([headers.cookie, headers.authorization], [undefined, undefined]);
   await tab.goto(`${origin}/#/objects/pods`);
   await tab.waitForSelector('.nav-user');
   t.equal(await tab.textContent('.nav-user'), 'kubernetes-admin');
   // The live connection is a WebSocket.
   await tab.locator('.health', { hasText: 'ready' }).waitFor();
-  t.same(await page.context().cookies(), []);
+  t.strictSame(await page.context().cookies(), []);
   await tab.close();
 });
 
@@ -430,8 +430,8 @@ t.test('the theme follows the system and the switch; the dashboard contacts no o
   await waitForTheme('dark');
   await page.getByRole('button', { name: 'Light', exact: true }).click();
   await waitForTheme('light');
-  t.same(foreign, []);
-  t.same(errors, []);
+  t.strictSame(foreign, []);
+  t.strictSame(errors, []);
 });
 
 t.test('by keyboard: every button of the dashboard has a name', async (t) => {
@@ -455,6 +455,6 @@ t.test('by keyboard: every button of the dashboard has a name', async (t) => {
           )
           .map((control) => control.outerHTML),
       );
-    t.same(nameless, [], view);
+    t.strictSame(nameless, [], view);
   }
 });

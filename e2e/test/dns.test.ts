@@ -58,12 +58,12 @@ t.test('Services have A, SRV and PTR records', async (t) => {
   await kubectl('wait', '--for=condition=Ready', 'pod/echo-0', '--timeout=60s');
   const clusterIp = await kubectl('get', 'service', 'echo', '-o=jsonpath={.spec.clusterIP}');
   const podIp = await kubectl('get', 'pod', 'echo-0', '-o=jsonpath={.status.podIP}');
-  t.same(await dns.resolve4(fullName('echo')), [clusterIp]);
-  t.same(await dns.resolve4(fullName('other')), [clusterIp]);
+  t.strictSame(await dns.resolve4(fullName('echo')), [clusterIp]);
+  t.strictSame(await dns.resolve4(fullName('other')), [clusterIp]);
   const headlessIps = await until('the endpoint is there', () => dns.resolve4(fullName('each')), waitOptions);
-  t.same(headlessIps, [podIp]);
+  t.strictSame(headlessIps, [podIp]);
   t.match(await dns.resolveSrv(`_http._tcp.${fullName('echo')}`), [{ name: fullName('echo'), port: 8080 }]);
-  t.same(await dns.reverse(clusterIp), [fullName('echo')]);
+  t.strictSame(await dns.reverse(clusterIp), [fullName('echo')]);
   await t.rejects(dns.resolve4(fullName('nobody')), { code: 'ENOTFOUND' });
   await t.rejects(dns.resolve6(fullName('echo')), { code: 'ENODATA' });
 });

@@ -33,5 +33,5 @@ t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (
   }
   // On a busy machine, this client can pause for so long that the server is right to stop.
   t.ok(failedAfterMs >= quietMs / 2, `no request fails soon after an answer (${failedAfterMs} ms)`);
-  t.same(await exited, [0, null]);
+  t.strictSame(await exited, [0, null]);
 });

@@ -93,7 +93,7 @@ const commandLine = (line: string): Command => ({ args: line.split(' ') });
 async function assertSameResults(t: Tap, commands: readonly Command[]): Promise<void> {
   for (const command of commands) {
     const [kubelab, etcd] = await Promise.all(stores.map((store) => runCommand(store, command)));
-    t.same(
+    t.strictSame(
       kubelab,
       etcd,
       `etcdctl ${command.args.join(' ').slice(0, 100)} ${(command.input ?? '').slice(0, 60)}`,
@@ -101,7 +101,7 @@ async function assertSameResults(t: Tap, commands: readonly Command[]): Promise<
   }
 }
 
-type Tap = Pick<typeof t, 'same'>;
+type Tap = Pick<typeof t, 'strictSame'>;
 
 t.test('keys', async (t) => {
   const puts = ['a 1', 'b 2', 'c 3', 'dir/a x', 'dir/b y', 'dir/c z', 'dir0 not'].map((line) =>

@@ -218,6 +218,6 @@ t.test(
     t.match(await page.locator('.term-definition').textContent(), /\w+ \w+/);
     const other = await visit(`${site.url}#/?moment=damaged`);
     t.match(await other.getByRole('alert').textContent(), /link/);
-    t.same(errors, []);
+    t.strictSame(errors, []);
   },
 );

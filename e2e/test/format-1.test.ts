@@ -42,7 +42,7 @@ for (const [folder, backend] of [
       const { header, count }: { header: { revision: number }; count: number } = JSON.parse(
         await etcdctl('get', 'key/', '--prefix', '-w', 'json'),
       );
-      t.same({ revision: header.revision, count }, { revision, count: 24 }, start);
+      t.strictSame({ revision: header.revision, count }, { revision, count: 24 }, start);
       t.equal(await etcdctl('get', 'key/7', '--print-value-only'), 'value-7\n');
       t.equal(await etcdctl('get', 'count', '--rev=10', '--print-value-only'), '8\n', 'history is kept');
       t.match(await etcdctl('role', 'get', 'reads'), /KV Read:\s+\[key\/, key0\)/);

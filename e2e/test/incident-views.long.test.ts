@@ -52,7 +52,7 @@ t.test('the incident is listed, printed and saved', async (t) => {
   t.equal(steps.find(({ kind }) => kind === 'raft.elected')?.instance, newLeaderLine.split(' ')[0]);
   t.match(await cluster.kubelab('incidents'), new RegExp(`^${id} .*etcd-raft`, 'm'));
   const report = await cluster.kubelab('incidents', id, '--all');
-  t.same(
+  t.strictSame(
     steps.filter(({ text }) => !report.includes(text)),
     [],
     'no step is missing',
@@ -85,7 +85,7 @@ t.test('the dashboard shows the timeline, step links, a download and new inciden
   await page.waitForSelector('.story-step');
   await cluster.kubelab('stop', 'dns-0');
   await page.waitForSelector('.story-facts >> text=dns-0 is down');
-  t.same([dashboard.errors, dashboard.foreign], [[], []]);
+  t.strictSame([dashboard.errors, dashboard.foreign], [[], []]);
 });
 
 t.test('without history-0, `kill` still reports, and `incidents` says what is wrong', async (t) => {

@@ -47,7 +47,7 @@ for (const [index, { title, find }] of victims.entries()) {
   t.test(`kill -9 of ${title}: writes and requests go on, nothing acknowledged is lost`, async (t) => {
     const name = await find();
     const outcome = await underLoad(cluster, `victim-${index}`, () => kill(cluster, name));
-    t.same(outcome.lost, []);
+    t.strictSame(outcome.lost, []);
     t.comment(
       `${name}: writes back after ${Math.round(outcome.writeOutageMs)} ms, requests after ${Math.round(outcome.requestOutageMs)} ms`,
     );
@@ -102,12 +102,15 @@ t.test('pods survive the kill of their kubelet, which finds them again', async (
   await sleep(2_000);
   const after = await kubectl.json('get', 'pods', '-l', 'app=echo');
   const restarts = after.items().map((pod) => Number(pod.at('status.containerStatuses.0.restartCount')));
-  t.same(
+  t.strictSame(
     restarts,
     restarts.map(() => 0),
     'no container was started again',
   );
-  t.same(new Set((await readyPods(kubectl)).map((pod) => pod.uid)), new Set(before.map((pod) => pod.uid)));
+  t.strictSame(
+    new Set((await readyPods(kubectl)).map((pod) => pod.uid)),
+    new Set(before.map((pod) => pod.uid)),
+  );
 });
 
 t.test('a killed process of a pod is started again', async (t) => {
@@ -145,7 +148,7 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
   });
   const incident = await waitForIncident(cluster, node);
   lostNodeIncident = incident.id;
-  t.same(mainChainOf(incident), nodeChain, 'the incident has each step');
+  t.strictSame(mainChainOf(incident), nodeChain, 'the incident has each step');
   const history = await cluster.kubelab('trace', 'deployment/echo');
   t.notMatch(history, /not traced/, 'each revision of the Deployment has a reason');
   await cluster.kubelab('start', node, '--whole-node');
@@ -176,5 +179,5 @@ t.test('an external kill -9 becomes an incident, and all incidents survive a clu
   await cluster.down();
   await cluster.up();
   await untilPods(cluster.kubectl(), 3);
-  t.same(await retained(), before);
+  t.strictSame(await retained(), before);
 });

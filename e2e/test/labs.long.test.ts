@@ -35,7 +35,7 @@ t.test('the labs are listed with their purpose', async (t) => {
   const labs: { name: string; title: string; goal: string; look: string[]; steps: string[] }[] = JSON.parse(
     await cluster.kubelab('scenario', 'list', '-o', 'json'),
   );
-  t.same(
+  t.strictSame(
     labs.map(({ name }) => name),
     [...processOnlyLabs, ...simulatedLabs, ...outageLabs, 'moving-disk'].sort(),
   );

@@ -46,7 +46,7 @@ t.test('the cluster stops with the process that it is bound to, and frees its po
   owner.kill('SIGKILL');
   // Start again immediately, like the second attempt of a killed test.
   await second.up();
-  t.same(pids.filter(isAlive), [], 'no component and no pod of the first cluster is left');
+  t.strictSame(pids.filter(isAlive), [], 'no component and no pod of the first cluster is left');
   t.notOk(existsSync(join(first.dataDirectory, 'supervisor.pid')), 'the supervisor shut down cleanly');
   await until(
     'the new cluster is ready',

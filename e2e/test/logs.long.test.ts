@@ -72,7 +72,7 @@ t.test('--follow loses and repeats nothing when history-0 is killed', async (t) 
   const before = printed().length;
   await until('--follow prints again', async () => printed().length > before + 10, waitOptions);
   await follower.interrupt();
-  t.same(
+  t.strictSame(
     printed(),
     printed().map((_line, at) => String(at + 1)),
   );
@@ -105,7 +105,7 @@ t.test('the dashboard shows, searches and follows lines, and selects a period', 
   await open(`#/logs?traceId=${traceId}`);
   await page.locator('.l-trace').click();
   t.match(page.url(), `#/traces/${traceId}`);
-  t.same(errors, []);
+  t.strictSame(errors, []);
 });
 
 t.test('Prometheus has accepted the configuration, and scrapes every target', async (t) => {

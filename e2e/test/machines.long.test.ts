@@ -75,7 +75,7 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
   t.match(await runExample(lab), 'echo-');
   t.equal(await runInside('sysctl', '-n', 'net.ipv4.ip_forward'), '0\n');
   t.notMatch(await runInside('ip', '-o', 'link'), 'kl-');
-  t.same(
+  t.strictSame(
     readdirSync(join(data, 'proof')).filter((name) => !name.startsWith('lock.')),
     ['outcomes.json'],
   );
@@ -131,5 +131,5 @@ privilegedTest('doctor answers where control groups are not mounted, and leaves 
   t.match(stdout, /^ok +containers +run with /);
   t.match(stdout, /^no +limits .*\n +-> CPU limits take effect when \/sys\/fs\/cgroup is mounted/m);
   t.match(stdout, /^no +pod addresses .*\n +-> forwarding .*ip_forward=1/m);
-  t.same(readdirSync(directory), []);
+  t.strictSame(readdirSync(directory), []);
 });

@@ -229,7 +229,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   );
   const pids = components.map(({ pid }) => String(pid));
   const before = processes();
-  t.same(
+  t.strictSame(
     pids.filter((pid) => !before.includes(pid)),
     [],
     '`kubelab status` reports host PIDs',
@@ -249,5 +249,5 @@ t.test('an ordinary user can run real containers', async (t) => {
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');
   t.equal((await kubelab('down', '--wipe')).code, 0);
   t.notOk(existsSync(data), 'files of other users are deleted too');
-  t.same(processes(), []);
+  t.strictSame(processes(), []);
 });

@@ -137,11 +137,11 @@ t.test('the replacement components roll out a Deployment with a local volume, in
     const { parentSpanId, attributes } = spans.find((span) => span.name === name) ?? {};
     return [spans.find(({ spanId }) => spanId === parentSpanId)?.instance, attributes?.['enduser.id']];
   };
-  t.same(causeOf('POST pods'), [
+  t.strictSame(causeOf('POST pods'), [
     'controller-manager-2',
     'system:serviceaccount:kube-system:replicaset-controller',
   ]);
-  t.same(causeOf('POST pods/binding'), ['scheduler-2', 'system:kube-scheduler']);
+  t.strictSame(causeOf('POST pods/binding'), ['scheduler-2', 'system:kube-scheduler']);
   const [pod] = (await kubectl.json('get', 'pods', '-l', 'app=web')).items();
   t.match(
     (await cluster.kubelabResult('why', String(pod?.at('metadata.name')))).stderr,

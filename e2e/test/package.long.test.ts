@@ -36,7 +36,7 @@ async function installInNewProject(t: Test, name: string, source: string): Promi
   writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n');
   await npm(project, 'install', '--no-audit', '--no-fund', '--allow-git=root', source);
   const packages = readdirSync(join(project, 'node_modules')).filter((entry) => !entry.startsWith('.'));
-  t.same(packages, ['kubelab'], 'the package has no dependencies');
+  t.strictSame(packages, ['kubelab'], 'the package has no dependencies');
   return project;
 }
 

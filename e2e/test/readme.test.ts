@@ -9,7 +9,7 @@ t.test('the tested commands match the README and the tour in the manual exactly'
     .map((page) => readFileSync(join(root, page), 'utf8'))
     .join('');
   const lines = [...readme.matchAll(/^```sh\n(.*?)\n```$/gms)].flatMap(([, block = '']) => block.split('\n'));
-  t.same(
+  t.strictSame(
     lines.map((line) => line.replace(/ +# .*/, '')),
     readmeSteps.map(({ command }) => command),
   );

@@ -68,7 +68,7 @@ t.test('the default roles and bindings are those of Kubernetes, except kubelab:*
     const missingFrom = (from: Set<string>, other: Set<string>) =>
       [...other].filter((fact) => !from.has(fact));
     t.ok(upstreamFacts.size > 0);
-    t.same(
+    t.strictSame(
       { missing: missingFrom(kubelabFacts, upstreamFacts), extra: missingFrom(upstreamFacts, kubelabFacts) },
       { missing: [], extra: [] },
       name,

@@ -159,7 +159,11 @@ t.test('logs, exec and attach', async (t) => {
     const env = { KUBECONFIG: cluster.kubeconfig, KUBECTL_REMOTE_COMMAND_WEBSOCKETS: webSockets };
     const command = ['exec', '-i', 'real', '--', 'sh', '-c', 'cat; echo failed >&2; exit 3'];
     const { code, stdout, stderr } = await run(kubectl.path, command, { env, input });
-    t.same([code, stdout === input, stderr.split('\n')[0]], [3, true, 'failed'], `WebSocket: ${webSockets}`);
+    t.strictSame(
+      [code, stdout === input, stderr.split('\n')[0]],
+      [3, true, 'failed'],
+      `WebSocket: ${webSockets}`,
+    );
   }
   const inTerminal = `${kubectl.path} --kubeconfig ${cluster.kubeconfig} exec -it real -- sh -c 'until stty size | grep 31; do sleep 0.1; done'`;
   t.match(await mustRun('script', ['-qec', `stty rows 31 cols 91; ${inTerminal}`, '/dev/null']), '31 91');

@@ -66,8 +66,8 @@ t.test(
     await untilPods(kubectl, 3);
     await cluster.kubelab('remove', 'node-2');
     const members = await namesOfKind('etcd-raft');
-    t.same([members.length, members.filter((name) => leaving.includes(name))], [3, []]);
-    t.same([...(await namesOf(kubectl, 'nodes'))], ['node-3', 'node-4']);
+    t.strictSame([members.length, members.filter((name) => leaving.includes(name))], [3, []]);
+    t.strictSame([...(await namesOf(kubectl, 'nodes'))], ['node-3', 'node-4']);
     await untilPods(kubectl, 3);
     t.equal(await finalVerdictState(), 'clean');
 
@@ -90,7 +90,7 @@ t.test(
     await cluster.kubelab('restore', fileOf('backup.tar'), '--yes');
     await cluster.untilReady();
     const stored = await namesOf(kubectl, 'configmaps');
-    t.same(
+    t.strictSame(
       acknowledged.filter((name) => !stored.has(name)),
       [],
     );
@@ -135,9 +135,9 @@ t.test(
       async () => !/ is (leaving|joining|being)/.test(await status()),
       waitOptions,
     );
-    t.same([...(await namesOf(kubectl, 'nodes'))], [node === 'node-3' ? 'node-4' : 'node-3']);
+    t.strictSame([...(await namesOf(kubectl, 'nodes'))], [node === 'node-3' ? 'node-4' : 'node-3']);
     const counts = await Promise.all(['etcd-raft', 'apiserver', 'dns'].map(namesOfKind));
-    t.same(
+    t.strictSame(
       counts.map((names) => names.length),
       [3, 1, 2],
     );

@@ -68,7 +68,7 @@ t.test('the scheduler decides, explains, and continues after a kill', { timeout:
   const [record] = kubeJson({ items: JSON.parse(refused.stdout) }).items();
   t.equal(record?.at('outcome'), 'unschedulable');
   t.equal(record?.at('refused.0.plugin'), 'NodeAffinity');
-  t.same(
+  t.strictSame(
     new Set([record?.at('refused.0.nodes.0'), record?.at('refused.0.nodes.1')]),
     new Set(['node-1', 'node-2']),
   );

@@ -69,7 +69,7 @@ t.test('Chromium', async (t) => {
   await page.locator('.plane').waitFor();
   const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
   t.ok(bytes <= firstViewBytesMax, `the first view loads ${bytes} bytes`);
-  t.same(
+  t.strictSame(
     site.requests.filter(({ url }) => /\/(texts|patterns|part)-[\w-]*[0-9a-f]{8}\./.test(url)),
     [],
     'the start needs none of the parts that load on demand',
@@ -100,8 +100,8 @@ t.test('Chromium', async (t) => {
   await page.evaluate(`location.hash = '#/?moment=${moment.slice(0, -20)}'`);
   await page.getByText('This link is damaged').waitFor();
   t.equal(await page.evaluate(storedMoment), rewound, 'a damaged link leaves the work alone');
-  t.same(problems, []);
-  t.same(
+  t.strictSame(problems, []);
+  t.strictSame(
     site.requests.filter((request) => request.bytes === 0),
     [],
   );

@@ -46,18 +46,18 @@ t.test('a change selects the tests that can reach it', async (t) => {
   const select = (path: string) => testsForChange(new FileGraph(root, [path]), [path]);
   const [add, samples] = ['add', 'samples'].map((name) => `packages/sums/test/${name}.test.ts`);
   const [program, up] = ['services/shop/test/program.test.ts', 'e2e/test/up.test.ts'];
-  t.same(select('packages/sums/src/add.ts'), {
+  t.strictSame(select('packages/sums/src/add.ts'), {
     near: [add, program],
     clusters: [up],
     long: ['services/shop/test/load.long.test.ts'],
     steps: ['check', 'test', 'long', 'swarm'],
   });
-  t.same(select('packages/sums/src/types.ts').near, [], 'types are left to the compiler');
-  t.same(select('packages/sums/src/gone.ts').near, [samples], 'a deleted file');
-  t.same(select('packages/sums/test/samples/new.txt').near, [samples], 'a file in a folder of samples');
-  t.same(select('services/shop/table.json').near, [program], 'data that no file names');
-  t.same(select(up).near, [up], 'a test of a cluster itself');
-  t.same(select('tsconfig.base.json').near, [up, add, samples, program], 'common settings');
+  t.strictSame(select('packages/sums/src/types.ts').near, [], 'types are left to the compiler');
+  t.strictSame(select('packages/sums/src/gone.ts').near, [samples], 'a deleted file');
+  t.strictSame(select('packages/sums/test/samples/new.txt').near, [samples], 'a file in a folder of samples');
+  t.strictSame(select('services/shop/table.json').near, [program], 'data that no file names');
+  t.strictSame(select(up).near, [up], 'a test of a cluster itself');
+  t.strictSame(select('tsconfig.base.json').near, [up, add, samples, program], 'common settings');
 });
 
 t.test('changes include new files, and both names of a moved file', async (t) => {
@@ -66,7 +66,7 @@ t.test('changes include new files, and both names of a moved file', async (t) =>
     git mv old moved`;
   await mustRun('sh', ['-ec', script], { cwd });
   writeFileSync(join(cwd, 'né w'), '');
-  t.same(changedFiles(cwd, 'HEAD'), ['moved', 'old', 'né w']);
+  t.strictSame(changedFiles(cwd, 'HEAD'), ['moved', 'old', 'né w']);
   t.throws(() => changedFiles(cwd, 'typo'), /cannot list the changes since typo/);
 });
 

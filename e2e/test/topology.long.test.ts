@@ -44,7 +44,7 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
       },
       { timeoutMs: waitTimeoutMs },
     );
-    t.same(await overflowingElements(parts), [], `${screen.width} pixels`);
+    t.strictSame(await overflowingElements(parts), [], `${screen.width} pixels`);
   }
   await page.setViewportSize({ width: 1440, height: 900 });
 });
@@ -65,7 +65,11 @@ t.test(
     await incidentLink.first().waitFor();
     const texts = (await lines.allTextContents()).reverse();
     const terms = texts.flatMap((text) => /in term (\d+)/.exec(text)?.[1] ?? []);
-    t.same(terms, [...new Set(terms)], 'a busy machine may need another election, but each is listed once');
+    t.strictSame(
+      terms,
+      [...new Set(terms)],
+      'a busy machine may need another election, but each is listed once',
+    );
     const failureIndex = texts.findIndex((text) =>
       new RegExp(`${before} (is down|is not responding)`).test(text),
     );
@@ -193,8 +197,8 @@ t.test('the details of a failing pod show the reason', async (t) => {
   await page.locator('.pod-failed[aria-label^=failing]').click();
   t.match(await page.locator('.pod-findings li').first().textContent(), /^Error .*exit code 3/);
   await page.locator('.pod-last-lines', { hasText: 'no database' }).waitFor();
-  t.same((await page.getByRole('tab').allTextContents()).slice(0, 2), ['Status', 'YAML']);
-  t.same(errors, []);
+  t.strictSame((await page.getByRole('tab').allTextContents()).slice(0, 2), ['Status', 'YAML']);
+  t.strictSame(errors, []);
 });
 
 t.test('a click on a pod offers its faults', async (t) => {

@@ -60,7 +60,7 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   const { roots, orphans } = joinTrace(spans);
   t.equal(roots.length, 1, 'one root');
   const shown = orphans.map(({ span }) => `${span.name} of ${span.instance}`);
-  t.same(shown, [], 'every span has its parent');
+  t.strictSame(shown, [], 'every span has its parent');
   const byId = new Map(spans.map((span) => [span.spanId, span]));
   for (const span of spans) {
     const parent = byId.get(span.parentSpanId);
@@ -93,7 +93,7 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   }
   const components = new Set(spans.map(({ component }) => component));
   const all = ['apiserver', 'controller-manager', 'etcd-raft', 'kube-proxy', 'kubelet', 'scheduler'];
-  t.same(
+  t.strictSame(
     all.filter((name) => !components.has(name)),
     [],
     'every kind of component has a span',
@@ -243,7 +243,7 @@ t.test('no message shows a token or a key, not even during a backup', { timeout:
   for (const text of ['default/token', 'tokenreviews', 'secrets/default/keys', 'backup.snapshot', 'the-end'])
     await waitForOutput(text);
   const parts = [token, key].flatMap((secret) => [secret, btoa(secret)].map((form) => form.slice(60, 80)));
-  t.same(
+  t.strictSame(
     parts.filter((part) => tracing.output().stdout.includes(part)),
     [],
   );

@@ -26,7 +26,7 @@ const auditLines = () =>
 
 t.test('fields keep their managers, and components use the field manager names of Kubernetes', async (t) => {
   const pod = await kubectl('get', '--raw', '/api/v1/namespaces/default/pods/db-0');
-  t.same(
+  t.strictSame(
     new Set(pod.match(/(?<="manager":")[^"]+/g)),
     new Set(['kube-controller-manager', 'kube-scheduler', 'kubelet']),
   );
@@ -59,7 +59,7 @@ async function expectNoRollout(t: Test, generation: number): Promise<void> {
     );
   }
   await sleep(1_000);
-  t.same((await read('pods,replicasets,controllerrevisions', '.items[*].metadata.name')).split(' '), [
+  t.strictSame((await read('pods,replicasets,controllerrevisions', '.items[*].metadata.name')).split(' '), [
     'agent-sthqw',
     'agent-w7qhs',
     'db-0',
@@ -74,7 +74,7 @@ async function expectNoRollout(t: Test, generation: number): Promise<void> {
     'db-hrpmthhrth',
   ]);
   t.equal(await read('pods', '..restartCount'), '0 0 0 0 0 0');
-  t.same(
+  t.strictSame(
     auditLines().filter((line) => /"verb":"(create|delete)".*"resource":"pods"/.test(line)),
     [],
   );

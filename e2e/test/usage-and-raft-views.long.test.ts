@@ -70,7 +70,7 @@ t.test('components have their charts, and all charts follow the keyboard and the
   await page.waitForURL(/sinceMs=/);
   const query = new URLSearchParams(page.url().split('?')[1]);
   t.equal(Math.round((Number(query.get('untilMs')) - Number(query.get('sinceMs'))) / 60_000), 6);
-  t.same(errors, []);
+  t.strictSame(errors, []);
 });
 
 t.test('the history has the limits that the options set', waitOptions, async (t) => {
@@ -118,5 +118,5 @@ t.test('a lab shows its question, Continue and its view without scrolling', wait
   await lab.getByText('The Raft leader is killed while').waitFor();
   await page.keyboard.press('PageDown');
   await parts.question.waitFor();
-  t.same(errors, []);
+  t.strictSame(errors, []);
 });

@@ -75,7 +75,7 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   const isFree = async () =>
     (await kubectl.json('get', 'node', 'node-2')).at('status.volumesInUse') === undefined;
   await until('the old node has released the disk', isFree, waitOptions);
-  t.same(
+  t.strictSame(
     writers().map((line) => line.split(' ')[0]),
     ['node-2', 'node-1'],
   );

@@ -19,13 +19,13 @@ const parse = (line: string) => new Arguments(line.split(' '), flags, 'advice');
 t.test("kubectl's spellings of arguments are accepted", async (t) => {
   for (const spelling of ['-o yaml', '-oyaml', '-o=yaml', '--output yaml', '--output=yaml', '-itoyaml']) {
     const args = parse(`pods ${spelling} web`);
-    t.same([args.text('output'), args.words], ['yaml', ['pods', 'web']], spelling);
+    t.strictSame([args.text('output'), args.words], ['yaml', ['pods', 'web']], spelling);
   }
   const args = parse('-it - --wait=false --env A=1 --env=B=2 --timeout 1m30s -- sh -c --wait');
-  t.same([args.has('stdin'), args.has('tty'), args.has('wait')], [true, true, false]);
-  t.same(args.all('env'), ['A=1', 'B=2']);
+  t.strictSame([args.has('stdin'), args.has('tty'), args.has('wait')], [true, true, false]);
+  t.strictSame(args.all('env'), ['A=1', 'B=2']);
   t.equal(args.durationMs('timeout'), 90_000);
-  t.same([args.words, args.command], [['-'], ['sh', '-c', '--wait']]);
+  t.strictSame([args.words, args.command], [['-'], ['sh', '-c', '--wait']]);
 });
 
 t.test('for invalid arguments, the error says what is valid', async (t) => {
@@ -50,7 +50,7 @@ t.test('describe shows only the sizes of the values of a Secret', async (t) => {
 });
 
 t.test('describe turns the names of fields into titles, but not other keys', async (t) => {
-  t.same(aligned(fieldLines({ baseUrl: 'a', 'a.b/c': 1, ports: [{ podIP: 'b' }] })), [
+  t.strictSame(aligned(fieldLines({ baseUrl: 'a', 'a.b/c': 1, ports: [{ podIP: 'b' }] })), [
     'a.b/c:     1',
     'Base URL:  a',
     'Ports:',
@@ -59,7 +59,7 @@ t.test('describe turns the names of fields into titles, but not other keys', asy
 });
 
 t.test('columns are as wide as their widest cell', async (t) => {
-  t.same(
+  t.strictSame(
     columns([
       ['NAME', 'AGE'],
       ['longer', '1s'],

@@ -67,7 +67,7 @@ t.test(
   async (t) => {
     const { client, create } = await setUp(t, {});
     const definitions = client.for<CustomResourceDefinition>(crdKind);
-    t.same((await definitions.list()).items, []);
+    t.strictSame((await definitions.list()).items, []);
     const older = JSON.parse(JSON.stringify(faultDefinition));
     older.spec.versions[0].schema.openAPIV3Schema.properties.spec.properties.kind.enum = ['kill'];
     await definitions.create(older);

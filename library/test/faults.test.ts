@@ -46,7 +46,7 @@ t.test('faults in a cluster of startCluster()', async (t) => {
     await create('stays');
     await cluster.heal();
     await eventually(() => added.includes('stays'));
-    t.same(added, ['lost', 'stays']);
+    t.strictSame(added, ['lost', 'stays']);
   });
 
   await t.test('a fault ends after its duration', async (t) => {
@@ -125,7 +125,7 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
   const data = randomBytes(600_000);
   socket.end(data);
   t.ok((await received).subarray(2).equals(data), 'a delay loses no bytes and keeps their order');
-  t.same([reverse.hits, delay.hits], [0, 1]);
+  t.strictSame([reverse.hits, delay.hits], [0, 1]);
   await reverse.heal();
 
   const udp = createSocket('udp4').bind(0, localAddress);

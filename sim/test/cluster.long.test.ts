@@ -9,12 +9,12 @@ const minutes = 1;
 t.test('a cluster under faults keeps its invariants, converges, and replays identically', async (t) => {
   const first = await runClusterSeed({ seed: 2, minutes });
   if (first.violation !== undefined) t.comment(first.story.join('\n'));
-  t.same(first.violation, undefined, 'every property holds');
+  t.strictSame(first.violation, undefined, 'every property holds');
   const { faults, clients } = first.schedule;
   t.ok(faults.length > 0 && clients.length > 0, 'the schedule has faults and clients');
   const lines: string[] = [];
   const again = await runClusterSeed({ seed: 2, minutes, record: (text) => void lines.push(text) });
-  t.same([again.hash, again.story], [first.hash, first.story], 'a recorded replay is identical');
+  t.strictSame([again.hash, again.story], [first.hash, first.story], 'a recorded replay is identical');
   checkRecording(t, lines.join(''), faults.length);
 });
 
@@ -31,7 +31,7 @@ function checkRecording(t: Test, text: string, faultCount: number): void {
   const active = entries.flatMap((entry) =>
     'status' in entry ? entry.status.filter(({ role }) => role === 'active').map(({ kind }) => kind) : [],
   );
-  t.same([...new Set(active)].sort(), ['controller-manager', 'scheduler']);
+  t.strictSame([...new Set(active)].sort(), ['controller-manager', 'scheduler']);
   const senders = new Set(entries.flatMap((entry) => ('message' in entry ? [entry.message.from] : [])));
   for (const name of ['etcd-raft-0', 'apiserver-0', 'scheduler-0', 'node-1']) t.ok(senders.has(name), name);
   const begun = entries.flatMap((entry) =>

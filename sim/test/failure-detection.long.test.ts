@@ -53,7 +53,7 @@ class Scene {
       for (const name of await this.lost()) lost.add(name);
       await this.pass(2);
     }
-    t.same([...lost], []);
+    t.strictSame([...lost], []);
   }
 
   pass(seconds: number): Promise<boolean> {
@@ -98,7 +98,7 @@ t.test('a machine failure is detected within 7 s, without affecting others', asy
   scene.cluster.crash('node-1');
   const seconds = await scene.secondsUntil('node-1 is lost', async () => (await scene.lost()).length > 0);
   t.ok(seconds > 4 && seconds <= 7, `after ${seconds} s`);
-  t.same(await scene.lost(), ['node-1']);
+  t.strictSame(await scene.lost(), ['node-1']);
   scene.cluster.restart('node-1');
   const back = await scene.secondsUntil('node-1 is back', async () => (await scene.lost()).length === 0);
   t.ok(back < 2, `back after ${back} s`);
@@ -129,7 +129,7 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
     begin();
     const seconds = await scene.secondsUntil('node-2 is lost', async () => (await scene.lost()).length > 0);
     t.ok(seconds >= 30 && seconds <= 55, `${what}: after ${seconds} s`);
-    t.same(await scene.lost(), ['node-2']);
+    t.strictSame(await scene.lost(), ['node-2']);
     end();
     await scene.calm();
   }

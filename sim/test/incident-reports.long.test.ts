@@ -25,7 +25,7 @@ function compare(
     step.kind === fact.kind &&
     step.subject === fact.subject &&
     Math.abs(step.timeMs - fact.timeMs) <= slackMs;
-  t.same(
+  t.strictSame(
     steps.filter(
       (step) => witnessed.test(step.kind) && !step.inferred && !facts.some((fact) => isSame(step, fact)),
     ),
@@ -44,7 +44,7 @@ function compare(
       (step) =>
         isSame(step, fact) || (step.inferred && step.kind === fact.kind && step.subject === fact.subject),
     );
-  t.same(
+  t.strictSame(
     facts.filter((fact) => isReportable(fact) && !hasStep(fact)),
     [],
     'no step is missing',
@@ -53,13 +53,13 @@ function compare(
     .map((ms) => scene.simulation.startMs + ms)
     .filter((ms) => ms >= fromMs);
   const elected = new Set(steps.filter(({ kind }) => kind === 'raft.elected').map(({ timeMs }) => timeMs));
-  t.same([...elected].map(Math.round), elections.map(Math.round), 'each election once, at its time');
+  t.strictSame([...elected].map(Math.round), elections.map(Math.round), 'each election once, at its time');
   const early = incidents.flatMap(({ steps: all }) =>
     all.filter(({ number, timeMs, causes }) =>
       causes.some(({ step }) => step >= number || (all[step - 1]?.timeMs ?? 0) > timeMs),
     ),
   );
-  t.same(early, [], 'no step before its cause');
+  t.strictSame(early, [], 'no step before its cause');
 }
 
 const mainChain = ({ steps }: Incident) => steps.filter(({ isMain }) => isMain).map(({ kind }) => kind);
@@ -102,7 +102,7 @@ async function play(
 
 function only(t: Test, incidents: readonly Incident[]): Incident {
   const [incident] = incidents;
-  t.same(
+  t.strictSame(
     incidents.slice(1).map(({ title }) => title),
     [],
     'one failure is one incident',
@@ -115,7 +115,7 @@ for (const seed of seeds)
   await t.test(`seed ${seed}`, async (t) => {
     const scene = await IncidentScene.start(seed);
     const { cluster, simulation } = scene;
-    t.same(await scene.incidents(), [], 'the start of a cluster and a rollout are not incidents');
+    t.strictSame(await scene.incidents(), [], 'the start of a cluster and a rollout are not incidents');
 
     await t.test('the leader crashes', async (t) => {
       const leader = cluster.store.leader() ?? '';
@@ -131,14 +131,14 @@ for (const seed of seeds)
         state: 'recovered',
         open: [`${leader} is down`],
       });
-      t.same(mainChain(incident), ['component.ended', 'raft.leaderLost', ...election]);
+      t.strictSame(mainChain(incident), ['component.ended', 'raft.leaderLost', ...election]);
       t.equal(stepOf(incident, 'raft.elected')?.instance, cluster.store.leader());
-      t.same(
+      t.strictSame(
         incident.steps.filter(({ causes }) => causes.some(({ inferred }) => inferred)),
         [],
         'all causes are recorded',
       );
-      t.same(
+      t.strictSame(
         await play(t, scene, async () => {
           scene.restart(leader);
           await scene.pass(10);
@@ -184,7 +184,7 @@ for (const seed of seeds)
         }),
       );
       t.equal(incident.state, 'recovered');
-      t.same(mainChain(incident), ['component.ended', 'node.missed', ...eviction]);
+      t.strictSame(mainChain(incident), ['component.ended', 'node.missed', ...eviction]);
       t.match(stepOf(incident, 'node.lost')?.wait, {
         setting: '--node-restart-grace-period-ms',
         value: '5 s',
@@ -229,7 +229,7 @@ for (const seed of seeds)
         scene.restart(active);
         await scene.pass(20);
       });
-      t.same(
+      t.strictSame(
         incidents.map(({ title, state }) => `${title}: ${state}`),
         [
           'node-2 stopped responding: resolved',
@@ -239,11 +239,11 @@ for (const seed of seeds)
       );
       const [node, , manager] = incidents;
       if (node === undefined || manager === undefined) return;
-      t.same(mainChain(node), ['component.silent', ...eviction]);
+      t.strictSame(mainChain(node), ['component.silent', ...eviction]);
       t.match(stepOf(node, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
       t.not(stepOf(node, 'pod.evicted')?.instance, active, 'the successor continues the incident');
       t.equal(stepOf(node, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
-      t.same(mainChain(manager), ['component.ended', 'lease.holderLost', 'lease.acquired']);
+      t.strictSame(mainChain(manager), ['component.ended', 'lease.holderLost', 'lease.acquired']);
     });
 
     await t.test('the active scheduler is paused', async (t) => {
@@ -257,7 +257,7 @@ for (const seed of seeds)
           await scene.pass(10);
         }),
       );
-      t.same(mainChain(incident), ['component.silent', 'lease.holderLost', 'lease.acquired']);
+      t.strictSame(mainChain(incident), ['component.silent', 'lease.holderLost', 'lease.acquired']);
       t.match(stepOf(incident, 'lease.holderLost')?.wait, { setting: 'leaseDurationSeconds', value: '15 s' });
       t.equal(stepOf(incident, 'lease.acquired')?.instance, scene.active('scheduler'));
       t.equal(stepOf(incident, 'lease.lost')?.instance, active);
@@ -293,6 +293,6 @@ for (const seed of seeds)
         }),
       );
       t.match(incident, { title: /^apiserver-\d and apiserver-\d went down$/, state: 'resolved' });
-      t.same(mainChain(incident), ['component.ended', 'component.started', 'component.ready']);
+      t.strictSame(mainChain(incident), ['component.ended', 'component.started', 'component.ready']);
     });
   });

@@ -14,7 +14,7 @@ await t.test('a lost quorum and the wait for manual action are reported, but not
     { action: 'kill', role: 'leader', gapMs: 0, lastsMs: 16_000 },
     { action: 'kill', role: 'follower', gapMs: 3_000, lastsMs: 14_000 },
   ]);
-  t.same(disagreements(truth, incidents), []);
+  t.strictSame(disagreements(truth, incidents), []);
   const [first, second] = incidents;
   t.ok(
     (first?.recoveredMs ?? Number.NaN) - (first?.startMs ?? 0) < 1_000,
@@ -38,7 +38,7 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
     { action: 'kill', role: 'node', gapMs: 0, lastsMs: 16_000 },
     { action: 'pause', role: 'leader', gapMs: 7_000, lastsMs: 5_000 },
   ]);
-  t.same(disagreements(truth, incidents), []);
+  t.strictSame(disagreements(truth, incidents), []);
   t.match(incidents, [
     {
       effect: {
@@ -62,7 +62,11 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
     ['faultsShareStory', /^oneStory/m],
   ];
   await trial.scene.pass(10);
-  t.same(disagreements(truth, await trial.retold(incidents, undefined)), [], 'a restart changes no incident');
+  t.strictSame(
+    disagreements(truth, await trial.retold(incidents, undefined)),
+    [],
+    'a restart changes no incident',
+  );
   for (const [bug, check] of noticedBy)
     t.match(disagreements(truth, await trial.retold(incidents, bug)).join('\n'), check, `${bug} is noticed`);
 });

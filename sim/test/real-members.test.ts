@@ -84,5 +84,5 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
     seen.push(...events.map((event) => Buffer.from(event.kv.value).toString()));
     if (seen.length >= 2) break;
   }
-  t.same(seen.slice(0, 2), ['1', '2']);
+  t.strictSame(seen.slice(0, 2), ['1', '2']);
 });

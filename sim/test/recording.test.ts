@@ -7,11 +7,11 @@ t.test('recording does not change a run, and the recording is complete', async (
   const plain = await runSeed({ seed: 10 });
   const recorded = await runSeed({ seed: 10, record: (text) => void lines.push(text) });
   t.equal(recorded.hash, plain.hash);
-  t.same(recorded.story, plain.story);
+  t.strictSame(recorded.story, plain.story);
   const { header, entries } = parseRecording(lines.join(''));
   t.match(header, { source: 'simulation', seed: 10 });
   const notes = entries.flatMap((entry) => ('note' in entry ? [entry.note] : []));
-  t.same(
+  t.strictSame(
     notes,
     plain.story.map((line) => line.replace(/^ *[\d.]+ s {2}/, '')),
     'the timeline, line by line',
@@ -24,7 +24,7 @@ t.test('recording does not change a run, and the recording is complete', async (
   const faults = entries.flatMap((entry) => ('fault' in entry ? [entry.fault] : []));
   const states = (state: string) => faults.filter((fault) => fault.state === state).map(({ id }) => id);
   t.ok(states('active').length > 5);
-  t.same(states('healed').sort(), states('active').sort(), 'each fault ends');
+  t.strictSame(states('healed').sort(), states('active').sort(), 'each fault ends');
   const partition = faults.find(({ fault }) => /partition/.test(JSON.stringify(fault)));
   t.match(partition?.fault, { groups: [[String], [String, String]] }, 'a partition names its sides');
 });

@@ -33,7 +33,7 @@ t.test('a supervisor whose handshake takes 2.4 s does not count as absent', asyn
   const unary = { 'supervisor.status': async () => ({ head: status, payload: noBytes }) };
   void serveWire(contextOf(simulation, address.host), { address, tls, services: [{ unary }] });
   simulation.network.setFaults('command', address.host, { delayMs: 800 });
-  t.same(await outcomeWithin(simulation, 10_000), status);
+  t.strictSame(await outcomeWithin(simulation, 10_000), status);
 });
 
 t.test('a supervisor that does not listen is reported after 2 s', async (t) => {

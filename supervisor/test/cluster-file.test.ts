@@ -15,7 +15,7 @@ t.test('the state of the first release is read, and its file becomes private', a
   const cluster = await readCluster(world, directory);
   t.match(cluster, { port: 26443, nodes: 1, hollowNodes: 0, runtime: 'process', dataDirectory: directory });
   if (cluster !== undefined) await writeCluster(world, cluster);
-  t.same(await readCluster(world, directory), cluster);
+  t.strictSame(await readCluster(world, directory), cluster);
   t.equal(statSync(`${directory}/cluster.json`).mode & 0o777, 0o600);
 });
 

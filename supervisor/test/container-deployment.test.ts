@@ -8,7 +8,7 @@ t.test('in docker compose, only history-0 has the supervisor among its peers', a
   const callers = instancesOf(deployment.topology).filter((instance) =>
     JSON.stringify(peerFlagsOf(deployment, instance)).includes('supervisor=supervisor:'),
   );
-  t.same(
+  t.strictSame(
     callers.map(({ name }) => name),
     ['history-0'],
   );

@@ -31,15 +31,18 @@ t.test(
     const keyVolumes = (services['set-up']?.volumes ?? []).filter((volume) =>
       volume.includes(':/identities/'),
     );
-    t.same(keyVolumes.sort(), [...identities.keys()].map((name) => `pki-${name}:/identities/${name}`).sort());
+    t.strictSame(
+      keyVolumes.sort(),
+      [...identities.keys()].map((name) => `pki-${name}:/identities/${name}`).sort(),
+    );
     for (const [service, { command = [], volumes = [] }] of Object.entries(services)) {
       if (service === 'set-up' || service === 'supervisor') continue;
       const owner = ['kubelab', 'cli'].includes(service) ? 'admin' : service;
       const keys = volumes.filter((volume) => volume.startsWith('pki'));
-      if (!identities.has(owner)) t.same(keys, [], service);
+      if (!identities.has(owner)) t.strictSame(keys, [], service);
       else t.match(keys, [new RegExp(`^pki-${owner}:/(state/)?pki:ro$`)], service);
       const requested = command.flatMap((flag) => /=\/pki\/(.*)$/.exec(flag)?.[1] ?? []);
-      t.same(
+      t.strictSame(
         requested.filter((file) => file !== `${owner}.peers.json` && !identities.get(owner)?.includes(file)),
         [],
         `${service} has its files`,
@@ -51,9 +54,14 @@ t.test(
 t.test('private keys of certificate authorities are only where they are used', async (t) => {
   const holders = (file: string) =>
     [...identityFiles(topology)].filter(([, files]) => files.includes(file)).map(([name]) => name);
-  t.same(holders('ca.key'), ['controller-manager-0', 'controller-manager-1']);
-  t.same(holders('admin.key'), ['admin']);
-  t.same(holders('sa.key'), ['apiserver-0', 'apiserver-1', 'controller-manager-0', 'controller-manager-1']);
+  t.strictSame(holders('ca.key'), ['controller-manager-0', 'controller-manager-1']);
+  t.strictSame(holders('admin.key'), ['admin']);
+  t.strictSame(holders('sa.key'), [
+    'apiserver-0',
+    'apiserver-1',
+    'controller-manager-0',
+    'controller-manager-1',
+  ]);
 });
 
 t.test('ports are published on this machine only, unless another address is given', async (t) => {

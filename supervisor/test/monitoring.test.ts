@@ -15,16 +15,16 @@ t.test(
   async (t) => {
     const config = parse(readText('deploy/monitoring/prometheus.yml'));
     const jobs = prometheusTargets(topologyOf({ nodes: 3, containers: true }));
-    t.same(
+    t.strictSame(
       config.scrape_configs.map((job: { file_sd_configs: object }) => job.file_sd_configs),
       Object.keys(jobs).map((job) => [{ files: [`/pki/${job}.json`] }]),
     );
     const cluster = { port: 6443, nodes: 3, hollowNodes: 0, dataDirectory: '/state', containers: true };
-    t.same(
+    t.strictSame(
       jobs.kubelab?.map(({ labels, targets }) => `${labels.instance} ${labels.component} ${targets}`),
       components(cluster).map(({ name, kind, listen }) => `${name} ${kind} ${listen.host}:${listen.port}`),
     );
-    t.same(jobs['kubelet-resource']?.at(-1), {
+    t.strictSame(jobs['kubelet-resource']?.at(-1), {
       labels: { node: 'node-3', __metrics_path__: '/metrics/resource' },
       targets: ['machine-3:10250'],
     });
@@ -35,12 +35,12 @@ t.test('Loki keeps its data in a volume, reports no usage, and only Grafana reac
   const { services } = parse(readText('docker-compose.yml'), { merge: true, maxAliasCount: -1 });
   const config = parse(readText('deploy/monitoring/loki.yml'));
   const { datasources } = parse(readText('deploy/monitoring/grafana/provisioning/datasources/loki.yml'));
-  t.same(services.loki.profiles, services.grafana.profiles);
+  t.strictSame(services.loki.profiles, services.grafana.profiles);
   t.equal(services.loki.ports, undefined);
   t.ok(services.loki.volumes.includes(`loki:${config.common.path_prefix}`));
   t.equal(datasources[0].url, `http://loki:${config.server.http_listen_port}`);
   t.equal(config.analytics.reporting_enabled, false);
-  t.same(
+  t.strictSame(
     Object.keys(services).filter((name) => services[name].environment?.OTEL_EXPORTER_OTLP_LOGS_ENDPOINT),
     ['history-0'],
     'turning the export on replaces no other container',

@@ -62,14 +62,14 @@ t.test(
         await store.untilSettled();
         await store.pass(3_000);
       }
-      t.same(
+      t.strictSame(
         [store.names, await store.members()],
         [memberNames(1, 3, 4), memberNames(1, 3, 4)],
         `seed ${seed}`,
       );
       const { written, lost } = await finishWriting();
       t.ok(written > 50, `${written} writes`);
-      t.same(lost, []);
+      t.strictSame(lost, []);
     }
   },
 );
@@ -89,11 +89,11 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
     await store.run(store.reconfigurer.accept(change));
     await store.untilSettled();
   }
-  t.same(await store.members(), memberNames(1));
+  t.strictSame(await store.members(), memberNames(1));
   await t.rejects(store.run(store.reconfigurer.accept(remove(1))), /etcd-raft-1 is the last member/);
   await store.run(store.reconfigurer.accept(add));
   await store.untilSettled();
-  t.same(await store.members(), memberNames(0, 1));
+  t.strictSame(await store.members(), memberNames(0, 1));
 });
 
 t.test('a removal waits if a member fails after it was accepted', async (t) => {
@@ -102,10 +102,10 @@ t.test('a removal waits if a member fails after it was accepted', async (t) => {
   store.kill('etcd-raft-1');
   await store.pass(10_000);
   t.match(store.reconfigurer.progress('etcd-raft-0'), { done: false, waitsFor: /would lose quorum/ });
-  t.same(await store.members(), memberNames(0, 1, 2));
+  t.strictSame(await store.members(), memberNames(0, 1, 2));
   await store.run(store.reconfigurer.accept(replace(1)));
   await store.untilSettled();
-  t.same(await store.members(), memberNames(1, 2));
+  t.strictSame(await store.members(), memberNames(1, 2));
 });
 
 t.test('without a quorum, nothing changes', async (t) => {
@@ -121,9 +121,9 @@ t.test('a member that cannot start stays a learner, blocks further joins, and ca
   store.broken.add('etcd-raft-3');
   await store.run(store.reconfigurer.accept(add));
   await store.pass(10_000);
-  t.same(await store.members(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
+  t.strictSame(await store.members(), [...memberNames(0, 1, 2), 'etcd-raft-3?']);
   await t.rejects(store.run(store.reconfigurer.accept(add)), /etcd-raft-3 is still joining/);
   await store.run(store.reconfigurer.accept(remove(3)));
   await store.untilSettled();
-  t.same(await store.members(), memberNames(0, 1, 2));
+  t.strictSame(await store.members(), memberNames(0, 1, 2));
 });

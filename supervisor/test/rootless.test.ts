@@ -27,20 +27,22 @@ t.test('in the user namespace, the user is root and has their ranges from /etc/s
     '1001:300000:10',
     'ann:5:0',
   ];
-  t.same(mappingsOf(subuid.join('\n'), { name: 'ann', id: 1001 }), [
+  t.strictSame(mappingsOf(subuid.join('\n'), { name: 'ann', id: 1001 }), [
     { inside: 0, outside: 1001, count: 1 },
     { inside: 1, outside: 100_000, count: 65_536 },
     { inside: 65_537, outside: 300_000, count: 10 },
   ]);
-  t.same(mappingsOf('', { name: undefined, id: 1001 }), [{ inside: 0, outside: 1001, count: 1 }]);
-  t.same(mappingsOf('undefined:1:1', { name: undefined, id: 1 }), [{ inside: 0, outside: 1, count: 1 }]);
+  t.strictSame(mappingsOf('', { name: undefined, id: 1001 }), [{ inside: 0, outside: 1001, count: 1 }]);
+  t.strictSame(mappingsOf('undefined:1:1', { name: undefined, id: 1 }), [
+    { inside: 0, outside: 1, count: 1 },
+  ]);
 });
 
 t.test('in its user namespace root keeps its ids, except the last of a complete map', async (t) => {
-  t.same(identityMappings('         0          0 4294967295\n'), [
+  t.strictSame(identityMappings('         0          0 4294967295\n'), [
     { inside: 0, outside: 0, count: 4_294_967_294 },
   ]);
-  t.same(identityMappings('   0   1000   1\n   1 100000 65536\n'), [
+  t.strictSame(identityMappings('   0   1000   1\n   1 100000 65536\n'), [
     { inside: 0, outside: 0, count: 1 },
     { inside: 1, outside: 1, count: 65_536 },
   ]);
@@ -62,16 +64,23 @@ t.test('NodePorts and addresses of load balancers are published', async (t) => {
   });
   const addressKeys = (object: Service) => publishedAddresses(object).map(keyOf);
   const port = { port: 80, nodePort: 30_080 };
-  t.same(addressKeys(service({ type: 'NodePort', ports: [port] })), ['127.0.0.1:30080']);
-  t.same(addressKeys(service({ type: 'ClusterIP', ports: [{ port: 80 }] }, [{ ip: '127.160.0.1' }])), []);
+  t.strictSame(addressKeys(service({ type: 'NodePort', ports: [port] })), ['127.0.0.1:30080']);
+  t.strictSame(
+    addressKeys(service({ type: 'ClusterIP', ports: [{ port: 80 }] }, [{ ip: '127.160.0.1' }])),
+    [],
+  );
   const balancer = { type: 'LoadBalancer', ports: [port] };
-  t.same(addressKeys(service(balancer, [{ ip: '127.160.0.1' }])), ['127.0.0.1:30080', '127.160.0.1:80']);
-  t.same(addressKeys(service(balancer, [{ ip: '127.160.0.1', ipMode: 'Proxy' }, { ip: '192.0.2.1' }, {}])), [
+  t.strictSame(addressKeys(service(balancer, [{ ip: '127.160.0.1' }])), [
     '127.0.0.1:30080',
+    '127.160.0.1:80',
   ]);
+  t.strictSame(
+    addressKeys(service(balancer, [{ ip: '127.160.0.1', ipMode: 'Proxy' }, { ip: '192.0.2.1' }, {}])),
+    ['127.0.0.1:30080'],
+  );
   // Cluster DNS has one port number for both protocols.
   const dns = (['UDP', 'TCP', 'SCTP'] as const).map((protocol) => ({ port: 53, nodePort: 30_053, protocol }));
-  t.same(addressKeys(service({ type: 'LoadBalancer', ports: dns }, [{ ip: '127.160.0.1' }])), [
+  t.strictSame(addressKeys(service({ type: 'LoadBalancer', ports: dns }, [{ ip: '127.160.0.1' }])), [
     '127.0.0.1:30053/UDP',
     '127.160.0.1:53/UDP',
     '127.0.0.1:30053',
@@ -146,7 +155,7 @@ t.test('datagrams are forwarded, and each client gets its own responses', async 
     client.send(`client ${at}`, port, '127.0.0.1');
     return String((await response)[0]);
   });
-  t.same(await Promise.all(responses), ['client 0!', 'client 1!']);
+  t.strictSame(await Promise.all(responses), ['client 0!', 'client 1!']);
   const closed = once(outside, 'close');
   close();
   await closed;
@@ -188,7 +197,7 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   );
   await egress.close();
   t.notOk(existsSync(path));
-  t.same(parseAuthority('[2001:db8::1]:443'), { host: '2001:db8::1', port: 443 });
+  t.strictSame(parseAuthority('[2001:db8::1]:443'), { host: '2001:db8::1', port: 443 });
   for (const bad of ['x', 'x:0', 'x:65536', 'a b:1', 'x:1/path', ''])
     t.equal(parseAuthority(bad), undefined, bad);
 });

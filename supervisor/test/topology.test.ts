@@ -13,7 +13,7 @@ t.test('all ports derive from the endpoint port, are distinct and lie within por
 
 t.test('clusters with different ports have different addresses', async (t) => {
   const { node, podCidr, serviceCidr, kubernetesService } = loopbackAddresses(defaultPort);
-  t.same(
+  t.strictSame(
     [node(2), podCidr(2), serviceCidr, kubernetesService],
     ['127.32.0.2', '127.64.2.0/24', '127.96.0.0/16', '127.96.0.1'],
   );
@@ -28,7 +28,7 @@ t.test('clusters with different ports have different addresses', async (t) => {
 t.test('pods with their own namespaces have addresses outside of the loopback network', async (t) => {
   const cluster = { port: defaultPort, nodes: 2, hollowNodes: 0, dataDirectory: '/data' };
   const { node, podCidr, serviceCidr } = networkOf({ ...cluster, runtime: 'namespace' });
-  t.same([node(2), podCidr(2), serviceCidr], ['10.64.2.1', '10.64.2.0/24', '10.96.0.0/16']);
+  t.strictSame([node(2), podCidr(2), serviceCidr], ['10.64.2.1', '10.64.2.0/24', '10.96.0.0/16']);
   t.equal(networkOf(cluster).node(2), '127.32.0.2');
   const argsOf = (runtime: 'process' | 'namespace') =>
     components({ ...cluster, runtime })
@@ -44,7 +44,7 @@ t.test('pods with their own namespaces have addresses outside of the loopback ne
 t.test('components that need the network of the machine get the egress socket', async (t) => {
   const cluster = { port: defaultPort, nodes: 1, hollowNodes: 0, dataDirectory: '/data' };
   const all = components({ ...cluster, runtime: 'namespace', egressSocket: '/data/egress' });
-  t.same(
+  t.strictSame(
     all.filter(({ args }) => args.includes('--egress-socket')).map(({ name }) => name),
     ['cloud-controller-manager-0', 'node-1', 'dns-0', 'dns-1'],
   );

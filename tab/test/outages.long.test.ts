@@ -86,7 +86,7 @@ t.test('an outage ends with its repair, also after a restart of history-0', asyn
     port: 'ongoing',
     image: 'ongoing',
   }))
-    t.same(
+    t.strictSame(
       (await incidentsIn(name)).map((incident) => incident.state),
       [state],
       name,

@@ -87,11 +87,11 @@ t.test('reads, watches and speed changes do not affect the run', async (t) => {
   await page.fetch(...wireCall('chaos-0', 'verdict.start', { clients: 1 }));
   await keepReading(2_000);
   await page.call('pause');
-  t.same(await readEverything(page), [], 'all reads work during a pause');
+  t.strictSame(await readEverything(page), [], 'all reads work during a pause');
   t.equal((await followed).status, 200);
   t.match(watch(), '"phase":"Running"');
   await eventually(() => live().includes('"traffic"') && live().includes('"raft"'));
-  t.same(page.labels, ['POST /api/v1/namespaces/default/pods', ...lines, 'verdict start']);
+  t.strictSame(page.labels, ['POST /api/v1/namespaces/default/pods', ...lines, 'verdict start']);
 
   const moment = await page.call('moment');
   t.ok(moment.length < 800, `the link is short: ${moment.length}`);
@@ -99,7 +99,7 @@ t.test('reads, watches and speed changes do not affect the run', async (t) => {
   t.equal(await other.call('moment'), moment, 'a replay without any view has the same hash');
   t.equal(other.output, page.output);
   t.match(other.phases[0], { type: 'replaying', totalMs: page.elapsedMs });
-  t.same(other.phases.at(-1), { type: 'ready' });
+  t.strictSame(other.phases.at(-1), { type: 'ready' });
 });
 
 t.test('time is paused in a hidden tab, and the dashboard can be read without a store', async (t) => {
@@ -124,7 +124,7 @@ t.test('a lab that waits for the user continues after a reload', async (t) => {
   await eventually(() => events() !== '');
   await page.call('pause');
   const other = openDashboard(t, await page.call('moment'));
-  t.same(await other.call('openStreams'), [{ component: 'chaos-0', method: 'scenario.run', head }]);
+  t.strictSame(await other.call('openStreams'), [{ component: 'chaos-0', method: 'scenario.run', head }]);
   const replayedEvents = other.socket(streamUrl('scenario.run'), head);
   await eventually(() => replayedEvents() !== '');
   t.equal(replayedEvents(), events());
@@ -133,7 +133,7 @@ t.test('a lab that waits for the user continues after a reload', async (t) => {
   const attached = page.socket(streamUrl('scenario.run'), head);
   await eventually(() => attached() !== '');
   t.equal(attached(), events(), 'a worker that outlives the reload repeats the events');
-  t.same(page.labels, other.labels, 'the reload has not stopped the lab');
+  t.strictSame(page.labels, other.labels, 'the reload has not stopped the lab');
 });
 
 t.test('a link of another version says so, and its replay can be stopped', async (t) => {

@@ -29,7 +29,7 @@ t.test('an election advances message by message, and a dropped vote costs a term
   const { delivered, pending } = await run.step('election');
   t.match(delivered, [{ id: next.id }]);
   t.match(pending[0], { from: next.to, kind: 'AppendEntries' });
-  t.same(
+  t.strictSame(
     leaders().map(({ definition }) => definition.name),
     [next.to],
   );
@@ -38,13 +38,13 @@ t.test('an election advances message by message, and a dropped vote costs a term
 
   const rewound = await startRun(3);
   await rewound.replay(decodeMoment(encodeMoment(run.momentAt(before.atUs))));
-  t.same(rewound.moment(), before, 'a rewind reaches the moment before the drop');
+  t.strictSame(rewound.moment(), before, 'a rewind reaches the moment before the drop');
   t.ok(rewound.isPrefixOf(run.moment()));
   t.notOk(rewound.isPrefixOf({ ...run.moment(), seed: before.seed + 1 }));
   t.notOk(rewound.isPrefixOf(run.momentAt(before.atUs - 1)), 'a run cannot go back');
   t.notOk(run.isPrefixOf({ ...run.moment(), inputs: before.inputs }), 'a run cannot forget an input');
   await rewound.replay(run.moment());
-  t.same(rewound.moment(), run.moment(), 'the same inputs lead to the same hash, without steps');
+  t.strictSame(rewound.moment(), run.moment(), 'the same inputs lead to the same hash, without steps');
 });
 
 t.test('a dropped request breaks its connection, and never arrives', async (t) => {
@@ -69,5 +69,5 @@ t.test('an input that is too large for a link is refused', async (t) => {
     run.apply({ type: 'file', name: 'large', text: 'x'.repeat(limits.inputBytesMax) }),
     /512 KiB/,
   );
-  t.same(run.moment(), before);
+  t.strictSame(run.moment(), before);
 });

@@ -22,7 +22,10 @@ t.test('a Deployment responds through its Service', async (t) => {
   t.match(await sh('curl web'), /Welcome to nginx/);
   t.match(await sh('k logs deploy/web | tail -1'), /"GET \/ HTTP\/1.1" 200/);
   t.match(await sh('nslookup web'), /Name:\tweb.default.svc.cluster.local/);
-  t.same(await shell(run, 'curl nope'), { code: 6, output: 'curl: (6) Could not resolve host: nope\n' });
+  t.strictSame(await shell(run, 'curl nope'), {
+    code: 6,
+    output: 'curl: (6) Could not resolve host: nope\n',
+  });
 });
 
 t.test('`kubectl exec` passes input and the exit code, and needs permission', async (t) => {
@@ -83,7 +86,7 @@ t.test('completion offers commands, flags, objects and files', async (t) => {
     'kubelab kill sch': ['scheduler-0', 'scheduler-1'],
   };
   for (const [line, words] of Object.entries(expected))
-    t.same(await runUntilSettled(run, run.shell.complete(line, run.cluster.user.api)), words, line);
+    t.strictSame(await runUntilSettled(run, run.shell.complete(line, run.cluster.user.api)), words, line);
 });
 
 t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", async (t) => {

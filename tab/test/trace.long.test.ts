@@ -68,7 +68,7 @@ t.test('a write can be read in the API, the store, Raft and the watches', async 
     },
     answer: { kind: 'AppendEntriesReply', body: { ok: true } },
   });
-  t.same(
+  t.strictSame(
     all.filter(({ answerTo }) => answerTo !== undefined),
     [],
     'responses are printed with their requests',
@@ -119,7 +119,7 @@ t.test('no message shows a planted secret, in any encoding', async (t) => {
     Buffer.from(word).toString('hex'),
     Buffer.from(word).join(),
   ];
-  t.same(
+  t.strictSame(
     output.split('\n').filter((line) => encodings.some((form) => line.includes(form))),
     [],
   );
@@ -157,11 +157,13 @@ t.test('traces are named after their requests, and can be searched', async (t) =
     );
   };
   const creation = 'create Deployment default/web kubernetes-admin';
-  t.same(await names({ search: 'create deploy/web' }), [`${creation} 409`, `${creation} 201`]);
-  t.same(await names({ search: 'create deploy/web scheduler' }), [`${creation} 201`]);
-  t.same(await names({ search: 'deployment/web', failed: true }), [`${creation} 409`]);
-  t.same(await names({ search: 'pod/bad', failed: true }), ['create Pod default/bad kubernetes-admin 201']);
-  t.same(await names({ search: 'jane' }), ['delete Pod default/user jane 403']);
+  t.strictSame(await names({ search: 'create deploy/web' }), [`${creation} 409`, `${creation} 201`]);
+  t.strictSame(await names({ search: 'create deploy/web scheduler' }), [`${creation} 201`]);
+  t.strictSame(await names({ search: 'deployment/web', failed: true }), [`${creation} 409`]);
+  t.strictSame(await names({ search: 'pod/bad', failed: true }), [
+    'create Pod default/bad kubernetes-admin 201',
+  ]);
+  t.strictSame(await names({ search: 'jane' }), ['delete Pod default/user jane 403']);
 });
 
 t.test('`kubelab status` does not mistake a slow API for an outage', async (t) => {

@@ -73,9 +73,9 @@ t.test('watches and logs are followed, and exec gives a terminal', async (t) => 
   t.match((await startInNamespace('exec', '-it', 'talk', '--', 'tty').printed).join(), /\/dev\/pts\/\d/);
   const gone = startInNamespace('wait', '--for=delete', 'pod/talk');
   writeFileSync(join(cluster.directory, 'go'), '');
-  t.same(await logs.printed, ['first', 'second']);
+  t.strictSame(await logs.printed, ['first', 'second']);
   await startInNamespace('delete', 'pod', 'talk').printed;
-  t.same(await gone.printed, ['pod/talk condition met']);
+  t.strictSame(await gone.printed, ['pod/talk condition met']);
 });
 
 t.test('it reads files and directories, and knows custom kinds', async (t) => {
@@ -132,7 +132,7 @@ t.test('apply removes nulls and dropped keys, whoever applied or changed them', 
     const { code } = await cluster
       .kubectl()
       .result(['apply', '-f', '-', ...flags], configMap(name, '{ a: a, b: b }'));
-    t.same([code, await apply(name, '{ a: a }')], [0, '{"a":"a"}'], name);
+    t.strictSame([code, await apply(name, '{ a: a }')], [0, '{"a":"a"}'], name);
   }
 });
 

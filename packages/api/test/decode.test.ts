@@ -110,7 +110,7 @@ t.test('schema fields that allow several types are decoded by the type of their 
     ],
   ];
   for (const [given, kept, unknownFields] of rows)
-    t.same(decoded(given), { kept, unknownFields }, JSON.stringify(given));
+    t.strictSame(decoded(given), { kept, unknownFields }, JSON.stringify(given));
   t.match(
     apiErrorOf(() => decodeObject(crd, body({ additionalProperties: 'a' }))),
     /boolean or JSON schema expected/,
@@ -126,8 +126,8 @@ t.test('unknown fields are removed, and reported with their paths', async (t) =>
     metadata: { name: 'p', lables: {} },
     spec: { containers: [{ name: 'c', imgae: 'i' }], x: 1 },
   });
-  t.same(unknownFields, ['metadata.lables', 'spec.containers[0].imgae', 'spec.x']);
-  t.same(object, {
+  t.strictSame(unknownFields, ['metadata.lables', 'spec.containers[0].imgae', 'spec.x']);
+  t.strictSame(object, {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p' },
@@ -140,11 +140,15 @@ t.test('null in an optional field means the same as no value', async (t) => {
     metadata: { name: null, labels: { a: null, b: 'c' } },
     spec: null,
   });
-  t.same(object.metadata, { name: '', labels: { a: '', b: 'c' } }, 'null in a map becomes the zero value');
+  t.strictSame(
+    object.metadata,
+    { name: '', labels: { a: '', b: 'c' } },
+    'null in a map becomes the zero value',
+  );
   t.notOk('spec' in object);
   const data = { text: null, other: 'x' };
-  t.same(decodeObject(configMapKind, { data }).object.data, { text: '', other: 'x' });
-  t.same(decodeObject(secretKind, { data: { key: null } }).object.data, { key: '' });
+  t.strictSame(decodeObject(configMapKind, { data }).object.data, { text: '', other: 'x' });
+  t.strictSame(decodeObject(secretKind, { data: { key: null } }).object.data, { key: '' });
   t.match(decodeObject(podKind, { spec: { containers: [null] } }).object.spec, { containers: [{}] });
 });
 
@@ -171,7 +175,7 @@ t.test('every kind has a schema, and is found by each of its names', async (t) =
 t.test('defaults of a pod', async (t) => {
   const probe = { httpGet: { port: 80 } };
   const container = { ports: [{ containerPort: 80 }], readinessProbe: probe };
-  t.same(decodeWithDefaults(podKind, podWith({ volumes: [{ name: 'v' }] }, container)), {
+  t.strictSame(decodeWithDefaults(podKind, podWith({ volumes: [{ name: 'v' }] }, container)), {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: 'p' },
@@ -216,7 +220,7 @@ t.test('applying defaults twice gives the same result', async (t) => {
   ] as const;
   for (const [kind, body] of bodies) {
     const once = decodeWithDefaults(kind, body);
-    t.same(decodeWithDefaults(kind, structuredClone(once)), once, kind.kind);
+    t.strictSame(decodeWithDefaults(kind, structuredClone(once)), once, kind.kind);
   }
 });
 
@@ -274,7 +278,7 @@ t.test('defaults of other kinds', async (t) => {
     internalTrafficPolicy: 'Cluster',
   });
 
-  t.same(decodeWithDefaults(namespaceKind, { metadata: { name: 'n' } }).metadata.labels, {
+  t.strictSame(decodeWithDefaults(namespaceKind, { metadata: { name: 'n' } }).metadata.labels, {
     'kubernetes.io/metadata.name': 'n',
   });
   t.match(decodeWithDefaults(secretKind, { stringData: { a: 'ü' }, data: { a: 'eA==', b: 'eA==' } }), {

@@ -187,7 +187,7 @@ t.test('each kind gets the same defaults as in Kubernetes', async (t) => {
   for (const [name, body, filled] of cases) {
     const object = defaulted(name, body);
     t.match(object, filled, `${name} ${JSON.stringify(body).slice(0, 80)}`);
-    t.same(defaulted(name, object), object, 'applying the defaults again changes nothing');
+    t.strictSame(defaulted(name, object), object, 'applying the defaults again changes nothing');
   }
 });
 

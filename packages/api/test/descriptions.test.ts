@@ -21,7 +21,7 @@ function innerType(type: FieldType): string | undefined {
 t.test('every kind and every list has a description', (t) => {
   const kindSchemas = resources.map((line) => parseResource(line).schema);
   t.ok(kindSchemas.length > 60);
-  t.same(
+  t.strictSame(
     [...kindSchemas, ...typeNames.filter((type) => type.endsWith('List'))].filter(
       (type) => typeDescription(type) === undefined,
     ),
@@ -36,7 +36,7 @@ t.test('every field has a description, unless it occurs only within alpha fields
   for (const type of used)
     for (const field of objectType(type).values())
       if (!isAlphaField(type, field)) used.add(innerType(field.type) ?? type);
-  t.same(
+  t.strictSame(
     fields
       .filter(({ type }) => used.has(type))
       .filter(({ type, field }) => fieldDescription(type, field.name) === undefined)
@@ -57,7 +57,7 @@ t.test('every description belongs to a type or field that exists', (t) => {
       .filter(({ type, field }) => !keys.includes(`${shortType(type)}/${field.name}`))
       .map(({ type, field }) => `${type.endsWith('List') ? '*List' : '*'}/${field.name}`),
   ]);
-  t.same(
+  t.strictSame(
     keys.filter((key) => !(key.startsWith('*') ? sharedKeys : specificKeys).has(key)),
     [],
   );
@@ -65,7 +65,7 @@ t.test('every description belongs to a type or field that exists', (t) => {
 });
 
 t.test('no type or field has two descriptions', (t) => {
-  t.same(
+  t.strictSame(
     keys.filter((key, index) => keys.indexOf(key) !== index),
     [],
   );
@@ -75,7 +75,7 @@ t.test('no type or field has two descriptions', (t) => {
 t.test('a description is short, ends with a full stop and does not begin with the name', (t) => {
   const beginsWithName = (key: string, text: string) =>
     (/[^./]*$/.exec(key)?.[0] ?? '').toLowerCase() === (/^\w*/.exec(text)?.[0] ?? '').toLowerCase();
-  t.same(
+  t.strictSame(
     described.filter(
       ([key, text]) =>
         text.length > 400 || !text.endsWith('.') || text.includes('  ') || beginsWithName(key, text),
@@ -86,7 +86,7 @@ t.test('a description is short, ends with a full stop and does not begin with th
 });
 
 t.test('no field repeats the description of its type, because kubectl prints both', (t) => {
-  t.same(
+  t.strictSame(
     fields
       .filter(({ type, field }) => {
         const inner = innerType(field.type);
@@ -112,7 +112,7 @@ t.test("a field's description mentions its default and its enum values", (t) => 
       .filter(([name, value]) => fieldDescription(type, name)?.includes(String(value)) !== true)
       .map(([name, value]) => `${shortType(type)}.${name}: ${value}`);
   });
-  t.same(missing, []);
+  t.strictSame(missing, []);
   t.end();
 });
 
@@ -131,7 +131,7 @@ t.test('fields with the same name share a description, unless their type has its
 t.test('lines are parsed as documented in texts.ts', (t) => {
   const source =
     '\n@ a.v1\nOne, Two: Both.\n  name: How it is\n      called.\nOne:\n  at: When.\n@ b.v1\nThree: 3.\n';
-  t.same(parseTexts(source), [
+  t.strictSame(parseTexts(source), [
     ['a.v1.One', 'Both.'],
     ['a.v1.Two', 'Both.'],
     ['a.v1.One/name', 'How it is called.'],

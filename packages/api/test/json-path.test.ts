@@ -3,8 +3,8 @@ import { parseJsonPath, parseJsonPathTemplate } from '../src/index.js';
 
 t.test('a path finds fields at any depth, and many branches do not make it slow', async (t) => {
   const object = { a: { a: { a: 1 } }, b: [{ a: 2 }] };
-  t.same(parseJsonPath('..a')?.(object), [object.a, object.a.a, 1, 2]);
-  t.same(parseJsonPath('..a..a')?.(object), [object.a.a, 1, 1]);
+  t.strictSame(parseJsonPath('..a')?.(object), [object.a, object.a.a, 1, 2]);
+  t.strictSame(parseJsonPath('..a..a')?.(object), [object.a.a, 1, 1]);
   let deep: object = { a: 'end' };
   for (let level = 0; level < 90; level += 1) deep = { a: deep };
   const before = process.cpuUsage();
@@ -17,8 +17,8 @@ const value = { a: [{ n: 1 }, { n: 'x' }, { n: 3 }], 'k.y': '<' };
 
 t.test("templates have Kubernetes' slices, unions, ranges and errors", async (t) => {
   const find = (text: string) => parseJsonPathTemplate(text)(value);
-  t.same(find(String.raw`{.a[::2].n}{.a[-1,0].n}{.k\.y}{['k.y']}`), [[1, 3], [3, 1], ['<'], []]);
-  t.same(find('{range .a[:2]}{.n},{end}').flat(), [1, ',', 'x', ',']);
+  t.strictSame(find(String.raw`{.a[::2].n}{.a[-1,0].n}{.k\.y}{['k.y']}`), [[1, 3], [3, 1], ['<'], []]);
+  t.strictSame(find('{range .a[:2]}{.n},{end}').flat(), [1, ',', 'x', ',']);
   t.throws(() => find('{.a[3]}'), /out of bounds: index 3, length 3/);
   t.throws(() => find('{.a[?(@.n==1)]}'), /incompatible types/);
 });
@@ -29,6 +29,6 @@ t.test(
     const found = ['["k.y"]', '.a[?(@.n==x)].n', '.a[?(@.n>1.5)].n', '.a[9]'].map((path) =>
       parseJsonPath(path)?.(value),
     );
-    t.same(found, [['<'], ['x'], [3], []]);
+    t.strictSame(found, [['<'], ['x'], [3], []]);
   },
 );

@@ -36,5 +36,5 @@ t.test('`deepClone` preserves the JSON, even with a `__proto__` field', async (t
 });
 
 t.test('a repeated key is found even with many spaces before its colon', async (t) => {
-  t.same(duplicateFields(`{"a": 1, "a"${' '.repeat(40)}: 2}`), ['a']);
+  t.strictSame(duplicateFields(`{"a": 1, "a"${' '.repeat(40)}: 2}`), ['a']);
 });

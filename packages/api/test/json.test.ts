@@ -28,5 +28,5 @@ t.test('duplicate keys of a body are found in every format', async (t) => {
     ['{"a":12345678901234567890,"a":1}', ['a']],
   ];
   for (const [text, duplicates] of cases)
-    t.same(parseJsonStrictly(new TextEncoder().encode(text)).duplicates, duplicates, text);
+    t.strictSame(parseJsonStrictly(new TextEncoder().encode(text)).duplicates, duplicates, text);
 });

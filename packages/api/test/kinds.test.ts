@@ -39,22 +39,22 @@ t.test(
         continue;
       }
       const { resource, namespaced, schema: root } = kind;
-      t.same(
+      t.strictSame(
         { resource, namespaced, schema: root },
         { resource: published.resource, namespaced: published.namespaced, schema: published.schema },
       );
-      t.same([...kind.verbs].sort(), [...published.verbs].sort(), `verbs of ${published.kind}`);
+      t.strictSame([...kind.verbs].sort(), [...published.verbs].sort(), `verbs of ${published.kind}`);
       for (const sub of kind.subresources) {
         const publishedSubresource = published.subresources.find(({ name }) => name === sub.name);
         const verbs = (publishedSubresource?.verbs ?? []).flatMap((verb) =>
           verb === 'connect' ? connectVerbs(sub.name) : verb,
         );
-        t.same([...sub.verbs].sort(), verbs.sort(), `${published.resource}/${sub.name}`);
+        t.strictSame([...sub.verbs].sort(), verbs.sort(), `${published.resource}/${sub.name}`);
       }
       const hasSubresource = (name: string) =>
         [published, kind].map((resource) => resource.subresources.some((sub) => sub.name === name));
       for (const name of ['status', 'scale'])
-        t.same(hasSubresource(name)[0], hasSubresource(name)[1], `${published.resource}/${name}`);
+        t.strictSame(hasSubresource(name)[0], hasSubresource(name)[1], `${published.resource}/${name}`);
     }
     t.equal(everyKind.length, resources.length - unserved.length);
   },
@@ -88,7 +88,11 @@ t.test('rules exist only for existing types and fields', async (t) => {
       const fallback = defaults[field];
       if (typeof fallback === 'string')
         t.ok(values.includes(fallback), `the default of ${type}.${field} is one of its values`);
-      t.same([...values].sort(), values, `${type}.${field}: the values are sorted, as errors list them`);
+      t.strictSame(
+        [...values].sort(),
+        values,
+        `${type}.${field}: the values are sorted, as errors list them`,
+      );
     }
   }
 });
@@ -124,10 +128,10 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     apiVersion: 'autoscaling/v1',
     spec: { targetCPUUtilizationPercentage: 70, maxReplicas: 3 },
   });
-  t.same(JSON.parse(seen.metadata.annotations?.['autoscaling.alpha.kubernetes.io/metrics'] ?? ''), [
+  t.strictSame(JSON.parse(seen.metadata.annotations?.['autoscaling.alpha.kubernetes.io/metrics'] ?? ''), [
     { type: 'Pods', pods: { metricName: 'rps', targetAverageValue: '5' } },
   ]);
-  t.same(toStored(v1, seen), stored);
+  t.strictSame(toStored(v1, seen), stored);
   const given = decodeWithDefaults(v1, {
     metadata: { name: 'x' },
     spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'D', name: 'd' }, maxReplicas: 3 },
@@ -137,7 +141,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     ...given,
     metadata: { ...given.metadata, annotations: { 'autoscaling.alpha.kubernetes.io/metrics': '{' } },
   };
-  t.same(toStored(v1, withInvalidAnnotation), toStored(v1, given));
+  t.strictSame(toStored(v1, withInvalidAnnotation), toStored(v1, given));
 
   const core = requireKind('', 'v1', 'Event');
   const eventsApiKind = requireKind('events.k8s.io', 'v1', 'Event');
@@ -159,5 +163,5 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     reportingController: 'r',
     reason: 'R',
   });
-  t.same(toStored(eventsApiKind, fromStored(eventsApiKind, event)), event);
+  t.strictSame(toStored(eventsApiKind, fromStored(eventsApiKind, event)), event);
 });

@@ -29,18 +29,18 @@ t.test('a template of an earlier release does not change, nor does its copy in a
   const stored = decodeWithDefaults(deploymentKind, workload());
   const updated = deepClone(stored);
   applyLateRules(deploymentKind, updated, stored);
-  t.same(updated, stored);
+  t.strictSame(updated, stored);
   const set = decodeWithDefaults(replicaSetKind, workload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
   const created = deepClone(set);
   applyLateRules(replicaSetKind, created);
-  t.same(created, set);
+  t.strictSame(created, set);
 });
 
 t.test('an update may keep a stored validation error, but not add one', async (t) => {
   const stored = decodeWithDefaults(deploymentKind, workload({ hostname: 'a.b' }));
-  t.same(validate(deploymentKind, deepClone(stored), stored), []);
+  t.strictSame(validate(deploymentKind, deepClone(stored), stored), []);
   const worse = decodeWithDefaults(deploymentKind, workload({ hostname: 'a.b', subdomain: 'c.d' }));
-  t.same(errorTexts(validate(deploymentKind, worse, stored)), [
+  t.strictSame(errorTexts(validate(deploymentKind, worse, stored)), [
     'spec.template.spec.subdomain: Invalid value: "c.d": must not contain dots',
   ]);
 });

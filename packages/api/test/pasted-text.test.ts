@@ -20,7 +20,7 @@ t.test(
   'block scalars may contain any pasted text, and each document may have a byte order mark',
   async (t) => {
     const [object] = parseManifests(`${head}data:\n  a: |\n    \u00a0b: {{ c }}\n    \`\`\`\n`);
-    t.same(object?.data, { a: '\u00a0b: {{ c }}\n```\n' });
+    t.strictSame(object?.data, { a: '\u00a0b: {{ c }}\n```\n' });
     t.equal(parseManifests(`${head}---\n\ufeff${head}\ufeff---\n${head}`).length, 3);
   },
 );

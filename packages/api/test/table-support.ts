@@ -25,7 +25,7 @@ export function testTables(tables: readonly Table[], atLeast: number): void {
       for (const [part, ...expectedErrors] of rows) {
         const found = findings(kind, body(part));
         if (matchesPrefixes(found, expectedErrors)) t.pass(JSON.stringify(part));
-        else t.same(found, expectedErrors, JSON.stringify(part));
+        else t.strictSame(found, expectedErrors, JSON.stringify(part));
       }
     });
 }

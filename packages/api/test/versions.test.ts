@@ -42,11 +42,11 @@ t.test('each feature names only kinds and fields that exist in its first Kuberne
   const wrong = Object.values(features).flatMap(({ since = 0, kinds = [], fields }) =>
     [...kinds, ...(fields?.split(/\s+/) ?? [])].filter((name) => !(Number(added.get(name)) <= since)),
   );
-  t.same(wrong, []);
+  t.strictSame(wrong, []);
 });
 
 t.test('each new kind belongs to a feature, so that older versions do not serve it', async (t) => {
-  t.same(
+  t.strictSame(
     lateKinds.filter((kind) => featureOf(kind) === undefined),
     [],
   );
@@ -54,22 +54,22 @@ t.test('each new kind belongs to a feature, so that older versions do not serve 
 
 t.test('versions are read as other tools write them', async (t) => {
   for (const text of ['1.36', 'v1.36', '1.36.2', '1.36.x', '1.36\r'])
-    t.same(parseVersion(text), { minor: 36, isStrict: true }, text);
+    t.strictSame(parseVersion(text), { minor: 36, isStrict: true }, text);
   for (const text of ['1.33', `1.${newestVersion.minor + 1}`, '2.36', '36', '', 'latest'])
     t.equal(parseVersion(text), undefined, text);
 });
 
 t.test('features depend on the version, and are not enforced in a lenient version', async (t) => {
   const clusters = [{}, cluster('1.35'), cluster('1.36'), cluster('1.36-lenient')];
-  t.same(
+  t.strictSame(
     clusters.map((each) => hasFeature(each, 'ImageVolume')),
     [false, true, true, true],
   );
-  t.same(
+  t.strictSame(
     clusters.map((each) => hasFeature(each, 'ServiceAccountSecretsColumn')),
     [true, false, false, false],
   );
-  t.same(
+  t.strictSame(
     clusters.map((each) => isEnforced(each, 'StrictIPCIDRValidation')),
     [false, false, true, false],
   );
@@ -84,7 +84,7 @@ t.test('only new objects get the defaults of a later version', async (t) => {
   const stored = decodeWithDefaults(kind, { metadata: { name: 'a' }, spec: { template: { spec } } });
   const [updated, created] = [deepClone(stored), deepClone(stored)];
   applyLateRules(kind, updated, stored, cluster('1.37'));
-  t.same(updated, stored);
+  t.strictSame(updated, stored);
   applyLateRules(kind, created, undefined, cluster('1.37'));
   t.has(created.spec, {
     updateStrategy: { rollingUpdate: { maxUnavailable: 1 } },

@@ -53,25 +53,28 @@ t.test('texts and numbers are parsed by the rules of YAML 1.1, as in kubectl', a
 });
 
 t.test('JSON is valid YAML', async (t) => {
-  t.same(parseYaml('{"a": [1, {"b": "c\\n"}]}'), { a: [1, { b: 'c\n' }] });
+  t.strictSame(parseYaml('{"a": [1, {"b": "c\\n"}]}'), { a: [1, { b: 'c\n' }] });
 });
 
 t.test('anchors and merge keys are resolved', async (t) => {
-  t.same(parseYaml('a: &a {x: 1, z: 2}\nb:\n  <<: *a\n  z: 3\n'), { a: { x: 1, z: 2 }, b: { x: 1, z: 3 } });
+  t.strictSame(parseYaml('a: &a {x: 1, z: 2}\nb:\n  <<: *a\n  z: 3\n'), {
+    a: { x: 1, z: 2 },
+    b: { x: 1, z: 3 },
+  });
 });
 
 t.test('brackets and spaces inside texts and comments do not count as nesting', async (t) => {
   const brackets = '[{'.repeat(200);
-  t.same(parseYaml(`a: "${brackets}"`), { a: brackets });
-  t.same(parseYaml(`a: '${brackets}'`), { a: brackets });
-  t.same(parseYaml(`a: x${brackets}`), { a: `x${brackets}` });
-  t.same(parseYaml(`# ${brackets}\na: 1 # ${brackets}\n`), { a: 1 });
-  t.same(parseYaml(`a: |\n  ${brackets}\n  ${' '.repeat(500)}x\nb: 1\n`), {
+  t.strictSame(parseYaml(`a: "${brackets}"`), { a: brackets });
+  t.strictSame(parseYaml(`a: '${brackets}'`), { a: brackets });
+  t.strictSame(parseYaml(`a: x${brackets}`), { a: `x${brackets}` });
+  t.strictSame(parseYaml(`# ${brackets}\na: 1 # ${brackets}\n`), { a: 1 });
+  t.strictSame(parseYaml(`a: |\n  ${brackets}\n  ${' '.repeat(500)}x\nb: 1\n`), {
     a: `${brackets}\n${' '.repeat(500)}x\n`,
     b: 1,
   });
-  t.same(parseYaml(`a: "x\n${' '.repeat(500)}y"\n`), { a: 'x y' });
-  t.same(parseYaml(`- "]]]]"\n- "${brackets}"\n`), [']]]]', brackets]);
+  t.strictSame(parseYaml(`a: "x\n${' '.repeat(500)}y"\n`), { a: 'x y' });
+  t.strictSame(parseYaml(`- "]]]]"\n- "${brackets}"\n`), [']]]]', brackets]);
 });
 
 t.test('nesting is limited in each style', async (t) => {
@@ -140,7 +143,7 @@ t.test('an alias that expands too far, or contains itself, is refused', async (t
 t.test('each alias is a separate value, and many are allowed', async (t) => {
   const value = parseYaml(`a: &a {x: [1]}\nb: [${'*a, '.repeat(500)}]\n`) as { a: object; b: object[] };
   t.equal(value.b.length, 500);
-  t.same(value.b[499], { x: [1] });
+  t.strictSame(value.b[499], { x: [1] });
   t.not(value.b[0], value.b[1], 'otherwise setting a default in one alias would change the other');
 });
 
@@ -158,7 +161,7 @@ t.test('a key that is not a string is refused', async (t) => {
       /^400 .*line 1: a key has to be a string/,
       text,
     );
-  t.same(parseYaml('1: a\ntrue: b\n'), { 1: 'a', true: 'b' });
+  t.strictSame(parseYaml('1: a\ntrue: b\n'), { 1: 'a', true: 'b' });
 });
 
 t.test('the largest allowed body is handled quickly', async (t) => {
@@ -206,11 +209,11 @@ t.test('a manifest contains all objects of all documents, and the items of lists
     '---',
     '',
   ].join('\n');
-  t.same(
+  t.strictSame(
     parseManifests(text).map((object) => object.metadata.name),
     ['a', 'b'],
   );
-  t.same(parseManifests(''), []);
+  t.strictSame(parseManifests(''), []);
 });
 
 t.test('a manifest that is not an object is refused with its line', async (t) => {
@@ -285,8 +288,8 @@ t.test('UTF-16 with a byte-order mark is decoded, and errors name other encoding
 
 t.test('a duplicate key can be reported as a warning instead of an error', async (t) => {
   const duplicates: string[] = [];
-  t.same(parseYaml('a: 1\nb: 2\na: 3\n', undefined, duplicates), { a: 3, b: 2 });
-  t.same(duplicates, ['line 3: key "a" already set in map']);
+  t.strictSame(parseYaml('a: 1\nb: 2\na: 3\n', undefined, duplicates), { a: 3, b: 2 });
+  t.strictSame(duplicates, ['line 3: key "a" already set in map']);
 });
 
 t.test('indentation means nothing within brackets and quotes, like in go-yaml', async (t) => {

@@ -25,7 +25,7 @@ t.test("a caller uses its permissions only for objects in the exercise's namespa
     '/api/v1/namespaces/exercise/secrets/a.b',
     '/apis/rbac.authorization.k8s.io/v1/namespaces/exercise-data/roles/shop%3Areader',
   ])
-    t.same((await runTask({ do: 'apply', path, body: '{}' })).patched, [path]);
+    t.strictSame((await runTask({ do: 'apply', path, body: '{}' })).patched, [path]);
   for (const path of [
     '/api/v1/namespaces/exercise',
     '/api/v1/namespaces/exercises/secrets/a',
@@ -35,7 +35,7 @@ t.test("a caller uses its permissions only for objects in the exercise's namespa
     '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/a',
   ]) {
     const { patched, answers } = await runTask({ do: 'apply', path, body: '{}' });
-    t.same(patched, [], path);
+    t.strictSame(patched, [], path);
     t.match(answers, [{ id: 't1', error: /not an object in an exercise namespace/ }]);
   }
 });
@@ -48,8 +48,8 @@ t.test('the dashboard cannot write a backup, and a stream without a result is an
 });
 
 t.test("the course's links resolve to chapters, labs, exercises and files", async (t) => {
-  t.same(courseLink('glossary.md#pod'), { to: 'chapter', name: 'glossary', heading: 'pod' });
-  t.same(courseLink('../../examples/labs/lost-node'), { to: 'lab', name: 'lost-node' });
-  t.same(courseLink('../../examples/exercises/frozen.yaml'), { to: 'exercise', name: 'frozen' });
-  t.same(courseLink('../start/by-hand.md'), { to: 'file', path: 'docs/start/by-hand.md' });
+  t.strictSame(courseLink('glossary.md#pod'), { to: 'chapter', name: 'glossary', heading: 'pod' });
+  t.strictSame(courseLink('../../examples/labs/lost-node'), { to: 'lab', name: 'lost-node' });
+  t.strictSame(courseLink('../../examples/exercises/frozen.yaml'), { to: 'exercise', name: 'frozen' });
+  t.strictSame(courseLink('../start/by-hand.md'), { to: 'file', path: 'docs/start/by-hand.md' });
 });

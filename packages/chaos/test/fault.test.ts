@@ -134,8 +134,8 @@ const validFaults: readonly (readonly [object, Fault, string])[] = [
 
 t.test('a fault that is formatted and parsed again is the same, and has a short description', async (t) => {
   for (const [written, fault, text] of validFaults) {
-    t.same(parseFault(written), fault, text);
-    t.same(parseFault(parseFault(written)), fault, 'a parsed fault can be parsed again');
+    t.strictSame(parseFault(written), fault, text);
+    t.strictSame(parseFault(parseFault(written)), fault, 'a parsed fault can be parsed again');
     t.equal(describeFault(fault), text);
   }
 });
@@ -219,8 +219,8 @@ t.test('durations are parsed and formatted consistently', async (t) => {
 
 t.test('the spec of a Fault object is a fault with a schedule', async (t) => {
   const kill = { kind: 'kill', target: 'leader' } as const;
-  t.same(parseFaultSpec(kill).schedule, { startAfterMs: 0, everyMs: undefined, times: 1 });
-  t.same(
+  t.strictSame(parseFaultSpec(kill).schedule, { startAfterMs: 0, everyMs: undefined, times: 1 });
+  t.strictSame(
     parseFaultSpec({ ...kill, schedule: { startAfter: '5s', every: '1m', times: 5 }, reason: 'drill' }),
     {
       fault: kill,

@@ -320,7 +320,7 @@ t.test('a search that reaches its limit is undecided', async (t) => {
   const reads = [timed(200, 201, read('v1')), timed(202, 203, read('v2'))];
   const result = checkLinearizable(registerModel, [...writes, ...reads], { configurationsMax: 1_000 });
   t.equal(result.verdict, 'undecided');
-  t.same(result.undecided, ['k']);
+  t.strictSame(result.undecided, ['k']);
 });
 
 t.test('a shrunk history is still a real violation: each read keeps the write that it saw', async (t) => {
@@ -332,7 +332,7 @@ t.test('a shrunk history is still a real violation: each read keeps the write th
     timed(8, 9, read('a')),
   ];
   const found = findCounterexample(registerModel, history);
-  t.same(
+  t.strictSame(
     found?.history.map((entry) => entry.operation),
     [write('a'), write('b'), read('a')],
   );

@@ -34,7 +34,7 @@ t.test('a forbidden kind blocks only its own controllers, and an unserved kind b
   const controllers = [podKind, serviceKind, configMapKind].map(controllerOf);
   void runControllers(controllers, { world, log, client, events }, stopping.signal);
   await simulation.run({ untilMs: simulation.nowMs + 40_000 });
-  t.same(reconciled, ['services', 'configmaps']);
+  t.strictSame(reconciled, ['services', 'configmaps']);
   t.match(warnings, [
     { resource: 'services' },
     { controller: 'pods', resources: ['pods'] },

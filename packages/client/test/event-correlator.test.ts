@@ -14,11 +14,15 @@ t.test('a repeated event increases its count', async (t) => {
   const correlator = new EventCorrelator();
   const name = nameGenerator();
   const first = correlator.correlate(event('no'), 0, name);
-  t.same([first.message, first.known.count, first.known.name], ['no', 1, 'event-1']);
+  t.strictSame([first.message, first.known.count, first.known.name], ['no', 1, 'event-1']);
   const second = correlator.correlate(event('no'), 1_000, name);
-  t.same([second.known.count, second.known.name], [2, 'event-1']);
+  t.strictSame([second.known.count, second.known.name], [2, 'event-1']);
   const other = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, name);
-  t.same([other.known.count, other.known.name], [1, 'event-2'], 'a different reason starts a new event');
+  t.strictSame(
+    [other.known.count, other.known.name],
+    [1, 'event-2'],
+    'a different reason starts a new event',
+  );
 });
 
 t.test(
@@ -29,15 +33,15 @@ t.test(
     const correlated = Array.from({ length: 12 }, (_, index) =>
       correlator.correlate(event(`pod ${index}`), index * 1_000, name),
     );
-    t.same(
+    t.strictSame(
       correlated.slice(0, 9).map(({ message }) => message),
       Array.from({ length: 9 }, (_, index) => `pod ${index}`),
     );
-    t.same(
+    t.strictSame(
       correlated.slice(9).map(({ message }) => message),
       ['pod 9', 'pod 10', 'pod 11'].map((text) => `(combined from similar events): ${text}`),
     );
-    t.same(new Set(correlated.slice(9).map(({ known }) => known.name)).size, 1);
+    t.strictSame(new Set(correlated.slice(9).map(({ known }) => known.name)).size, 1);
     t.equal(correlated[11]?.known.count, 3);
     const unrelated = correlator.correlate(event('pod 0', 'db'), 12_000, name);
     t.equal(unrelated.message, 'pod 0', 'events of another object are not combined');

@@ -48,11 +48,15 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   });
   informer.start();
   await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => changes.length === 4 });
-  t.same(changes.splice(0), ['+same/a', '+changed/b', '+gone/c', '+again/d']);
+  t.strictSame(changes.splice(0), ['+same/a', '+changed/b', '+gone/c', '+again/d']);
   stored = [configMap('same', 'a', 1), configMap('changed', 'b', 5), configMap('again', 'e', 6)];
   await simulation.run({ untilMs: simulation.nowMs + 10_000 });
-  t.same(changes, ['-gone/c', '~changed/b', '-again/d', '+again/e'], 'a new uid is a delete and an add');
-  t.same(informer.inNamespace('default').map(describe), ['same/a', 'changed/b', 'again/e']);
+  t.strictSame(
+    changes,
+    ['-gone/c', '~changed/b', '-again/d', '+again/e'],
+    'a new uid is a delete and an add',
+  );
+  t.strictSame(informer.inNamespace('default').map(describe), ['same/a', 'changed/b', 'again/e']);
   informer.stop();
 });
 
@@ -83,7 +87,7 @@ t.test('refused watches are opened less and less often, and not before Retry-Aft
   const plain = await watchTimes({ code: 429, headers: {} });
   t.ok(plain.length > 5 && plain.length < 20, `${plain.length} watches in 30 s`);
   const requestTimes = await watchTimes({ code: 429, headers: { 'retry-after': '8' } });
-  t.same(
+  t.strictSame(
     requestTimes.map((timeMs) => Math.floor(timeMs / 1000)),
     [0, 8, 16, 24],
   );
@@ -97,5 +101,5 @@ t.test('items without kind and apiVersion get those of their list', async (t) =>
     stream: async () => expired,
     close: async () => undefined,
   });
-  t.same((await client.for(configMapKind).list()).items, [configMap('plain', 'a', 1)]);
+  t.strictSame((await client.for(configMapKind).list()).items, [configMap('plain', 'a', 1)]);
 });

@@ -5,7 +5,7 @@ const labelOf = (object: object) => eventLabel(Buffer.from(`${JSON.stringify({ t
 
 t.test('an event is labelled with the kind and the name of its own object', async (t) => {
   const ownerReferences = [{ kind: 'ReplicaSet', name: 'web' }];
-  t.same(labelOf({ metadata: { ownerReferences, name: 'web-1' }, kind: 'Pod' }), {
+  t.strictSame(labelOf({ metadata: { ownerReferences, name: 'web-1' }, kind: 'Pod' }), {
     kind: 'watch pods ADDED',
     key: 'Pod/web-1',
   });

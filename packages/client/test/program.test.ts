@@ -24,14 +24,14 @@ t.test("only Kubernetes' own program gets default flags, and the user's flags ov
       lease: 'kube-scheduler',
       kubernetesFlags: { v: '1' },
     });
-  t.same(argumentsFor('/bin/kube-scheduler', ['--secure-port', '7', '--v=3']), [
+  t.strictSame(argumentsFor('/bin/kube-scheduler', ['--secure-port', '7', '--v=3']), [
     '--kubeconfig=/d/kubeconfig',
     '--bind-address=127.0.0.1',
     '--secure-port',
     '7',
     '--v=3',
   ]);
-  t.same(argumentsFor('/bin/mine', ['-k=$(KUBECONFIG)']), ['-k=/d/kubeconfig']);
+  t.strictSame(argumentsFor('/bin/mine', ['-k=$(KUBECONFIG)']), ['-k=/d/kubeconfig']);
 });
 
 t.test("the role follows the program's Lease requests and their responses", async (t) => {
@@ -64,15 +64,15 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     const seen: Lease = JSON.parse(Buffer.from(body).toString());
     return [observed.role, holderNameOf(seen)];
   };
-  t.same(await exchange('PUT', 'another', 'host_1'), ['serving', 'host_1']);
-  t.same(await exchange('GET', 'kube-scheduler', 'scheduler-0'), ['standby', 'scheduler-0']);
-  t.same(await exchange('PUT', 'kube-scheduler', 'host_1', 409), ['standby', 'host_1']);
-  t.same(await exchange('PUT', 'kube-scheduler', 'host_1'), ['active', 'scheduler-2']);
-  t.same(await exchange('GET', 'kube-scheduler', 'scheduler-1'), ['standby', 'scheduler-1']);
+  t.strictSame(await exchange('PUT', 'another', 'host_1'), ['serving', 'host_1']);
+  t.strictSame(await exchange('GET', 'kube-scheduler', 'scheduler-0'), ['standby', 'scheduler-0']);
+  t.strictSame(await exchange('PUT', 'kube-scheduler', 'host_1', 409), ['standby', 'host_1']);
+  t.strictSame(await exchange('PUT', 'kube-scheduler', 'host_1'), ['active', 'scheduler-2']);
+  t.strictSame(await exchange('GET', 'kube-scheduler', 'scheduler-1'), ['standby', 'scheduler-1']);
   await exchange('PUT', 'kube-scheduler', 'host_1');
   await simulation.run({ untilMs: simulation.nowMs + 15_001 });
   t.equal(observed.role, 'standby', 'without a renewal');
-  t.same(
+  t.strictSame(
     terms.map(({ aborted }) => aborted),
     [true, true],
   );
@@ -117,7 +117,7 @@ t.test('the output and the exit of a program are reported', async (t) => {
     args: ['-c', 'printf "first\\n$WORD"; exit 3'],
   });
   t.equal(await child.ended, 'ended with exit code 3');
-  t.same(lines, ['first', 'last']);
+  t.strictSame(lines, ['first', 'last']);
   t.match(
     await (await startChild({ ...options, path: '/no/such', args: [] })).ended,
     /cannot be started: it is missing/,

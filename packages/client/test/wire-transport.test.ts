@@ -27,7 +27,7 @@ async function connected(unary: UnaryHandler, stream = sending(['lar', 'ge'])) {
 
 t.test('requests and responses keep their parts, without absent parameters', async (t) => {
   const { transport, finish } = await connected(({ head, payload }) => {
-    t.same(head, { method: 'PUT', path: '/api', query: { a: '1' }, headers: {} });
+    t.strictSame(head, { method: 'PUT', path: '/api', query: { a: '1' }, headers: {} });
     return { head: { code: 201, headers: { age: 3 } }, payload };
   });
   const query = { a: '1', b: undefined };

@@ -54,7 +54,7 @@ t.test('keys are processed in order, and a key that is added twice is processed 
   t.equal(queue.length, 3);
   void startWorkers();
   await advance(100);
-  t.same(starts, ['a@0', 'b@0', 'c@0']);
+  t.strictSame(starts, ['a@0', 'b@0', 'c@0']);
   t.equal(queue.length, 0);
 });
 
@@ -66,7 +66,7 @@ t.test('an idle worker starts immediately, also with a key that was processed be
     queue.add(key);
   }
   await advance(10);
-  t.same(starts, ['a@10', 'a@20']);
+  t.strictSame(starts, ['a@10', 'a@20']);
 });
 
 t.test('a key that is added during its reconcile is processed once more, afterwards', async (t) => {
@@ -77,7 +77,7 @@ t.test('a key that is added during its reconcile is processed once more, afterwa
   queue.add('a');
   queue.add('a');
   await advance(1_000);
-  t.same(starts, ['a@0', 'a@100'], 'the key waits although the second worker is idle');
+  t.strictSame(starts, ['a@0', 'a@100'], 'the key waits although the second worker is idle');
 });
 
 t.test('as many keys are processed at a time as there are workers', async (t) => {
@@ -85,7 +85,7 @@ t.test('as many keys are processed at a time as there are workers', async (t) =>
   void startWorkers(async () => void (await sleep(100)), 2);
   for (const key of ['a', 'b', 'c']) queue.add(key);
   await advance(1_000);
-  t.same(starts, ['a@0', 'b@0', 'c@100']);
+  t.strictSame(starts, ['a@0', 'b@0', 'c@100']);
 });
 
 t.test('a key with two delays is processed once, after the shorter one', async (t) => {
@@ -96,7 +96,7 @@ t.test('a key with two delays is processed once, after the shorter one', async (
   queue.addAfter('b', 500);
   queue.addAfter('b', 200);
   await advance(1_000);
-  t.same(starts, ['a@100', 'b@200']);
+  t.strictSame(starts, ['a@100', 'b@200']);
 });
 
 t.test('delays are compared by the time at which they end', async (t) => {
@@ -106,7 +106,7 @@ t.test('delays are compared by the time at which they end', async (t) => {
   await advance(80);
   queue.addAfter('a', 50);
   await advance(1_000);
-  t.same(starts, ['a@100']);
+  t.strictSame(starts, ['a@100']);
 });
 
 t.test('a reconcile can ask to be repeated after a delay', async (t) => {
@@ -114,7 +114,7 @@ t.test('a reconcile can ask to be repeated after a delay', async (t) => {
   void startWorkers(async () => (starts.length < 3 ? { requeueAfterMs: 100 } : undefined));
   queue.add('a');
   await advance(1_000);
-  t.same(starts, ['a@0', 'a@100', 'a@200']);
+  t.strictSame(starts, ['a@0', 'a@100', 'a@200']);
 });
 
 t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
@@ -128,7 +128,7 @@ t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
   });
   queue.add('a');
   await advance(110_000);
-  t.same(
+  t.strictSame(
     delaysMs,
     [0, 5, 10, 20, 40, 80, 160, 320, 640, 1_280, 2_560, 5_120, 10_240, 20_480, 30_000, 30_000],
   );
@@ -147,8 +147,8 @@ t.test('a success resets the delay, and each key has its own', async (t) => {
     for (const key of keys) queue.add(key);
     await advance(100);
   }
-  t.same(starts.slice(0, 6), ['a@0', 'a@5', 'a@15', 'a@100', 'a@105', 'a@115']);
-  t.same(starts.slice(6).sort(), ['a@200', 'a@205', 'b@200', 'b@205']);
+  t.strictSame(starts.slice(0, 6), ['a@0', 'a@5', 'a@15', 'a@100', 'a@105', 'a@115']);
+  t.strictSame(starts.slice(6).sort(), ['a@200', 'a@205', 'b@200', 'b@205']);
 });
 
 t.test('every failure is retried, but only an unexpected one is logged as an error', async (t) => {
@@ -164,7 +164,7 @@ t.test('every failure is retried, but only an unexpected one is logged as an err
     void startWorkers(() => (starts.length === 1 ? Promise.reject(error) : Promise.resolve(undefined)));
     queue.add('a');
     await advance(100);
-    t.same({ starts, logLevels }, { starts: ['a@0', 'a@5'], logLevels: [level] }, title);
+    t.strictSame({ starts, logLevels }, { starts: ['a@0', 'a@5'], logLevels: [level] }, title);
   }
 });
 
@@ -176,8 +176,8 @@ t.test('a failure in a terminating namespace is not retried', async (t) => {
   await advance(100);
   queue.add('a');
   await advance(100);
-  t.same(starts, ['a@0', 'a@100'], 'only a new event starts another reconcile');
-  t.same(logLevels, ['debug', 'debug']);
+  t.strictSame(starts, ['a@0', 'a@100'], 'only a new event starts another reconcile');
+  t.strictSame(logLevels, ['debug', 'debug']);
 });
 
 t.test('after stop, running reconciles finish and no other starts', async (t) => {
@@ -191,7 +191,7 @@ t.test('after stop, running reconciles finish and no other starts', async (t) =>
   queue.add('a');
   queue.stop();
   await advance(1_000);
-  t.same(starts, ['a@0']);
+  t.strictSame(starts, ['a@0']);
   t.equal(endedAtMs, 100, 'both the busy and the idle worker have finished');
 });
 
@@ -209,12 +209,12 @@ t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
 t.test('the cause of a key is its latest sampled trace, with up to 16 earlier ones', async (t) => {
   const { queue } = setUp();
   for (const trace of [unsampled(1), sampled(2), sampled(3), sampled(3), unsampled(4)]) queue.add('a', trace);
-  t.same(queue.causeOf('a'), { trace: sampled(3), earlier: [sampled(2)] });
+  t.strictSame(queue.causeOf('a'), { trace: sampled(3), earlier: [sampled(2)] });
   t.equal(queue.causeOf('a'), undefined, 'a cause is returned once');
 
   const traces = Array.from({ length: 20 }, (_, index) => sampled(index + 1));
   for (const trace of traces) queue.add('b', trace);
-  t.same(queue.causeOf('b'), { trace: traces.at(-1), earlier: traces.slice(3, 19) });
+  t.strictSame(queue.causeOf('b'), { trace: traces.at(-1), earlier: traces.slice(3, 19) });
 });
 
 t.test("a reconcile's span is a child of its cause, and a retry continues the trace", async (t) => {
@@ -229,7 +229,7 @@ t.test("a reconcile's span is a child of its cause, and a retry continues the tr
   });
   await advance(100);
   const [failed, retried] = tracer.spans();
-  t.same(spanIds, [failed?.spanId, retried?.spanId]);
+  t.strictSame(spanIds, [failed?.spanId, retried?.spanId]);
   t.has(failed, {
     name: 'reconcile test',
     attributes: { 'k8s.object': 'a' },

@@ -27,5 +27,5 @@ t.test('the brief log has errors, and the warnings of a start that is stuck', as
   await once(events, 'asked');
   isReady = false;
   log.warn({}, 'a failover');
-  t.same(lines, ['E dns-0 cannot write: disk full', 'W dns-0 no apiserver yet tries=9']);
+  t.strictSame(lines, ['E dns-0 cannot write: disk full', 'W dns-0 no apiserver yet tries=9']);
 });

@@ -6,7 +6,7 @@ t.test('only a kubeconfig with a path makes the flags of a cluster optional', as
   const withDefaults = (...args: string[]) => withKubeconfigDefaults(args, () => 'unique');
   t.match(withDefaults('--kubeconfig', 'a.conf').join(' '), /^--name=unique .*--cert-file= .*a\.conf$/);
   t.notMatch(withDefaults('--kubeconfig=a.conf', '--cert-file=own.crt').join(' '), /--listen/);
-  for (const args of [[], ['--kubeconfig='], ['--kubeconfig', '']]) t.same(withDefaults(...args), args);
+  for (const args of [[], ['--kubeconfig='], ['--kubeconfig', '']]) t.strictSame(withDefaults(...args), args);
 });
 
 t.test('the flags of a program are checked', async (t) => {

@@ -73,7 +73,7 @@ t.test('a further connection resumes the TLS session', async (t) => {
   const first = await connectAndGetPeer(tls);
   t.equal(await connectAndGetPeer(tls), first, 'the server keeps its identity');
   await connectAndGetPeer({ ...tls });
-  t.same(resumed, [false, true, false], 'other credentials do not get the session');
+  t.strictSame(resumed, [false, true, false], 'other credentials do not get the session');
 });
 
 t.test('failed attempts to connect say why', async (t) => {

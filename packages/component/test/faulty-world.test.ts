@@ -38,7 +38,7 @@ t.test('a slow disk delays every sync, and none after the fault has ended', asyn
     t.ok((await measureMs(() => file.read(0, 4))) < 2_000, 'reads are not delayed');
     faults.disk = undefined;
     t.ok((await measureMs(() => file.sync())) <= healthy + 100);
-    t.same(await file.read(0, 100), bytes);
+    t.strictSame(await file.read(0, 100), bytes);
   });
 });
 

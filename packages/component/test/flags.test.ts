@@ -11,7 +11,7 @@ const specs = {
 } as const;
 
 t.test('flags are parsed by their type, with defaults', async (t) => {
-  t.same(parseFlags(specs, ['--listen', '[::1]:80', '--peers', 'x=h:1,y=h:2', '--verbose']), {
+  t.strictSame(parseFlags(specs, ['--listen', '[::1]:80', '--peers', 'x=h:1,y=h:2', '--verbose']), {
     listen: { host: '::1', port: 80 },
     peers: { x: { host: 'h', port: 1 }, y: { host: 'h', port: 2 } },
     count: 3,

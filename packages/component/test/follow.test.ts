@@ -23,7 +23,7 @@ t.test('a request for recent messages gets all of them, and then ends', async (t
     plain: (at) => ({ at }),
   };
   await followFeed(createRealWorld({ host: '127.0.0.1' }), stream, feed, false);
-  t.same(
+  t.strictSame(
     heads.flat(),
     recent.map((at) => ({ at })),
   );

@@ -33,7 +33,7 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   let ready = false;
   const health = keepHealthFiles({ directory, name: 'tiny-0', running: { ready: () => ready }, log });
   t.teardown(() => health.stop());
-  t.same([has('running'), has('ready')], [true, false]);
+  t.strictSame([has('running'), has('ready')], [true, false]);
   const waiting = check(directory);
   ready = true;
   t.match(await waiting, { code: 0, stdout: 'tiny-0 is ready' }, 'the check waits for readiness');
@@ -42,7 +42,7 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   t.match(await check(directory), { code: 1, stdout: 'tiny-0 is not ready' }, 'a later check fails');
   t.match(await check(directory, 'running'), { code: 0, stdout: 'tiny-0 is running' });
   health.stop();
-  t.same([has('running'), has('ready')], [false, false], 'stop() removes both files');
+  t.strictSame([has('running'), has('ready')], [false, false], 'stop() removes both files');
 });
 
 t.test('the liveness check finds a component that hangs', async (t) => {

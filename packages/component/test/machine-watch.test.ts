@@ -35,11 +35,11 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
     const codes: number[] = [];
     (await connect(host)).start({ message: noop, drain: noop, close: (code) => codes.push(code) });
     await setTimeout(10);
-    t.same(codes, [], 'an idle connection is not closed');
+    t.strictSame(codes, [], 'an idle connection is not closed');
     machine.kill('SIGKILL');
     await once(machine, 'exit');
     while (codes.length === 0) await setTimeout(10);
-    t.same(codes, [1006]);
+    t.strictSame(codes, [1006]);
     await t.rejects(connect(host), { code: 'refused', machine: 'machine-1' });
     rmSync(lock);
   }

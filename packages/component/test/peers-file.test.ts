@@ -16,10 +16,11 @@ t.test('the file replaces the command line, and a flag that it leaves out has it
   const args = ['--apiserver', 'a:1', '--has-standby', '--first', 'x'];
   t.match(parseFlags(specs, args), { 'has-standby': { current: true } });
   const flags = parseFlags(specs, args, { apiserver: 'b:2' });
-  t.same([flags.apiserver.current, flags['has-standby'].current], [[{ host: 'b', port: 2 }], false]);
-  t.same(updateFlags(flags, parseFlags(specs, [], { apiserver: 'b:2', 'has-standby': 'true', first: 'y' })), [
-    'has-standby',
-  ]);
+  t.strictSame([flags.apiserver.current, flags['has-standby'].current], [[{ host: 'b', port: 2 }], false]);
+  t.strictSame(
+    updateFlags(flags, parseFlags(specs, [], { apiserver: 'b:2', 'has-standby': 'true', first: 'y' })),
+    ['has-standby'],
+  );
   t.equal(flags.first, 'x', 'other flags are only read at the start');
   t.throws(() => parseFlags(specs, [], {}), /--apiserver is required/);
 });
@@ -63,7 +64,7 @@ t.test('a replaced file is reloaded; if it is invalid, the previous values stay'
     await new Promise((resolve) => (logged = resolve)),
     /must be HOST:PORT.*keeping the previous values/,
   );
-  t.same(flags.apiserver.current, [{ host: 'a', port: 1 }]);
+  t.strictSame(flags.apiserver.current, [{ host: 'a', port: 1 }]);
   replace('b:2');
-  t.same(await new Promise((resolve) => flags.apiserver.onChange(resolve)), [{ host: 'b', port: 2 }]);
+  t.strictSame(await new Promise((resolve) => flags.apiserver.onChange(resolve)), [{ host: 'b', port: 2 }]);
 });

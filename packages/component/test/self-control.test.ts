@@ -136,17 +136,21 @@ t.test('the clock of a running component can be skewed, and it reports that', as
   await sendRequest(port, 'debug.clock.set', { skewMs: 3_600_000 });
   t.ok(Math.abs((await clockOffsetMs()) - 3_600_000) < 5_000);
   await sendRequest(port, 'debug.disk.set', { full: true });
-  t.same(await sendRequest(port, 'debug.faults'), { links: {}, disk: { full: true }, skewMs: 3_600_000 });
+  t.strictSame(await sendRequest(port, 'debug.faults'), {
+    links: {},
+    disk: { full: true },
+    skewMs: 3_600_000,
+  });
   await sendRequest(port, 'debug.disk.set', {});
   await sendRequest(port, 'debug.clock.set', { skewMs: 0 });
-  t.same(await sendRequest(port, 'debug.faults'), { links: {}, skewMs: 0 });
+  t.strictSame(await sendRequest(port, 'debug.faults'), { links: {}, skewMs: 0 });
 });
 
 t.test('a paused component does not respond until its helper resumes it', async (t) => {
   const { pid } = await sendRequest(port, 'debug.status');
   await sendRequest(port, 'debug.process', { action: 'pause' });
   await until(async () => (await tryGetStatus(port)) === undefined);
-  t.same(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'asleep' });
+  t.strictSame(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'asleep' });
   await t.rejects(sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' }), {
     code: 'invalidArgument',
   });
@@ -174,7 +178,7 @@ t.test('killing a paused process also kills its helper', async (t) => {
 t.test('a stopped component does not listen until it is started again', async (t) => {
   await sendRequest(port, 'debug.process', { action: 'stop' });
   await until(async () => (await tryGetStatus(port)) === undefined);
-  t.same(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'down' });
+  t.strictSame(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'down' });
   t.equal(child?.exitCode, null, 'the process keeps running');
   t.notOk(existsSync(machineFile));
   await sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' });

@@ -35,7 +35,7 @@ for (const [reason, after, kinds] of cases)
     simulation.pause('dns-0');
     simulation.world('other').timers.setTimeout(() => simulation.resume('dns-0'), 5_000);
     await simulation.run({ untilMs: 20_000 });
-    t.same(
+    t.strictSame(
       (telemetry.journal.read('steps', 0, 2 ** 20)?.lines ?? [])
         .map((line) => JSON.parse(line))
         .map(({ kind, cpuLimit = '' }) => `${kind} ${cpuLimit}`.trim()),

@@ -24,5 +24,5 @@ t.test('a table that is written while the tables are listed counts as present', 
   follow('ip kept');
   follow('ip gone');
   while (lost.length === 0) await real.timers.sleep(10);
-  t.same(lost, ['ip gone']);
+  t.strictSame(lost, ['ip gone']);
 });

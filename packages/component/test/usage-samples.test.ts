@@ -32,7 +32,7 @@ t.test('a component adds the rates and latencies of each ten seconds to its jour
     { requests: 2, errors: 1, request: 0.06, requestP99: 0.55, queued: 7 },
     { requests: 0, errors: 0, queued: 7 },
   ]);
-  t.same(
+  t.strictSame(
     samples.map(({ scope, timeMs, rows }) => [scope, timeMs % 10_000, rows[0]?.[0]]),
     Array(2).fill(['components', 0, 'apiserver-0']),
   );

@@ -76,10 +76,10 @@ inEachWorld('messages arrive whole and in order, from a known peer', async (t, w
   client.connection.send(bytes('a', 'b'));
   client.connection.send(bytes('c'));
   server.connection.send(bytes('d'));
-  t.same(server.messages, [], 'not in the turn in which they are sent');
+  t.strictSame(server.messages, [], 'not in the turn in which they are sent');
   await until(world, () => server.messages.length + client.messages.length === 3);
-  t.same([server.messages, client.messages], [['ab', 'c'], ['d']]);
-  t.same(server.connection.peer, { commonName: 'client', organizations: ['tests'] });
+  t.strictSame([server.messages, client.messages], [['ab', 'c'], ['d']]);
+  t.strictSame(server.connection.peer, { commonName: 'client', organizations: ['tests'] });
   t.equal(client.connection.peer.commonName, 'server');
 });
 
@@ -92,7 +92,7 @@ inEachWorld('a close follows the last message, and each side hears of it once', 
     client.connection.close(1000, 'again');
     client.connection.send(bytes('late'));
     await untilClosed();
-    t.same([server.messages, server.closes, client.closes], [['last'], ['1000 done'], ['1000 done']]);
+    t.strictSame([server.messages, server.closes, client.closes], [['last'], ['1000 done'], ['1000 done']]);
   }
 });
 
@@ -123,7 +123,7 @@ inEachWorld('closing a listener ends its own connections and frees its address',
   await untilClosed();
   await t.rejects(world.network.connect({ ...clientOptions, address }), { code: 'refused' });
   await connected(t, world, address.port);
-  t.same(other.client.closes, []);
+  t.strictSame(other.client.closes, []);
 });
 
 inEachWorld('a file is written, read and truncated at positions', async (t, { disk }, folder) => {
@@ -135,7 +135,7 @@ inEachWorld('a file is written, read and truncated at positions', async (t, { di
   t.equal(textOf(await file.read(0, 100)), '\0abcd');
   await file.truncate(2);
   await file.truncate(3);
-  t.same([await file.size(), textOf(await disk.readFile(path))], [3, '\0a\0']);
+  t.strictSame([await file.size(), textOf(await disk.readFile(path))], [3, '\0a\0']);
   await file.close();
   await (await disk.open(path, { truncate: true })).close();
   t.equal(await disk.fileSize(path), 0);
@@ -152,12 +152,12 @@ inEachWorld('a file shares no memory with its writer or reader', async (t, { dis
 inEachWorld('names are listed, replaced, and removed with their content', async (t, { disk }, folder) => {
   await disk.makeDirectory(`${folder}/outer/inner`);
   for (const name of ['b', 'a', 'outer/c']) await disk.writeFileAtomic(`${folder}/${name}`, name);
-  t.same(await disk.list(folder), ['a', 'b', 'outer']);
+  t.strictSame(await disk.list(folder), ['a', 'b', 'outer']);
   t.equal(await disk.fileSize(`${folder}/outer/inner`), undefined);
   await disk.rename(`${folder}/a`, `${folder}/b`);
   t.equal(textOf(await disk.readFile(`${folder}/b`)), 'a');
   for (const name of ['outer', 'absent']) await disk.remove(`${folder}/${name}`);
-  t.same([await disk.list(folder), await disk.exists(`${folder}/outer`)], [['b'], false]);
+  t.strictSame([await disk.list(folder), await disk.exists(`${folder}/outer`)], [['b'], false]);
 });
 
 inEachWorld(

@@ -8,16 +8,16 @@ import { incidentOf, lostNode, startMs } from './incidents.js';
 
 t.test('times from milliseconds to hours are readable', async (t) => {
   const offsets = ['+0.012 s', '+59.999 s', '+1:00.000', '+1:02:03.120', '-0.003 s'];
-  t.same([12.4, 59_999, 59_999.7, 3_723_120, -3].map(offsetText), offsets);
+  t.strictSame([12.4, 59_999, 59_999.7, 3_723_120, -3].map(offsetText), offsets);
   const spans = ['12 ms', '1.0 s', '1 min 0 s', '2 min 0 s', '2 h 5 min'];
-  t.same([12.4, 999.6, 59_990, 119_700, 7_500_000].map(spanText), spans);
+  t.strictSame([12.4, 999.6, 59_990, 119_700, 7_500_000].map(spanText), spans);
 });
 
 t.test('an ordinary report is shown whole; repetitions for many pods are folded', async (t) => {
   t.equal(timelineRows(lostNode(3), { all: false }).length, lostNode(3).steps.length);
   const incident = lostNode(100);
   const rows = timelineRows(incident, { all: false });
-  t.same(
+  t.strictSame(
     rows.map(({ folded }) => folded.length),
     [0, 0, 99, 99, 99, 99, 0],
   );
@@ -46,7 +46,7 @@ t.test('the time axis is true to scale until the recovery, and cuts the hour aft
   t.equal(at(startMs + 5_000).toFixed(4), (at(startMs + 10_000) / 2).toFixed(4));
   t.ok(at(startMs + 10_400) > 0.85);
   t.match(cuts, [{ to: 1, ms: 3_589_600 }]);
-  t.same(
+  t.strictSame(
     ticks.map(({ text }) => text),
     ['0', '2 s', '4 s', '6 s', '8 s', '10 s', '1 h'],
   );
@@ -57,7 +57,7 @@ t.test('the time axis is true to scale until the recovery, and cuts the hour aft
 t.test('an arrow runs from its cause to its effect, beside the steps between them', async (t) => {
   const { steps } = lostNode(2);
   const { lanes, rows } = lanesOf(steps);
-  t.same(
+  t.strictSame(
     lanes.map(({ instance }) => instance),
     ['node-1', 'node-2', 'controller-manager-0', 'scheduler-1'],
   );
@@ -117,8 +117,8 @@ t.test('a wait is a timer only if it fits its setting', async (t) => {
     since: 'the last heartbeat',
   };
   const waits = [776, 1_900, 59_000].map((toMs) => ({ ...setting, fromMs: 0, toMs }));
-  t.same(waits.map(isTimerWait), [true, true, false]);
-  t.same(waits.map(waitText), [
+  t.strictSame(waits.map(isTimerWait), [true, true, false]);
+  t.strictSame(waits.map(waitText), [
     'Waited 776 ms, the rest of a timer that began with the last heartbeat:',
     'Waited 1.9 s:',
     'Took 59.0 s, longer than the timer explains:',

@@ -69,8 +69,12 @@ for (const { architecture, gnu, node } of machines) {
       const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8' });
       return [status, stdout, stderr];
     };
-    t.same(run('plan'), [128, '0 4194304 1024 240 y--y--yy---y-yy mapped é', 'close nothing: errno 9\n']);
-    t.same(run('missing'), [127, '', '']);
+    t.strictSame(run('plan'), [
+      128,
+      '0 4194304 1024 240 y--y--yy---y-yy mapped é',
+      'close nothing: errno 9\n',
+    ]);
+    t.strictSame(run('missing'), [127, '', '']);
   });
 }
 

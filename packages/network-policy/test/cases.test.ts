@@ -272,7 +272,7 @@ t.test('pods with hostNetwork count as their node', async (t) => {
   const fromB = policy({ ...everything, ingress: [{ from: [{ podSelector: selectPod('b') }] }] });
   t.equal(query([fromB], 'x/host -> x/a:80', all).allowed, false, 'selectors ignore the hostNetwork pod');
   t.equal(query([fromB], 'x/host -> x/b:80', all).allowed, true, 'x/host is on the node of x/b');
-  t.same(query([denyIngress], 'y/a -> x/host:80', all).ingress, { allowed: true, reason: 'notPod' });
+  t.strictSame(query([denyIngress], 'y/a -> x/host:80', all).ingress, { allowed: true, reason: 'notPod' });
 });
 
 t.test('the verdict names the policy and the rule', async (t) => {
@@ -280,13 +280,13 @@ t.test('the verdict names the policy and the rule', async (t) => {
     { podSelector: selectPod('b'), ingress: [{ ports: [{ port: 81 }] }, {}] },
     { name: 'some' },
   );
-  t.same(query([denyIngress, some], 'y/a -> x/b:80'), {
+  t.strictSame(query([denyIngress, some], 'y/a -> x/b:80'), {
     allowed: true,
     always: undefined,
     egress: { allowed: true, reason: 'notIsolated' },
     ingress: { allowed: true, reason: 'rule', policy: 'x/some', rule: 1 },
   });
-  t.same(query([denyIngress, denyEgress], 'x/a -> x/b:80'), {
+  t.strictSame(query([denyIngress, denyEgress], 'x/a -> x/b:80'), {
     allowed: false,
     always: undefined,
     egress: { allowed: false, reason: 'noRule', policies: ['x/deny-egress'] },
@@ -372,6 +372,10 @@ t.test(
     t.equal(decide([denyEgress, allowDns], '127.32.0.240'), false);
     t.equal(decide([denyEgress, allowDns], '127.32.0.230', 6443), false, 'another port of the DNS address');
     const party = new PolicyIndex({ policies: [], pods, namespaces, slices }).partyAt('127.32.0.230');
-    t.same(party, { address: '127.32.0.230' }, 'a client at the DNS address does not count as kube-dns');
+    t.strictSame(
+      party,
+      { address: '127.32.0.230' },
+      'a client at the DNS address does not count as kube-dns',
+    );
   },
 );

@@ -54,14 +54,14 @@ t.test('a certificate contains its owner, groups and hosts, and works for server
     t.match(certificate.subject, /CN=system:node:node-1/);
     t.match(certificate.subject, /O=system:nodes/);
     t.equal(certificate.subjectAltName, 'DNS:node-1, IP Address:127.32.0.1');
-    t.same(certificate.keyUsage, ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']);
+    t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']);
     t.equal(certificate.ca, false);
     const tls = await loadTls(world, {
       caFile: `${directory}/ca.crt`,
       certFile: `${directory}/node-1.crt`,
       keyFile: `${directory}/node-1.key`,
     });
-    t.same(tls.identity, { commonName: 'system:node:node-1', organizations: ['system:nodes'] });
+    t.strictSame(tls.identity, { commonName: 'system:node:node-1', organizations: ['system:nodes'] });
   });
 });
 
@@ -124,7 +124,7 @@ t.test('every component has its Kubernetes identity', async (t) => {
   const identities = Object.fromEntries(
     requests.map(({ name, commonName, organizations }) => [name, [commonName, ...organizations].join(' ')]),
   );
-  t.same(identities, {
+  t.strictSame(identities, {
     'etcd-raft-0': 'etcd-raft-0 kubelab:etcd-members',
     'apiserver-0': 'apiserver-0 kubelab:apiservers',
     'controller-manager-0': 'system:kube-controller-manager',
@@ -180,7 +180,7 @@ t.test('OpenSSL reads unusual names, addresses and dates as they were given', as
   const subject = { commonName: 'zoë, O=a', organizations: ['b+c', '#d'], hosts: [...addresses, ...names] };
   const pair = await issueCertificate(authority, subject, options);
   const certificate = new X509Certificate(pair.certPem);
-  t.same(
+  t.strictSame(
     addresses.map((address) => certificate.checkIP(address)),
     addresses,
   );

@@ -44,13 +44,13 @@ t.test('the claims of a token are parsed as they were written', (t) => {
   const key = readSigningKey(generateSigningKeyPem());
   const verified = verifyJwt([key], signToken(key, 'https://issuer.example.com', claims));
   t.equal(verified?.iss, 'https://issuer.example.com');
-  t.same(readTokenClaims(verified ?? {}), claims);
+  t.strictSame(readTokenClaims(verified ?? {}), claims);
   t.equal(readTokenClaims({ ...verified, sub: 'system:serviceaccount:team:other' }), undefined);
   t.equal(readTokenClaims({ ...verified, exp: 'never' }), undefined);
   t.equal(readTokenClaims({ ...verified, 'kubernetes.io': {} }), undefined);
   const legacy = { namespace: 'team', secretName: 's', serviceAccount: claims.serviceAccount };
   const old = verifyJwt([key], signLegacyToken(key, legacy));
-  t.same(readLegacyClaims(old ?? {}), legacy);
+  t.strictSame(readLegacyClaims(old ?? {}), legacy);
   t.equal(readLegacyClaims(verified ?? {}), undefined);
   t.equal(verifyJwt([readSigningKey(generateSigningKeyPem())], signLegacyToken(key, legacy)), undefined);
   t.end();
@@ -64,7 +64,7 @@ t.test('after a key rotation, tokens of the previous key are still accepted', as
     const first = await keys();
     const token = signToken(first.signingKey, 'i', claims);
     await ensurePki(world, '/pki', []);
-    t.same(
+    t.strictSame(
       (await keys()).publicKeys.map(({ kid }) => kid),
       [first.signingKey.kid],
       'a restart keeps the keys',
@@ -73,7 +73,7 @@ t.test('after a key rotation, tokens of the previous key are still accepted', as
     await ensurePki(world, '/pki', []);
     const second = await keys();
     t.not(second.signingKey.kid, first.signingKey.kid);
-    t.same(
+    t.strictSame(
       second.publicKeys.map(({ kid }) => kid),
       [second.signingKey.kid, first.signingKey.kid],
     );

@@ -62,7 +62,7 @@ t.test('an OCI image layout loads from a folder or an archive', async (t) => {
   writeLayout(write, 'full', 'registry.example/full:2');
   t.match(await load('full'), [{ name: 'registry.example/full:2' }]);
   t.equal((await store.list()).length, 4);
-  t.same(readdirSync(join(directory, 'images/partial')), []);
+  t.strictSame(readdirSync(join(directory, 'images/partial')), []);
   rmSync(join(directory, 'web/blobs/sha256', digestOf(layer).slice(7)));
   await t.rejects(load('web'), /lacks the blob/);
 });
@@ -81,12 +81,12 @@ t.test('`docker save` archives load in the old format (symlinks) and the new one
   write('old/manifest.json', [{ Config: 'config.json', RepoTags: ['web:1', 'team/web:1'], Layers }]);
   pack('old', 'old.tar');
   const images = await load('old.tar');
-  t.same(
+  t.strictSame(
     images.map(({ name }) => name),
     ['docker.io/library/web:1', 'docker.io/team/web:1'],
   );
   const manifest = await store.json<Manifest>(images[0]?.manifest.digest ?? '');
-  t.same(
+  t.strictSame(
     manifest.layers.map(({ digest }) => digest),
     [small, large, small].map(digestOf),
   );

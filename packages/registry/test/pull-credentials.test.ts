@@ -98,7 +98,7 @@ t.test('after a redirect, no credentials are sent', async (t) => {
     return true;
   };
   await pull(`${host}/app`, { credentials: { username: 'a', password: 'b' } });
-  t.same(storage.requests, ['GET /signed']);
+  t.strictSame(storage.requests, ['GET /signed']);
   t.equal(storage.headers[0]?.authorization, undefined);
 });
 
@@ -120,7 +120,10 @@ t.test('a registry that is the target of a redirect gets its own token, and no p
     return true;
   };
   await pull(`${host}/app`, { credentials: { username: 'a', password: 'b' } });
-  t.same([...new Set(back.headers.flatMap(({ authorization }) => authorization ?? []))], ['Bearer good']);
+  t.strictSame(
+    [...new Set(back.headers.flatMap(({ authorization }) => authorization ?? []))],
+    ['Bearer good'],
+  );
   t.equal(back.count(/token/), 1);
 });
 

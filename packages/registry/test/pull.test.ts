@@ -16,11 +16,11 @@ t.test('an image is fetched once; later pulls only check whether the tag has mov
   const image = await pull(`${host}/team/app:v1`);
   t.match(image, { name: `${host}/team/app:v1`, digest: manifest.digest, source: 'registry' });
   for (const bytes of layers) t.ok(readFileSync(store.blobPath(digestOf(bytes))).equals(bytes));
-  t.same(await store.list(), [image]);
-  t.same(await store.pulls(), []);
+  t.strictSame(await store.list(), [image]);
+  t.strictSame(await store.pulls(), []);
   registry.requests.length = 0;
-  t.same(await pull(`${host}/team/app:v1`), image);
-  t.same(registry.requests, ['HEAD /v2/team/app/manifests/v1']);
+  t.strictSame(await pull(`${host}/team/app:v1`), image);
+  t.strictSame(registry.requests, ['HEAD /v2/team/app/manifests/v1']);
   const moved = registry.addImage('team/app', 'v1', [...layers, layer()]);
   t.equal((await pull(`${host}/team/app:v1`)).digest, moved.digest);
   t.equal(registry.count(/blobs/), 2, 'the new layer and the configuration');
@@ -76,7 +76,7 @@ t.test('data with a wrong digest are refused and deleted', async (t) => {
   await t.rejects(pull(`${host}/app`), { code: 'invalid', message: /damaged/ });
   registry.blobs.set(digestOf(data), Buffer.concat([data, data]));
   await t.rejects(pull(`${host}/app`), { code: 'invalid', message: /longer than/ });
-  t.same(readdirSync(join(directory, 'images/partial')), []);
+  t.strictSame(readdirSync(join(directory, 'images/partial')), []);
   registry.blobs.set(digestOf(data), data);
   await pull(`${host}/app`);
 });
@@ -118,9 +118,9 @@ t.test('a process with a skewed clock recognizes running and finished pulls', as
   });
   const killed = { format: 1, name: 'killed', updatedAtMs: clock.nowMs() };
   writeFileSync(join(directory, 'images/pulls/killed.json'), JSON.stringify(killed));
-  t.same(await store.pulls(), []);
+  t.strictSame(await store.pulls(), []);
   await store.collect();
-  t.same(
+  t.strictSame(
     readdirSync(join(directory, 'images/locks')).filter((name) => name.startsWith('pull')),
     [],
   );
@@ -131,11 +131,11 @@ t.test('files that are empty after a power cut do not stop the clean-up', async 
   registry.addImage('app', 'latest', [randomBytes(10)]);
   const { manifest } = await pull(`${host}/app`);
   writeFileSync(join(directory, 'images/pulls/x.json'), '');
-  t.same(await store.pulls(), []);
+  t.strictSame(await store.pulls(), []);
   writeFileSync(store.blobPath(manifest.digest), '');
   await store.collect();
-  t.same(readdirSync(join(directory, 'images/pulls')), []);
-  t.same(readdirSync(join(directory, 'images/blobs/sha256')), []);
+  t.strictSame(readdirSync(join(directory, 'images/pulls')), []);
+  t.strictSame(readdirSync(join(directory, 'images/blobs/sha256')), []);
   await pull(`${host}/app`);
   t.equal(await store.has(manifest.digest), true);
 });
@@ -289,7 +289,7 @@ t.test('TLS with a private certificate authority; errors name a server without T
     return true;
   };
   await pull(`${host}/app:stored`);
-  t.same(storage.requests, ['GET /signed'], 'the CA is trusted for the redirect target too');
+  t.strictSame(storage.requests, ['GET /signed'], 'the CA is trusted for the redirect target too');
   const plain = await MockRegistry.start();
   t.teardown(() => plain.close());
   hosts(plain.host, `server = "https://${plain.host}"`);
@@ -328,7 +328,7 @@ t.test('all connections go through the egress socket', async (t) => {
   t.teardown(() => gateway.close());
   hosts('elsewhere.example', 'server = "http://elsewhere.example"');
   await pull('elsewhere.example/app', { egressSocket });
-  t.same([...new Set(requests)], ['elsewhere.example:80']);
+  t.strictSame([...new Set(requests)], ['elsewhere.example:80']);
   gateway.removeAllListeners('connect');
   gateway.on('connect', (_, socket) => void socket.end('HTTP/1.1 502 no such host\r\n\r\n'));
   await t.rejects(

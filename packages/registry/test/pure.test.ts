@@ -13,34 +13,37 @@ const usersFor = (image: string, ...secrets: Record<string, string>[]) =>
 
 t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
   const hub = secret({ 'https://index.docker.io/v1/': auth('hub') });
-  t.same(credentialsFor(parseReference('nginx'), [hub]), [{ username: 'hub', password: 'a:b' }]);
-  t.same(usersFor('docker.io/team/x', hub), ['hub']);
-  t.same(usersFor('ghcr.io/team/x', hub), []);
+  t.strictSame(credentialsFor(parseReference('nginx'), [hub]), [{ username: 'hub', password: 'a:b' }]);
+  t.strictSame(usersFor('docker.io/team/x', hub), ['hub']);
+  t.strictSame(usersFor('ghcr.io/team/x', hub), []);
   const paths = secret({ 'r.io': auth('all'), 'r.io/team': auth('team'), 'r.io/other': auth('other') });
-  t.same(usersFor('r.io/teams/x', paths), ['team', 'all'], 'a path matches as a string prefix');
+  t.strictSame(usersFor('r.io/teams/x', paths), ['team', 'all'], 'a path matches as a string prefix');
   const wild = secret({ '*.example.com': auth('wild'), 'https://r.example.com:5000': auth('port') });
-  t.same(usersFor('a.example.com/x', wild), ['wild']);
-  t.same(usersFor('example.com/x', wild), []);
-  t.same(usersFor('r.example.com:5000/x', wild), ['port']);
-  t.same(usersFor('r.io/x', secret({ 'r.io': auth('new') }), secret({ 'r.io': auth('old') })), [
+  t.strictSame(usersFor('a.example.com/x', wild), ['wild']);
+  t.strictSame(usersFor('example.com/x', wild), []);
+  t.strictSame(usersFor('r.example.com:5000/x', wild), ['port']);
+  t.strictSame(usersFor('r.io/x', secret({ 'r.io': auth('new') }), secret({ 'r.io': auth('old') })), [
     'new',
     'old',
   ]);
   const fields = secret({ 'r.io': { username: 'u', password: 'p' } });
-  t.same(credentialsFor(parseReference('r.io/x'), [fields]), [{ username: 'u', password: 'p' }]);
+  t.strictSame(credentialsFor(parseReference('r.io/x'), [fields]), [{ username: 'u', password: 'p' }]);
   const old = { '.dockercfg': JSON.stringify({ 'r.io': auth('cfg') }) };
-  t.same(usersFor('r.io/x', old), ['cfg']);
+  t.strictSame(usersFor('r.io/x', old), ['cfg']);
   t.throws(() => usersFor('r.io/x', { '.dockerconfigjson': 'no JSON' }), SyntaxError);
 });
 
 t.test('WWW-Authenticate challenges are parsed', async (t) => {
-  t.same(parseChallenges('Bearer realm="https://a/token",service="x, y",scope="repository:a:pull,push"'), [
-    {
-      scheme: 'bearer',
-      parameters: { realm: 'https://a/token', service: 'x, y', scope: 'repository:a:pull,push' },
-    },
-  ]);
-  t.same(
+  t.strictSame(
+    parseChallenges('Bearer realm="https://a/token",service="x, y",scope="repository:a:pull,push"'),
+    [
+      {
+        scheme: 'bearer',
+        parameters: { realm: 'https://a/token', service: 'x, y', scope: 'repository:a:pull,push' },
+      },
+    ],
+  );
+  t.strictSame(
     parseChallenges('Basic realm="a", Bearer realm=b').map(({ scheme, parameters }) => [
       scheme,
       parameters.realm,
@@ -50,7 +53,7 @@ t.test('WWW-Authenticate challenges are parsed', async (t) => {
       ['bearer', 'b'],
     ],
   );
-  t.same(parseChallenges(''), []);
+  t.strictSame(parseChallenges(''), []);
 });
 
 t.test('the environment selects the HTTP proxy', async (t) => {

@@ -58,12 +58,12 @@ t.test('written values can be read at any revision, with their versions', async 
   const now = await store.range({ ...range, limit: 1 });
   t.match([now.count, now.more, text(now.kvs[0]?.value), now.kvs[0]?.version], [2, true, 'two', 2]);
   const earlier = await store.range({ ...range, revision: first.header.revision });
-  t.same(
+  t.strictSame(
     earlier.kvs.map((kv) => text(kv.value)),
     ['one'],
   );
   const counted = await store.range({ ...range, countOnly: true });
-  t.same([counted.kvs.length, counted.count], [0, 2]);
+  t.strictSame([counted.kvs.length, counted.count], [0, 2]);
 });
 
 t.test('a transaction compares, returns a result for each operation, and may be nested', async (t) => {
@@ -117,14 +117,14 @@ t.test('errors keep their type on the way to the client', async (t) => {
 t.test('a lease is granted, renewed, read and revoked with its keys', async (t) => {
   const id = 0x7fff_ffff_ffff_fff1n;
   const granted = await store.leaseGrant({ id, ttl: 60 });
-  t.same([granted.id, granted.ttl], [id, 60]);
+  t.strictSame([granted.id, granted.ttl], [id, 60]);
   await t.rejects(store.leaseGrant({ id, ttl: 60 }), { code: 'leaseExists' });
   await put('/l', 'x', id);
   t.equal((await store.range({ key: bytes('/l') })).kvs[0]?.lease, id);
   const renewed = await store.leaseKeepAlive(id);
-  t.same([renewed.id, renewed.ttl], [id, 60]);
+  t.strictSame([renewed.id, renewed.ttl], [id, 60]);
   const left = await store.leaseTimeToLive(id, { keys: true });
-  t.same([left.grantedTtl, left.keys.map(text)], [60, ['/l']]);
+  t.strictSame([left.grantedTtl, left.keys.map(text)], [60, ['/l']]);
   t.ok((await store.leaseLeases()).ids.includes(id));
   await store.leaseRevoke(id);
   t.equal((await store.range({ key: bytes('/l') })).count, 0);
@@ -141,7 +141,7 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   const { header } = await put('/w/1', 'a');
   const watch = watchPrefix('/w/', header.revision);
   const responses = watch[Symbol.asyncIterator]();
-  t.same(describeEvents(await nextEvents(responses)), [`put /w/1=a@${header.revision}`]);
+  t.strictSame(describeEvents(await nextEvents(responses)), [`put /w/1=a@${header.revision}`]);
   const live = watchPrefix('/w/')[Symbol.asyncIterator]();
   t.equal((await next(live)).header.revision, header.revision, 'the first response has the current revision');
   await store.txn({
@@ -155,14 +155,14 @@ t.test('a watch delivers events from a revision, or new ones only', async (t) =>
   const revision = header.revision + 1;
   for (const iterator of [responses, live]) {
     const response = await nextEvents(iterator);
-    t.same(describeEvents(response).sort(), [`delete /w/1=@${revision}`, `put /w/2=b@${revision}`]);
+    t.strictSame(describeEvents(response).sort(), [`delete /w/1=@${revision}`, `put /w/2=b@${revision}`]);
     t.equal(text(response.events.find((event) => event.type === 'delete')?.prevKv?.value), 'a');
     t.equal(response.header.revision, revision);
   }
   await put('/other', 'x');
   watch.requestProgress();
   const progress = await next(responses);
-  t.same([progress.events, progress.header.revision], [[], revision + 1]);
+  t.strictSame([progress.events, progress.header.revision], [[], revision + 1]);
   await responses.return?.();
   await live.return?.();
 });
@@ -183,7 +183,7 @@ t.test(
     const responses = watchPrefix('/r/')[Symbol.asyncIterator]();
     const { header } = await next(responses);
     await put('/r/1', 'a');
-    t.same(describeEvents(await nextEvents(responses)), [`put /r/1=a@${header.revision + 1}`]);
+    t.strictSame(describeEvents(await nextEvents(responses)), [`put /r/1=a@${header.revision + 1}`]);
     await put('/r/2', 'b');
     for (const member of etcd.members) {
       await member.kill();
@@ -192,7 +192,7 @@ t.test(
     await put('/r/3', 'c');
     const events: string[] = [];
     while (events.length < 2) events.push(...describeEvents(await nextEvents(responses)));
-    t.same(events, [`put /r/2=b@${header.revision + 2}`, `put /r/3=c@${header.revision + 3}`]);
+    t.strictSame(events, [`put /r/2=b@${header.revision + 2}`, `put /r/3=c@${header.revision + 3}`]);
     await responses.return?.();
   },
 );
@@ -211,7 +211,7 @@ t.test('a revision that is too large for one response is split into fragments, a
     const response = await nextEvents(responses);
     revisions.push(...response.events.map(({ kv }) => kv.modRevision - header.revision));
   }
-  t.same(revisions, [1, 1, 1, 2, 2, 2]);
+  t.strictSame(revisions, [1, 1, 1, 2, 2, 2]);
   await responses.return?.();
 });
 
@@ -225,8 +225,8 @@ t.test('a large range is complete and of one revision while others write', async
   const range = store.range({ key: bytes('/big/'), rangeEnd: prefixEnd(bytes('/big/')) });
   for (let n = 0; n < 20; n += 1) await put(keys[keys.length - 1 - n] ?? '', 'late');
   const { kvs, count, more, header } = await range;
-  t.same([kvs.length, count, more], [keys.length, keys.length, false]);
-  t.same(
+  t.strictSame([kvs.length, count, more], [keys.length, keys.length, false]);
+  t.strictSame(
     kvs.map((kv) => text(kv.key)),
     keys,
   );

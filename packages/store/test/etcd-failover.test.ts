@@ -133,11 +133,11 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
   await world.timers.sleep(50);
   watch.close();
   await reader;
-  t.same(
+  t.strictSame(
     seen,
     Array.from({ length: written }, (_, at) => String(at)),
   );
-  t.same(
+  t.strictSame(
     revisions,
     [...revisions].sort((a, b) => a - b),
   );
@@ -196,7 +196,7 @@ t.test('a client fails over from a member that hangs, and its watches continue e
     t.equal((await store.range({ key: bytes('/f/0') })).count, 1);
     t.not((await store.status()).name, name);
     await put('/h/1', 'x');
-    t.same(await nextKeys(), ['/h/1']);
+    t.strictSame(await nextKeys(), ['/h/1']);
   });
   // The client also moves on if only writes get no response: the next write after two
   // seconds goes to another member.
@@ -208,7 +208,7 @@ t.test('a client fails over from a member that hangs, and its watches continue e
     await world.timers.sleep(2_050);
     await write();
     // The write that got no response may have been executed too, so there is one event or two.
-    t.same(new Set(await nextKeys()), new Set(['/h/2']));
+    t.strictSame(new Set(await nextKeys()), new Set(['/h/2']));
     t.match(await lost, { code: 'timeout', mayHaveExecuted: true });
   });
   watch.close();

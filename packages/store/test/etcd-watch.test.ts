@@ -136,7 +136,7 @@ t.test('a revision that is interrupted between its fragments continues at the ne
       ],
     },
   ]);
-  t.same(await take(responses, 6), [
+  t.strictSame(await take(responses, 6), [
     '5: put /x@5, put /a@6',
     '5: put /b@6',
     '5: ',
@@ -144,7 +144,7 @@ t.test('a revision that is interrupted between its fragments continues at the ne
     '7: put /d@6, put /y@7',
     '8: put /z@8',
   ]);
-  t.same(
+  t.strictSame(
     sent.map((message) => valueAt(message, 'create', 'startRevision')),
     [5, 6, 6],
   );
@@ -156,8 +156,8 @@ t.test('progress that is requested before the watch exists is requested later, o
     { answers: [reply(9, { created: true }), reply(9, { watchId: -1 })] },
   ]);
   watch.requestProgress();
-  t.same(await take(responses, 1), ['9: ']);
-  t.same(sent.slice(1), [{ progress: {} }]);
+  t.strictSame(await take(responses, 1), ['9: ']);
+  t.strictSame(sent.slice(1), [{ progress: {} }]);
   watch.close();
 });
 
@@ -217,7 +217,7 @@ t.test('progress of an old server that precedes its events is ignored', async (t
     ],
     keys,
   );
-  t.same(await take(responses, 8), [
+  t.strictSame(await take(responses, 8), [
     '4: ',
     '6: put /b@5, put /other@6',
     '6: ',
@@ -260,7 +260,7 @@ t.test('compaction and denied permission end a watch, but a lost leader does not
   ).responses;
   await t.rejects(denied.next(), { code: 'permissionDenied' });
   const other = scriptedWatch(all, canceled({ cancelReason: 'etcdserver: no leader' }));
-  t.same(await take(other.responses, 1), ['9: put /a@9']);
+  t.strictSame(await take(other.responses, 1), ['9: put /a@9']);
   other.watch.close();
 });
 
@@ -279,8 +279,11 @@ t.test('a range in pages is of one revision, and starts again if that was compac
   };
   const range = { key: bytes('/k/'), rangeEnd: prefixEnd(bytes('/k/')) };
   const whole = await readInPages(range, read);
-  t.same([whole.kvs.length, whole.count, whole.more, whole.header.revision], [25_000, 25_000, false, 10]);
-  t.same(
+  t.strictSame(
+    [whole.kvs.length, whole.count, whole.more, whole.header.revision],
+    [25_000, 25_000, false, 10],
+  );
+  t.strictSame(
     requests.map((request) => [request.revision, request.limit]),
     [
       [undefined, 10_000],
@@ -288,12 +291,12 @@ t.test('a range in pages is of one revision, and starts again if that was compac
       [10, 10_000],
     ],
   );
-  t.same(
+  t.strictSame(
     whole.kvs.map(({ key }) => text(key)),
     keys.map(text),
   );
   const some = await readInPages({ ...range, limit: 12_000 }, read);
-  t.same([some.kvs.length, some.count, some.more], [12_000, 25_000, true]);
+  t.strictSame([some.kvs.length, some.count, some.more], [12_000, 25_000, true]);
   compactAt = requests.length + 2;
   t.equal((await readInPages(range, read)).kvs.length, 25_000);
   compactAt = requests.length + 2;

@@ -132,14 +132,18 @@ t.test('unknown fields are skipped, whatever their type', async (t) => {
 
 t.test('repeated numbers are read packed and unpacked, and written packed', async (t) => {
   const create = (filters: string) => m.watchRequest.decode(fromHex(filters)).create?.filters;
-  t.same(create('0a 04 2a 02 00 01'), ['noPut', 'noDelete']);
-  t.same(create('0a 04 28 00 28 01'), ['noPut', 'noDelete']);
+  t.strictSame(create('0a 04 2a 02 00 01'), ['noPut', 'noDelete']);
+  t.strictSame(create('0a 04 28 00 28 01'), ['noPut', 'noDelete']);
   t.equal(hexOf(m.watchRequest.encode({ create: { filters: ['noPut', 'noDelete'] } })), '0a042a020001');
 });
 
 t.test('an empty nested message is kept, because it selects the kind of request', async (t) => {
   t.equal(hexOf(m.watchRequest.encode({ progress: {} })), '1a00');
-  t.same(m.watchRequest.decode(fromHex('1a00')), { progress: {}, create: undefined, cancel: undefined });
+  t.strictSame(m.watchRequest.decode(fromHex('1a00')), {
+    progress: {},
+    create: undefined,
+    cancel: undefined,
+  });
 });
 
 t.test('transactions nest', async (t) => {
@@ -179,7 +183,7 @@ function lengthOf({ length }: Buffer): Buffer {
 t.test('long lists keep their order', async (t) => {
   const list = message({ items: many(1, () => message({ n: int(1) })) });
   const items = Array.from({ length: 5_000 }, (_, n) => ({ n }));
-  t.same(list.decode(list.encode({ items })), { items });
+  t.strictSame(list.decode(list.encode({ items })), { items });
 });
 
 t.test('values larger than any previous buffer are written completely', async (t) => {

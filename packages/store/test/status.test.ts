@@ -11,7 +11,7 @@ t.test('errors have the codes and texts of etcd, and are decoded to the same err
   ] as const;
   for (const [code, grpc, text] of texts) {
     const status = toGrpcStatus(storeError(code));
-    t.same(status, { code: grpcCodes[grpc], details: `etcdserver: ${text}` });
+    t.strictSame(status, { code: grpcCodes[grpc], details: `etcdserver: ${text}` });
     t.equal(fromGrpcStatus(status, { write: true }).code, code);
   }
 });

@@ -150,12 +150,12 @@ t.test('a client keeps its connection while it works, and clients are distribute
       await watch.next();
       await store.range(range);
       t.equal(cluster.dialed.length, 1);
-      t.same(new Set(cluster.answered), new Set(cluster.dialed));
+      t.strictSame(new Set(cluster.answered), new Set(cluster.dialed));
       homes.add(cluster.dialed[0] ?? '');
       await store.close();
     });
   }
-  t.same([...homes].sort(), hosts);
+  t.strictSame([...homes].sort(), hosts);
 });
 
 t.test('a client connects to the named leader, immediately if the name is an address', async (t) => {
@@ -166,7 +166,7 @@ t.test('a client connects to the named leader, immediately if the name is an add
       await store.txn(write);
       t.equal(cluster.dialed.length, cluster.dialed[0] === 'b' ? 1 : 2);
       await Promise.all(Array.from({ length: 20 }, () => store.txn(write)));
-      t.same(new Set(cluster.answered), new Set(['b']));
+      t.strictSame(new Set(cluster.answered), new Set(['b']));
       t.equal(cluster.dialed.length, cluster.dialed[0] === 'b' ? 1 : 2);
       await store.close();
     });
@@ -180,7 +180,7 @@ t.test('if only the name of the leader is known, its address is found by asking 
       const store = cluster.client('client');
       t.ok((await timed(cluster, () => store.txn(write))) < 1_000);
       t.equal(new Set(cluster.dialed).size, cluster.dialed.length, 'no member is dialled twice');
-      t.same(cluster.answered, ['b']);
+      t.strictSame(cluster.answered, ['b']);
       await store.close();
     });
   }
@@ -202,7 +202,7 @@ t.test('a member forwards requests until the client is connected to the leader',
         t.ok((await timed(cluster, () => store.txn(write))) < 500);
         await timers.sleep(100);
       }
-      t.same(new Set(cluster.answered), new Set([home, 'b']));
+      t.strictSame(new Set(cluster.answered), new Set([home, 'b']));
       t.equal(cluster.answered.at(-1), 'b');
       await store.close();
     });
@@ -257,7 +257,7 @@ t.test('a client leaves a member that is taken off its list, and its watch conti
     await Promise.all([inFlight, watch.next()]);
     cluster.leader = 'c';
     await store.txn(write);
-    t.same(cluster.answered, ['a', 'a', 'c', 'c']);
+    t.strictSame(cluster.answered, ['a', 'a', 'c', 'c']);
     await store.close();
   });
 });

@@ -71,18 +71,18 @@ t.test('the requests of an Ingress wait for the hops of their connection', async
   const joiner = new ConnectionJoiner();
   for (const id of ['a', 'b'])
     joiner.add(hopRecord(id, 'ingress', { source: 'p:1', isRelayed: true, ingress: 'default/shop' }), 0);
-  t.same(takeConnections(joiner, 900), []);
+  t.strictSame(takeConnections(joiner, 900), []);
   const outer = { service: systemServices.ingress, outcome: 'open' } as const;
   joiner.add(
     hopRecord('c', 'kube-proxy', { ...outer, source: 'l:1', upstream: 'p:1', isRelayed: true }),
     1_000,
   );
   joiner.add(hopRecord('d', 'load-balancer', { ...outer, upstream: 'l:1' }), 1_000);
-  t.same(
+  t.strictSame(
     takeConnections(joiner, 1_000).map(routeNamesOf),
     Array(2).fill(['client', 'load-balancer', 'kube-proxy', 'ingress/shop']),
   );
-  t.same(takeConnections(joiner, 9_000), [], 'the outer hops are not reported as separate connections');
+  t.strictSame(takeConnections(joiner, 9_000), [], 'the outer hops are not reported as separate connections');
 });
 
 t.test('the load balancer reports the end of a connection whose kube-proxy has died', async (t) => {
@@ -109,7 +109,7 @@ t.test('a connection that two nodes reset at once is reported once', async (t) =
   joiner.add(hopRecord('a', 'load-balancer', { outcome: 'refused', abandoned: ['l:1'], upstream: 'l:2' }), 0);
   for (const source of ['l:1', 'l:2'])
     joiner.add(hopRecord(source, 'kube-proxy', { outcome: 'denied', source }), 0);
-  t.same(
+  t.strictSame(
     takeConnections(joiner, 3_000).map(({ id, outcome }) => `${id} ${outcome}`),
     ['l:2 denied'],
   );
@@ -124,7 +124,7 @@ t.test('a DNS query belongs to the next connection of the same client to that Se
   joiner.add(hopRecord('flow', 'kube-proxy', { service: systemServices.dns, upstream: 'p:1' }), 0);
   const later = [{ source: '10.0.0.2:1' }, { service: 'shop/web' }, {}, {}];
   for (const [at, more] of later.entries()) joiner.add(hopRecord(String(at), 'kube-proxy', more), 0);
-  t.same(
+  t.strictSame(
     takeConnections(joiner, 500).map(({ questions }) => questions.length),
     [0, 0, 0, 1, 0],
   );

@@ -87,8 +87,8 @@ t.test('ordinary values are shown', async (t) => {
     type: 'ADDED',
     object: { metadata: { resourceVersion: '7' }, data: { colour: 'dark blue' } },
   };
-  t.same(watchContent(`${core}/configmaps`, bytesOf(event)), { body: event, revisions: [7] });
-  t.same(bodyLines({ a: [{ b: 1, c: 'x\n\u001b' }], d: {} }), [
+  t.strictSame(watchContent(`${core}/configmaps`, bytesOf(event)), { body: event, revisions: [7] });
+  t.strictSame(bodyLines({ a: [{ b: 1, c: 'x\n\u001b' }], d: {} }), [
     'a:',
     '- b: 1',
     '  c: "x\\n\\u001b"',
@@ -103,7 +103,7 @@ t.test('only a follower that asks can read contents', async (t) => {
   const stop = collector.follow((_message, read) => bodies.push(read?.()?.body), { wantsContents: true });
   collector.record(record({}), () => ({ body: 1 }));
   stop();
-  t.same([bodies, collector.isCapturing(), collector.recent()], [[undefined, 1], false, [record({})]]);
+  t.strictSame([bodies, collector.isCapturing(), collector.recent()], [[undefined, 1], false, [record({})]]);
 });
 
 t.test('contents are bounded, and a flood of reads leaves room for writes', async (t) => {
@@ -130,9 +130,9 @@ t.test('the archive pairs requests with responses, and keeps writes in a flood o
   const content = JSON.stringify({ body: 'x'.repeat(100_000) });
   for (let timeMs = 0; timeMs < 150; timeMs += 1) archive.add(record({ timeMs, content }));
   t.has(archive.open(request), { body: 'asked', answer: { afterMs: 5, body: 'done' } });
-  t.same(archive.open(response), archive.open(request));
+  t.strictSame(archive.open(response), archive.open(request));
   const reads = archive.select(({ kind }) => kind === 'GET').map((read) => archive.open(read));
-  t.same(
+  t.strictSame(
     [reads.length, reads[0]?.timeMs, reads[0]?.body, typeof reads[99]?.body],
     [100, 50, undefined, 'string'],
   );

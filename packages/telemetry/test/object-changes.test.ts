@@ -27,7 +27,7 @@ t.test(
         conditions: [{ type: 'Ready', status: 'False', reason: 'Starting', lastTransitionTime: 'now' }],
       },
     };
-    t.same(changesOf(before, after), [
+    t.strictSame(changesOf(before, after), [
       'metadata.labels.tier = front',
       'metadata.labels[example.com/of] = us',
       'spec.replicas 1 -> 3',
@@ -38,13 +38,13 @@ t.test(
       'condition Ready = False',
     ]);
     const ready = { ...after, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
-    t.same(changesOf(after, ready), ['status.podIP removed', 'condition Ready False -> True']);
-    t.same(changesOf(after, after), []);
+    t.strictSame(changesOf(after, ready), ['status.podIP removed', 'condition Ready False -> True']);
+    t.strictSame(changesOf(after, after), []);
   },
 );
 
 t.test('values of Secrets are not printed', async (t) => {
-  t.same(changesOf({ data: { a: 'c2VjcmV0' } }, { data: { a: 'bmV3', b: 'eA==' } }, true), [
+  t.strictSame(changesOf({ data: { a: 'c2VjcmV0' } }, { data: { a: 'bmV3', b: 'eA==' } }, true), [
     'data.a ... -> ...',
     'data.b = ...',
   ]);
@@ -52,7 +52,7 @@ t.test('values of Secrets are not printed', async (t) => {
 
 t.test('taints are named', async (t) => {
   const node = (effect: string) => ({ spec: { taints: [{ key: 'down', effect }] } });
-  t.same(changesOf(node('NoSchedule'), node('NoExecute')), [
+  t.strictSame(changesOf(node('NoSchedule'), node('NoExecute')), [
     'taint down:NoExecute added',
     'taint down:NoSchedule removed',
   ]);

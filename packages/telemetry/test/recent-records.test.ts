@@ -6,7 +6,7 @@ import { createTracer } from '../src/tracer.js';
 
 t.test('the oldest records are removed, by number and by size', async (t) => {
   const records = new RecentRecords<number>({ countMax: 3, bytesMax: 10 });
-  t.same(records.all(), []);
+  t.strictSame(records.all(), []);
   for (const [record, bytes] of [
     [1, 1],
     [2, 1],
@@ -14,13 +14,13 @@ t.test('the oldest records are removed, by number and by size', async (t) => {
     [4, 1],
   ] as const)
     records.add(record, bytes);
-  t.same(records.all(), [2, 3, 4]);
+  t.strictSame(records.all(), [2, 3, 4]);
   records.add(5, 8);
-  t.same(records.all(), [3, 4, 5]);
+  t.strictSame(records.all(), [3, 4, 5]);
   records.add(6, 50);
-  t.same(records.all(), [6], 'the latest one is kept, whatever its size');
+  t.strictSame(records.all(), [6], 'the latest one is kept, whatever its size');
   records.add(7, 1);
-  t.same(records.all(), [7]);
+  t.strictSame(records.all(), [7]);
 });
 
 t.test('messages and spans with long texts are limited in size', async (t) => {

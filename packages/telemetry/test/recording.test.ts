@@ -92,21 +92,21 @@ function serialize(some: readonly RecordingEntry[], bytesMax?: number): string {
 t.test('entries of every kind are read back, also from split text', async (t) => {
   const text = serialize(entries);
   const plain: unknown = JSON.parse(JSON.stringify({ header, entries, truncated: false }));
-  t.same(parseRecording(text), plain);
-  t.same(parseRecording(text.trimEnd()), plain, 'without the end of the last line');
+  t.strictSame(parseRecording(text), plain);
+  t.strictSame(parseRecording(text.trimEnd()), plain, 'without the end of the last line');
   const reader = new RecordingReader();
   const read = [...text].flatMap((character) => reader.push(character));
-  t.same(
+  t.strictSame(
     [...read, ...reader.end().entries],
     entries.map((entry) => JSON.parse(JSON.stringify(entry))),
   );
-  t.same(reader.header, header);
+  t.strictSame(reader.header, header);
 });
 
 t.test('late entries are sorted by time, and equal times keep their order', async (t) => {
   const notes = [5, 3, 4, 3].map((at, n) => ({ t: at, note: String(n) }));
   const read = parseRecording(serialize(notes)).entries;
-  t.same(
+  t.strictSame(
     read.map((entry) => ('note' in entry ? entry.note : '')),
     ['1', '3', '2', '0'],
   );
@@ -189,7 +189,7 @@ t.test('terms and election timers are kept, and wrong ones are refused', async (
   const details = { terms: [{ index: 1, term: 3 }], electionTimer: { timeoutMs: 1_500, leftMs: 900 } };
   const entries = [{ t: 1, raft: [{ ...member, ...details }] }];
   const text = serialize(entries);
-  t.same(parseRecording(text).entries, entries);
+  t.strictSame(parseRecording(text).entries, entries);
   t.throws(
     () => parseRecording(text.replace('[{"index":1,"term":3}]', '3')),
     /raft\[0\]\.terms: must be a list/,

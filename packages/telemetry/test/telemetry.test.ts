@@ -17,7 +17,7 @@ function captureLogs(write: (log: ReturnType<typeof createTelemetry>['log']) => 
 
 t.test('a log line is one JSON object with time, component and trace', async (t) => {
   const [line = ''] = captureLogs((log) => log.info({ trace, pods: 3 }, 'bound'));
-  t.same(JSON.parse(line), {
+  t.strictSame(JSON.parse(line), {
     level: 'info',
     time: '2026-01-01T00:00:00.000Z',
     component: 'scheduler',
@@ -63,7 +63,7 @@ t.test('a full log file is renamed, and one older file is kept', async (t) => {
     const { log } = telemetry();
     for (let n = 0; n < 20; n += 1) log.info({ n }, 'line');
   }
-  t.same(readdirSync(join(folder, 'logs')), ['scheduler-0.log', 'scheduler-0.log.1']);
+  t.strictSame(readdirSync(join(folder, 'logs')), ['scheduler-0.log', 'scheduler-0.log.1']);
   const numbers = [`${path}.1`, path].flatMap((file) => {
     const text = readFileSync(file, 'utf8');
     t.ok(text.length <= 1_000, 'the limit holds, over restarts too');
@@ -72,7 +72,7 @@ t.test('a full log file is renamed, and one older file is kept', async (t) => {
       .split('\n')
       .map((line) => Number(JSON.parse(line).n));
   });
-  t.same(
+  t.strictSame(
     numbers,
     Array.from(numbers, (_, at) => 20 - numbers.length + at),
     'whole lines, the latest ones',
@@ -96,7 +96,7 @@ t.test('the collector keeps only the beginning of long texts from clients', asyn
   const message = { timeMs: 1, direction: 'receive', bytes: 1, trace: long } as const;
   collector.record({ ...message, from: long, to: long, kind: `GET /${long}`, key: long });
   const [{ from = '', to = '', kind = '', key = '', trace: retained = '' } = {}] = collector.recent();
-  t.same(
+  t.strictSame(
     [from, to, kind, key, retained].map((text) => text.length),
     [512, 512, 512, 512, 0],
   );
@@ -115,8 +115,8 @@ t.test('the collector keeps the latest messages, and passes them to all follower
   for (let n = 0; n < 5; n += 1) collector.record(record(n));
   stop();
   collector.record(record(5));
-  t.same(received, [0, 1, 2, 3, 4]);
-  t.same(
+  t.strictSame(received, [0, 1, 2, 3, 4]);
+  t.strictSame(
     collector.recent().map(({ timeMs }) => timeMs),
     [3, 4, 5],
   );

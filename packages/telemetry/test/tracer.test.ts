@@ -58,7 +58,7 @@ t.test('spans that are not sampled have no cost and are not kept', async (t) => 
   t.equal(tracer.start('one', 'internal', undefined), undefined);
   t.equal(tracer.adopt('one', 'server', parent, undefined), undefined);
   tracer.record('one', parent, 0, {});
-  t.same(tracer.spans(), []);
+  t.strictSame(tracer.spans(), []);
 });
 
 t.test('spans keep cause, times, attributes, links and errors', async (t) => {
@@ -74,7 +74,7 @@ t.test('spans keep cause, times, attributes, links and errors', async (t) => {
   tracer.record('disk', root, world.clock.monotonicMs() - 10, { 'raft.index': 3 });
   span?.end();
   const spans = tracer.spans(root.slice(3, 35));
-  t.same(
+  t.strictSame(
     spans.map(({ name }) => name),
     ['work done', 'disk', 'request'],
     'each span once, in the order in which they ended',
@@ -86,7 +86,7 @@ t.test('spans keep cause, times, attributes, links and errors', async (t) => {
   t.equal(work?.links.length, 32, 'links are bounded');
   t.equal(request?.parentSpanId, '');
   t.ok((disk?.endMs ?? 0) - (disk?.startMs ?? 0) >= 9);
-  t.same(tracer.spans('0'.repeat(32)), []);
+  t.strictSame(tracer.spans('0'.repeat(32)), []);
 });
 
 t.test('the collector is a ring buffer; a listener that throws is removed', async (t) => {
@@ -98,7 +98,7 @@ t.test('the collector is a ring buffer; a listener that throws is removed', asyn
   });
   for (const name of ['a', 'b', 'c', 'd', 'e'])
     tracer.adopt(name, 'internal', rootTraceparent(world.random, 1), undefined)?.end();
-  t.same(
+  t.strictSame(
     tracer.spans().map(({ name }) => name),
     ['c', 'd', 'e'],
   );
@@ -113,7 +113,7 @@ t.test('setting the wall clock changes only later spans', async (t) => {
   tracer.start('before', 'internal', root)?.end();
   [nowMs, monotonicMs] = [2_000_001, 51];
   tracer.start('after', 'internal', root)?.end();
-  t.same(
+  t.strictSame(
     tracer.spans().map(({ startMs }) => startMs),
     [1_000_000, 2_000_001],
   );
@@ -129,14 +129,14 @@ t.test('joinTrace nests spans under their parents, and lists orphans separately'
   first?.end();
   tracer.start('lost', 'internal', childTraceparent(root, world.random))?.end();
   const { roots, orphans } = joinTrace([...tracer.spans(), ...tracer.spans()]);
-  t.same(
+  t.strictSame(
     roots.map(({ span, children }) => [
       span.name,
       children.map((child) => [child.span.name, child.children.length]),
     ]),
     [['root', [['child', 1]]]],
   );
-  t.same(
+  t.strictSame(
     orphans.map(({ span }) => span.name),
     ['lost'],
   );
@@ -179,7 +179,7 @@ t.test('spans are exported by OTLP; refused ones are dropped and counted', async
   await exporter.stop();
   t.equal(exporter.dropped, 0);
   t.match(bodies[0], /^\/v1\/traces /);
-  t.same(keys, ['a=b, c', 'Bearer secret'], 'invalid headers are left out');
+  t.strictSame(keys, ['a=b, c', 'Bearer secret'], 'invalid headers are left out');
   const sent = JSON.parse((bodies[0] ?? '').slice('/v1/traces '.length));
   const [resource] = sent.resourceSpans;
   t.match(JSON.stringify(resource.resource), '"service.name","value":{"stringValue":"tester"}');

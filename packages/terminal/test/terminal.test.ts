@@ -15,7 +15,7 @@ t.test('control characters in names and messages are escaped, those of styles ar
 });
 
 t.test('columns are as wide as their content', async (t) => {
-  t.same(
+  t.strictSame(
     columns([
       ['\u001b[31m', 'x'],
       ['ab', 'y'],

@@ -29,14 +29,14 @@ t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
   const numbers = instances.flatMap((instance) =>
     Object.keys(instance.description.ports).map((name) => localPort(instance, name, 0)),
   );
-  t.same(duplicates([...numbers, supervisor]), []);
+  t.strictSame(duplicates([...numbers, supervisor]), []);
 });
 
 t.test('no two containers have the same address, and those of a machine have different ports', async (t) => {
   const addresses = instances.flatMap(({ index, description: { container } }) =>
     container.address === 'machine' ? [] : [container.address + index],
   );
-  t.same(duplicates(addresses), []);
+  t.strictSame(duplicates(addresses), []);
   t.ok(
     Math.min(...addresses) >= 10 && Math.max(...addresses) <= 100,
     'the addresses outside of 10 to 100 are reserved for Docker and the machines',
@@ -44,13 +44,13 @@ t.test('no two containers have the same address, and those of a machine have dif
   const ports = instances
     .filter((instance) => machineOf(instance) === 1)
     .flatMap(({ description }) => Object.values(description.ports).map(({ container }) => container));
-  t.same(duplicates(ports), []);
+  t.strictSame(duplicates(ports), []);
 });
 
 t.test('a kind only waits for kinds that are listed before it', async (t) => {
   for (const [at, description] of descriptions.entries()) {
     const earlier: string[] = descriptions.slice(0, at).map(({ kind }) => kind);
-    t.same(
+    t.strictSame(
       dependenciesOf(description).filter((kind) => !earlier.includes(kind)),
       [],
       description.kind,
@@ -59,7 +59,7 @@ t.test('a kind only waits for kinds that are listed before it', async (t) => {
 });
 
 t.test('clients stop first, then the apiservers, then the store', async (t) => {
-  t.same(['scheduler', 'endpoint', 'apiserver', 'etcd-raft'].map(stopStageOf), [0, 0, 1, 2]);
+  t.strictSame(['scheduler', 'endpoint', 'apiserver', 'etcd-raft'].map(stopStageOf), [0, 0, 1, 2]);
 });
 
 t.test('the components of a node are listed together', async (t) => {
@@ -68,7 +68,7 @@ t.test('the components of a node are listed together', async (t) => {
 });
 
 t.test('an instance is found by its name', async (t) => {
-  t.same(
+  t.strictSame(
     instances.map(({ name }) => instanceNamed(name)),
     instances,
   );

@@ -15,7 +15,7 @@ t.test('listeners are notified only of changed values, also through a derived va
   list.set(['a', 'b']);
   stop();
   list.set([]);
-  t.same(notifications, [['a', 'b']]);
+  t.strictSame(notifications, [['a', 'b']]);
   t.equal(currentOf(length), 0);
 });
 
@@ -25,9 +25,9 @@ t.test('PerEntry keeps an object until its entry changes or is removed', async (
   const objects = new PerEntry(entries, (name, value) => ({ name, end: () => closed.push(name + value) }));
   const cached = objects.get('a');
   entries.set({ d: 4, a: 1, b: 5 });
-  t.same(closed, ['b2', 'c3']);
+  t.strictSame(closed, ['b2', 'c3']);
   t.equal(objects.get('a'), cached);
-  t.same(
+  t.strictSame(
     objects.values().map(({ name }) => name),
     ['d', 'a', 'b'],
   );
@@ -56,7 +56,7 @@ t.test('a client leaves a server that is taken off its list, and loses no reques
     const inFlight = request();
     addresses.set(listOf('b'));
     await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'unavailable' });
-    t.same(await Promise.all([inFlight, request()]), ['a', 'b']);
+    t.strictSame(await Promise.all([inFlight, request()]), ['a', 'b']);
     addresses.set([]);
     const waiting = request();
     await hosts.host('client').world.timers.sleep(1_000);

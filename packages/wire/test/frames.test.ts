@@ -44,7 +44,7 @@ const frames: fc.Arbitrary<Frame> = fc.oneof(
 t.test('frames are decoded as they were encoded, however many are sent together', async () => {
   fc.assert(
     fc.property(fc.array(frames, { minLength: 1, maxLength: 20 }), (sent) => {
-      t.same(decode(encode(...sent)), sent);
+      t.strictSame(decode(encode(...sent)), sent);
     }),
     { numRuns: 200 },
   );
@@ -65,7 +65,7 @@ t.test('large payloads are not copied, and have the right position', async (t) =
   t.equal(batch.bytes, 0);
   const bytes = new Uint8Array(Buffer.concat(parts));
   t.equal(bytes.byteLength, size);
-  t.same(decode(bytes), [small, large, small]);
+  t.strictSame(decode(bytes), [small, large, small]);
 });
 
 t.test('a message for many streams is sent once, and decoded to one object', async (t) => {
@@ -81,7 +81,7 @@ t.test('a message for many streams is sent once, and decoded to one object', asy
   const bytes = encode(...sent);
   t.ok(bytes.byteLength < 2 * 350);
   const decoded = decode(bytes);
-  t.same(decoded, sent);
+  t.strictSame(decoded, sent);
   const payloads = decoded.flatMap((frame) =>
     frame.type === 'streamMessage' ? [frame.message.payload] : [],
   );

@@ -21,7 +21,7 @@ t.test('pings for several clients are sent at the same moments, and none is late
   });
   await simulation.run({ untilMs: simulation.nowMs + 20_000 });
   const moments = pings.map((times) => new Set(times.map((ms) => ms % 250)));
-  t.same(new Set(moments.flatMap((all) => [...all])).size, 1, 'multiples of a quarter of a second');
+  t.strictSame(new Set(moments.flatMap((all) => [...all])).size, 1, 'multiples of a quarter of a second');
   for (const times of pings) {
     const gaps = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
     t.ok(

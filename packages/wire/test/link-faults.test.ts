@@ -12,7 +12,7 @@ t.test('several faults of a link are combined, each for its kinds of messages', 
     { delayMs: 10, lossRate: 0.5, bandwidthBytesPerSecond: 500 },
     { delayMs: 5, lossRate: 0.5, bandwidthBytesPerSecond: 100, kinds: ['watch pods'] },
   ]);
-  t.same(links.fault('a', 'GET'), { delayMs: 10, lossRate: 0.5, bandwidthBytesPerSecond: 500 });
+  t.strictSame(links.fault('a', 'GET'), { delayMs: 10, lossRate: 0.5, bandwidthBytesPerSecond: 500 });
   t.match(links.fault('a', 'watch pods ADDED'), {
     delayMs: 15,
     lossRate: 0.75,
@@ -28,7 +28,7 @@ t.test('several faults of a link are combined, each for its kinds of messages', 
   t.match(links.fault('a', 'kept'), { delayMs: 1 });
   t.equal(links.fault('b', 'kept'), undefined);
   links.set('a', []);
-  t.same([links.list(), links.isFaulty('a')], [{}, false]);
+  t.strictSame([links.list(), links.isFaulty('a')], [{}, false]);
 });
 
 t.test('a link with limited bandwidth delivers bytes at its rate, in order', async (t) => {
@@ -46,7 +46,7 @@ t.test('a link with limited bandwidth delivers bytes at its rate, in order', asy
       done.push([n, Math.round((hosts.simulation.nowMs - began) / 100) / 10]);
     };
     await Promise.all([request(1), request(2), request(3)]);
-    t.same(done, [
+    t.strictSame(done, [
       [1, 0.5],
       [2, 1],
       [3, 1.5],
@@ -70,11 +70,11 @@ t.test('a message that a fault delays does not delay messages of other kinds', a
     const request = async (method: string) =>
       order.push((await client.request(method, message(method))).head);
     await Promise.all([request('slow'), request('quick')]);
-    t.same(order, ['quick', 'slow']);
+    t.strictSame(order, ['quick', 'slow']);
     b.links.set('a', { delayMs: 1_000 });
     const began = hosts.simulation.nowMs;
     await Promise.all([request('slow'), request('quick')]);
-    t.same(order.slice(2), ['slow', 'quick'], 'a fault for all kinds keeps the messages in order');
+    t.strictSame(order.slice(2), ['slow', 'quick'], 'a fault for all kinds keeps the messages in order');
     t.ok(hosts.simulation.nowMs - began >= 1_000);
   });
 });
@@ -106,7 +106,7 @@ t.test('on a lossy link, requests are late but in order; datagrams get lost', as
     }
     stream.end();
     for await (const _nothing of stream);
-    t.same(seen, [...Array(40).keys()], 'nothing of a stream is lost or overtaken');
+    t.strictSame(seen, [...Array(40).keys()], 'nothing of a stream is lost or overtaken');
     t.ok(datagrams > 10 && datagrams < 40, `${datagrams} of 40 datagrams`);
   });
 });

@@ -19,5 +19,5 @@ for (const [name, [write, hex]] of Object.entries(writes))
       write(writer);
       if (Buffer.from(writer.take()).toString('hex') !== hex + '07'.repeat(filled)) wrong.push(filled);
     }
-    t.same(wrong, []);
+    t.strictSame(wrong, []);
   });

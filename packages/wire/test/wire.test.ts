@@ -23,7 +23,7 @@ t.test('responses belong to their requests, with their payloads, in any order', 
     const responses = await Promise.all(
       [30, 10, 20].map((ms) => client.request('later', message(ms, new Uint8Array([ms])))),
     );
-    t.same(
+    t.strictSame(
       responses.map((response) => [response.head, [...response.payload]]),
       [
         [30, [30]],
@@ -129,7 +129,7 @@ t.test('a datagram handler that throws is logged, and the next datagram arrives'
     client.datagram('note', message('bad'));
     client.datagram('note', message('good'));
     await b.world.timers.sleep(100);
-    t.same(seen, ['good']);
+    t.strictSame(seen, ['good']);
   });
 });
 
@@ -154,7 +154,7 @@ t.test('frames stay in order on a link with a changing delay', async (t) => {
     }
     flow.end();
     for await (const _nothing of flow);
-    t.same(
+    t.strictSame(
       seen,
       Array.from({ length: 50 }, (_, n) => n),
     );
@@ -347,8 +347,8 @@ t.test('both sides report the same message with the same size, also for response
     await t.rejects(client.request('fail', message(null)), { code: 'notFound' });
     const seen = (host: typeof a) =>
       host.telemetry.messages.recent().map(({ kind, bytes, from, to }) => ({ kind, bytes, from, to }));
-    t.same(seen(a), seen(b));
-    t.same(
+    t.strictSame(seen(a), seen(b));
+    t.strictSame(
       seen(b).map(({ kind }) => kind),
       ['echo', 'echo ok', 'fail', 'fail notFound'],
     );
@@ -383,7 +383,7 @@ t.test('aborting a request informs the server, and removes a waiting one', async
     later.abort();
     await t.rejects(running, { code: 'canceled' });
     await b.world.timers.sleep(50);
-    t.same(serverEvents, ['aborted']);
+    t.strictSame(serverEvents, ['aborted']);
   });
 });
 

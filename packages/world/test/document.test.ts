@@ -5,10 +5,10 @@ const known = 2;
 const read = (text: string) => decodeDocument('a.json', text, known);
 
 t.test('a document keeps its fields and its format; without a format it is format 1', async (t) => {
-  t.same(JSON.parse(encodeDocument(known, { a: 1 })), { format: 2, a: 1 });
-  t.same(read(encodeDocument(known, { a: [1] })), { a: [1] });
-  t.same(read('{"a":1}'), { a: 1 });
-  t.same(decodeDocument('a.json', new TextEncoder().encode('\ufeff{"a":1}\r\n'), known), { a: 1 });
+  t.strictSame(JSON.parse(encodeDocument(known, { a: 1 })), { format: 2, a: 1 });
+  t.strictSame(read(encodeDocument(known, { a: [1] })), { a: [1] });
+  t.strictSame(read('{"a":1}'), { a: 1 });
+  t.strictSame(decodeDocument('a.json', new TextEncoder().encode('\ufeff{"a":1}\r\n'), known), { a: 1 });
 });
 
 t.test('data of a newer version is not reported as damaged, and vice versa', async (t) => {

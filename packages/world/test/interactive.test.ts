@@ -31,7 +31,7 @@ t.test('a command receives its input, and returns two output streams and the exi
   child.endInput();
   t.equal(await readAll(child.stdout), 'one two');
   t.equal(await readAll(child.stderr), 'wrong\n');
-  t.same(await child.exited, { exitCode: 7, signal: null });
+  t.strictSame(await child.exited, { exitCode: 7, signal: null });
   await child.write(encoder.encode('nobody reads this'));
 });
 
@@ -59,7 +59,7 @@ for (const shell of ['/bin/dash', '/bin/bash', '/bin/busybox'].filter(existsSync
     spawn('/bin/sh', ['-c', script], { stdio: [...pipes.descriptors] });
     pipes.closeDescriptors();
     pipes.stdin.end('through');
-    t.same(await Promise.all([readAll(pipes.stdout), readAll(pipes.stderr)]), ['through', 'wrong\n']);
+    t.strictSame(await Promise.all([readAll(pipes.stdout), readAll(pipes.stderr)]), ['through', 'wrong\n']);
   });
 
 t.test('a shell that creates no pipes is named in the error', async (t) => {
@@ -157,5 +157,5 @@ t.test('a simulated process echoes its input until the input is closed', async (
   };
   void talk();
   t.ok(await simulation.run({ untilMs: 1_000, until: () => seen !== undefined }));
-  t.same(seen, ['hello', { exitCode: 4, signal: null }]);
+  t.strictSame(seen, ['hello', { exitCode: 4, signal: null }]);
 });

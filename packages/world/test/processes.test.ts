@@ -37,10 +37,14 @@ t.test('the `lifeline` option keeps stdin of the child open while its parent run
   const cat = { command: '/bin/cat', args: [], env: {}, workingDirectory: '/' };
   const withLifeline = await processes.spawn({ ...cat, lifeline: true });
   const withoutLifeline = await processes.spawn(cat);
-  t.same(await withoutLifeline.exited, { exitCode: 0, signal: null }, 'without a lifeline the input ends');
+  t.strictSame(
+    await withoutLifeline.exited,
+    { exitCode: 0, signal: null },
+    'without a lifeline the input ends',
+  );
   await timers.sleep(100);
   withLifeline.kill('SIGTERM');
-  t.same(await withLifeline.exited, { exitCode: null, signal: 'SIGTERM' });
+  t.strictSame(await withLifeline.exited, { exitCode: null, signal: 'SIGTERM' });
 });
 
 t.test(

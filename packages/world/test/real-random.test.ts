@@ -14,7 +14,7 @@ t.test('random bytes that are generated in advance are used once, and do not cha
   t.equal(seen.size, 2_000);
   t.notOk(seen.has('0'.repeat(32)));
   t.ok(retained.every(([bytes, hex]) => Buffer.from(bytes).toString('hex') === hex));
-  t.same(
+  t.strictSame(
     [0, 1, 64, 65, 5_000].map((length) => random.bytes(length).byteLength),
     [0, 1, 64, 65, 5_000],
   );

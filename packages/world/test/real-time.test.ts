@@ -7,7 +7,7 @@ t.test('a timer of more than 24 days does not fire immediately', async (t) => {
   const long = realTimers.setTimeout(() => due.push('timer'), 2 ** 31);
   const slept = realTimers.sleep(2 ** 40, stop.signal).then(() => due.push('sleep'));
   await realTimers.sleep(20);
-  t.same(due, []);
+  t.strictSame(due, []);
   long.cancel();
   stop.abort(new Error('enough'));
   await t.rejects(slept, { message: 'enough' });
@@ -26,5 +26,5 @@ t.test('intervals of whole seconds wake up the process at the same moments', asy
   t.ok(Math.min(apartMs, 1_000 - apartMs) < 200, `${apartMs} ms apart`);
   const counts = [first.length, second.length];
   await realTimers.sleep(1_600);
-  t.same([first.length, second.length], counts, 'cancelled');
+  t.strictSame([first.length, second.length], counts, 'cancelled');
 });

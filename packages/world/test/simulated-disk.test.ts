@@ -39,7 +39,7 @@ async function createSynced(disk: Disk, content: string) {
 
 t.test('synced data survive a power cut', async (t) => {
   const found = await afterCrash((disk) => createSynced(disk, 'safe'), read);
-  t.same(new Set(found), new Set(['safe']));
+  t.strictSame(new Set(found), new Set(['safe']));
 });
 
 t.test('unsynced data are kept, lost or torn at sectors, without affecting synced data', async (t) => {
@@ -63,7 +63,7 @@ t.test('a file name that was not synced may be lost', async (t) => {
     async (disk) => (await disk.open('d/file', { create: true })).sync(),
     (disk) => disk.exists('d/file'),
   );
-  t.same(new Set(found), new Set([true, false]));
+  t.strictSame(new Set(found), new Set([true, false]));
 });
 
 t.test('after a crash during a rename, the file has exactly one of the names', async (t) => {
@@ -74,7 +74,7 @@ t.test('after a crash during a rename, the file has exactly one of the names', a
     },
     (disk) => disk.list('d'),
   );
-  t.same(new Set(found.map((names) => names.join())), new Set(['file', 'renamed']));
+  t.strictSame(new Set(found.map((names) => names.join())), new Set(['file', 'renamed']));
 });
 
 t.test('after a power cut, an atomic write is there completely or not at all', async (t) => {
@@ -88,7 +88,7 @@ t.test('after a power cut, an atomic write is there completely or not at all', a
     simulation.crash('a');
     found.add(await drive(simulation, read));
   }
-  t.same(found, new Set(['old', 'new']));
+  t.strictSame(found, new Set(['old', 'new']));
 });
 
 t.test('truncating shortens or pads with zeros, and removed bytes stay removed', async (t) => {
@@ -98,12 +98,12 @@ t.test('truncating shortens or pads with zeros, and removed bytes stay removed',
       await file.write(6, [bytes('ghi')]);
       await file.truncate(3);
       await file.truncate(5);
-      t.same(await file.read(0, 10), bytes('abc\0\0'));
+      t.strictSame(await file.read(0, 10), bytes('abc\0\0'));
       await file.sync();
     },
     (disk) => disk.readFile('d/file'),
   );
-  for (const content of found) t.same(content, bytes('abc\0\0'));
+  for (const content of found) t.strictSame(content, bytes('abc\0\0'));
 });
 
 t.test(

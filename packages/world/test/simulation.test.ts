@@ -59,7 +59,7 @@ async function faultyRun(seed: number): Promise<{ hash: string; received: string
 
 t.test('the same seed always gives the same run, another seed another one', async (t) => {
   const first = await faultyRun(7);
-  t.same(await faultyRun(7), first);
+  t.strictSame(await faultyRun(7), first);
   t.not((await faultyRun(8)).hash, first.hash);
 });
 
@@ -73,7 +73,7 @@ t.test('timers fire in the order of their time, then of their creation', async (
   timers.setTimeout(note('early too'), 10);
   timers.setImmediate(note('now'));
   await advance(simulation, 100);
-  t.same(fired, ['now@0', 'early@10', 'early too@10', 'late@20']);
+  t.strictSame(fired, ['now@0', 'early@10', 'early too@10', 'late@20']);
   t.equal(simulation.nowMs <= 100, true);
 });
 
@@ -87,7 +87,7 @@ t.test('a cancelled timer does not fire, also if a run ended before it was due',
   timer.cancel();
   timer.cancel();
   await advance(simulation, 100);
-  t.same(fired, ['kept']);
+  t.strictSame(fired, ['kept']);
 });
 
 t.test('an interval repeats until it is cancelled; after a pause, missed ones run in order', async (t) => {
@@ -101,7 +101,7 @@ t.test('an interval repeats until it is cancelled; after a pause, missed ones ru
   simulation.schedule(15, () => simulation.pause('a'));
   simulation.schedule(45, () => simulation.resume('a'));
   await advance(simulation, 200);
-  t.same(fired, [10, 45, 55]);
+  t.strictSame(fired, [10, 45, 55]);
 });
 
 t.test('datagrams get lost, duplicated and reordered', async (t) => {
@@ -132,9 +132,9 @@ t.test('messages arrive late but in order', async (t) => {
   const sent = Array.from({ length: 50 }, (_, at) => String(at));
   for (const message of sent) client.send([bytes(message)]);
   await advance(simulation, 99);
-  t.same(received, []);
+  t.strictSame(received, []);
   await advance(simulation, 1000);
-  t.same(received, sent);
+  t.strictSame(received, sent);
 });
 
 t.test(
@@ -145,15 +145,15 @@ t.test(
     simulation.network.setFaults('b', 'a', { blocked: true });
     client.send([bytes('passes')]);
     await advance(simulation, 10);
-    t.same(received, ['passes']);
+    t.strictSame(received, ['passes']);
     simulation.network.setFaults('a', 'b', { blocked: true });
     client.send([bytes('waits')]);
     client.send([bytes('is lost')], { datagram: true });
     await advance(simulation, 1000);
     simulation.network.heal();
     await advance(simulation, 1000);
-    t.same(received, ['passes', 'waits']);
-    t.same(closed, []);
+    t.strictSame(received, ['passes', 'waits']);
+    t.strictSame(closed, []);
   },
 );
 
@@ -163,7 +163,7 @@ t.test('both ends close a connection that stalls for long, and nobody connects m
   simulation.network.setFaults('a', 'b', { blocked: true });
   client.send([bytes('never')]);
   await advance(simulation, 10_000);
-  t.same(closed.toSorted(), ['client 1006', 'server 1006']);
+  t.strictSame(closed.toSorted(), ['client 1006', 'server 1006']);
   const again = { address: { host: 'b', port: 1 }, tls: tls('a'), messageBytesMax: 1000, timeoutMs: 500 };
   const connect = () => drive(simulation, () => simulation.world('a').network.connect(again));
   await t.rejects(connect(), { code: 'timeout' });
@@ -178,7 +178,7 @@ t.test('both ends are informed of a close once', async (t) => {
   client.close(1000, 'done');
   client.close(1000, 'done');
   await advance(simulation, 100);
-  t.same(closed.toSorted(), ['client 1000', 'server 1000']);
+  t.strictSame(closed.toSorted(), ['client 1000', 'server 1000']);
 });
 
 t.test('child processes exit by signal or by themselves, but not after a power cut', async (t) => {
@@ -193,9 +193,9 @@ t.test('child processes exit by signal or by themselves, but not after a power c
     const reference = await processes.reference(child.pid);
     if (reference === undefined) throw new Error('a running process has a reference');
     child.kill('SIGKILL');
-    t.same(await child.exited, { exitCode: null, signal: 'SIGKILL' });
+    t.strictSame(await child.exited, { exitCode: null, signal: 'SIGKILL' });
     t.notOk(await processes.isAlive(reference));
-    t.same(await (await spawn('work')).exited, { exitCode: 3, signal: null });
+    t.strictSame(await (await spawn('work')).exited, { exitCode: 3, signal: null });
     const later = await spawn('serve');
     t.not(later.pid, child.pid);
     simulation.schedule(1, () => simulation.crash('a'));

@@ -25,7 +25,7 @@ t.test('the first requests of a component are authorized when the roles exist', 
   const codes = Promise.all(['/api', '/api/v1/secrets'].map(codeOf));
   await sleep(150);
   store.away = false;
-  t.same(await codes, [200, 403]);
+  t.strictSame(await codes, [200, 403]);
 });
 
 t.test('an apiserver creates the roles if the instance that initialized the store has exited', async (t) => {

@@ -144,7 +144,7 @@ async function testTransports(t: Test): Promise<void> {
     await t.rejects(transport.request({ method: 'POST', path: configMaps, body: bodyOf('wire') }), {
       cause: { mayHaveExecuted: true },
     });
-    t.same([await exists('http2'), await exists('wire')], [true, true]);
+    t.strictSame([await exists('http2'), await exists('wire')], [true, true]);
   });
 
   await t.test('two apiservers share the match count of a fault', async (t) => {
@@ -161,15 +161,15 @@ async function testTransports(t: Test): Promise<void> {
     const codes: number[] = [];
     for (const instance of [server, second, server, second, server])
       codes.push((await create(`nth-${codes.length}`, instance)).code);
-    t.same(codes, [201, 500, 500, 201, 201]);
+    t.strictSame(codes, [201, 500, 500, 201, 201]);
     const held = await startWatch(server, query);
     await held.ended;
-    t.same(held.text(), ['ERROR undefined']);
+    t.strictSame(held.text(), ['ERROR undefined']);
     const unaffected = await startWatch(second, query);
     await eventually('the events', () => unaffected.events.length === 3);
     unaffected.stop();
     t.match(await setFaults(server, faults), { faults: [{ hits: 1 }, { hits: 1 }] });
-    t.same(await setFaults(server, []), { faults: [] });
+    t.strictSame(await setFaults(server, []), { faults: [] });
   });
 
   await t.rejects(setFaults(server, [], 'reader'), { code: 'permissionDenied' });
@@ -184,7 +184,7 @@ async function testWatches(t: Test): Promise<void> {
     await revision();
     fault.heal();
     await watch.ended;
-    t.same(watch.text(), ['ADDED h1', 'ERROR undefined']);
+    t.strictSame(watch.text(), ['ADDED h1', 'ERROR undefined']);
     t.match(watch.events[1]?.object, { code: 410, reason: 'Expired' });
   });
 
@@ -209,10 +209,10 @@ async function testWatches(t: Test): Promise<void> {
     const late = await startWatch(server, query);
     const held = await startWatch(server, query);
     await held.ended;
-    t.same([late.text(), held.text()], [[], []]);
+    t.strictSame([late.text(), held.text()], [[], []]);
     lag.heal();
     await late.ended;
-    t.same(late.text(), ['ADDED l1', 'ADDED l2', 'BOOKMARK undefined']);
+    t.strictSame(late.text(), ['ADDED l1', 'ADDED l2', 'BOOKMARK undefined']);
   });
 
   await t.test(
@@ -256,7 +256,7 @@ async function testStaleLists(t: Test): Promise<void> {
   const consistent = await startWatch(server, watchList);
   await eventually('the events', () => stale.events.length === 3 && consistent.events.length > 0);
   for (const watch of [stale, consistent]) watch.stop();
-  t.same(stale.text(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);
+  t.strictSame(stale.text(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);
   t.ok(Number(pick(stale.events[1]?.object, 'metadata.resourceVersion')) < Number(after));
-  t.same(consistent.text(), ['BOOKMARK undefined']);
+  t.strictSame(consistent.text(), ['BOOKMARK undefined']);
 }

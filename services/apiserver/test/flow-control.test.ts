@@ -71,15 +71,15 @@ t.test('a flow always gets the same set of distinct queues', async (t) => {
   const hand = dealtQueues('s', 'jane', 128, 6);
   t.equal(new Set(hand).size, 6);
   t.ok(hand.every((queue) => queue >= 0 && queue < 128));
-  t.same(dealtQueues('s', 'jane', 128, 6), hand);
+  t.strictSame(dealtQueues('s', 'jane', 128, 6), hand);
   t.notSame(dealtQueues('s', 'joe', 128, 6), hand);
-  t.same(dealtQueues('s', 'jane', 3, 3).sort(), [0, 1, 2]);
+  t.strictSame(dealtQueues('s', 'jane', 3, 3).sort(), [0, 1, 2]);
 });
 
 t.test('priority levels share seats: they lend unused ones, and get them back', async (t) => {
   const limits = limitsOf(levels, 600);
-  t.same(limits.get('global-default'), { nominal: 49, lower: 24, upper: 600 });
-  t.same(limits.get('exempt'), { nominal: 0, lower: 0, upper: 600 });
+  t.strictSame(limits.get('global-default'), { nominal: 49, lower: 24, upper: 600 });
+  t.strictSame(limits.get('exempt'), { nominal: 0, lower: 0, upper: 600 });
   const demands = (wanted: Readonly<Record<string, number>>) =>
     new Map(
       [...limits]
@@ -130,7 +130,7 @@ t.test('without queues, one request too many is rejected', async (t) => {
   const first = ask('jane');
   ask('jane');
   t.throws(() => ask('jane'), { code: 429, status: { details: { retryAfterSeconds: 1 } } });
-  t.same(refusals, ['concurrency-limit']);
+  t.strictSame(refusals, ['concurrency-limit']);
   if (!(first instanceof Promise)) {
     first();
     first();
@@ -154,7 +154,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
     Promise.resolve().then(() => ask('elephant')),
     { code: 429 },
   );
-  t.same(refusals, ['queue-full']);
+  t.strictSame(refusals, ['queue-full']);
   if (!(running instanceof Promise)) running();
   await Promise.all(waiting);
   t.ok(order.indexOf('mouse') <= 1, order.join());
@@ -172,7 +172,7 @@ t.test('a request leaves the queue when it waited too long or its client has dis
   t.throws(() => ask('b', 1, disconnect.signal), { code: 429 }, 'a client that has already disconnected');
   await simulation.run({ untilMs: 16_000 });
   await Promise.all(rejections);
-  t.same(refusals, ['cancelled', 'cancelled', 'time-out']);
+  t.strictSame(refusals, ['cancelled', 'cancelled', 'time-out']);
   t.equal(level.wantedSeats, 4);
   if (!(running instanceof Promise)) running();
   t.notOk(ask('c', 9) instanceof Promise, 'an idle level admits an oversized request');

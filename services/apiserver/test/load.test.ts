@@ -30,7 +30,7 @@ t.test('a slow watcher is disconnected with an error, and its buffered events ar
   for (let at = 0; at <= queueMax; at += 1) queue.push(Buffer.from('event'), undefined);
   const seen: string[] = [];
   for await (const { bytes } of queue.drain()) seen.push(Buffer.from(bytes).toString());
-  t.same(seen, ['too slow']);
+  t.strictSame(seen, ['too slow']);
 });
 
 t.test('events bypass the queue only while its reader waits, so they keep their order', async (t) => {
@@ -48,7 +48,7 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
   push('last');
   queue.finish(undefined);
   await reading;
-  t.same(seen, ['read early', 'taken first', 'read large', 'read behind', 'taken last']);
+  t.strictSame(seen, ['read early', 'taken first', 'read large', 'read behind', 'taken last']);
 });
 
 t.test('concurrent reads share one request for the revision, which is never outdated', async (t) => {
@@ -62,7 +62,7 @@ t.test('concurrent reads share one request for the revision, which is never outd
   await new Promise((resolve) => setImmediate(resolve));
   t.equal(responses.length, 2, 'later callers wait for a second request');
   responses[1]?.(7);
-  t.same(await Promise.all([second, third]), [7, 7]);
+  t.strictSame(await Promise.all([second, third]), [7, 7]);
   const failing = new RevisionCheck(() => Promise.reject(new Error('away')));
   await t.rejects(failing.current(), /away/);
   await t.rejects(failing.current(), /away/);

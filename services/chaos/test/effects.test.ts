@@ -47,7 +47,7 @@ t.test('targets are resolved to instances at the moment of the injection', async
     [{ kind: 'podKill', name: 'web-0' }, ['pods default/web-0']],
   ];
   for (const [fault, wanted] of rows)
-    t.same(
+    t.strictSame(
       effectsFor(fault).map(({ kind, at }) => `${kind} ${at}`),
       wanted,
       JSON.stringify(fault),
@@ -58,13 +58,13 @@ t.test(
   'a partition blocks its links at both ends; a one-way partition only at the first group',
   async (t) => {
     const groups = [['leader'], ['etcd-raft']];
-    t.same(linksOf({ kind: 'partition', groups }).sort(), [
+    t.strictSame(linksOf({ kind: 'partition', groups }).sort(), [
       'etcd-raft-0>etcd-raft-2',
       'etcd-raft-1>etcd-raft-2',
       'etcd-raft-2>etcd-raft-0',
       'etcd-raft-2>etcd-raft-1',
     ]);
-    t.same(linksOf({ kind: 'partition', groups, oneWay: true }), [
+    t.strictSame(linksOf({ kind: 'partition', groups, oneWay: true }), [
       'etcd-raft-2>etcd-raft-0',
       'etcd-raft-2>etcd-raft-1',
     ]);
@@ -78,7 +78,7 @@ t.test(
 
 t.test('a link fault with * affects all linked components except those that heal faults', async (t) => {
   const all = linksOf({ kind: 'link', from: 'apiserver-0', to: '*', blocked: true });
-  t.same(all.map((link) => link.split('>')[1]).sort(), [
+  t.strictSame(all.map((link) => link.split('>')[1]).sort(), [
     'dns-0',
     'dns-1',
     'etcd-raft-0',
@@ -136,7 +136,7 @@ t.test(
     ];
     const desired = desiredFaultsOf('etcd-raft-0', effects);
     t.match(desired, { process: 'down', disk: { fsyncDelayMs: 2_000, full: true }, skewMs: 3_000 });
-    t.same([...desired.links], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
+    t.strictSame([...desired.links], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
     t.match(desiredFaultsOf('etcd-raft-1', effects), { process: 'running', disk: undefined, skewMs: 0 });
   },
 );
@@ -146,11 +146,11 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
   const owned = { links: ['a', 'b'], world: true, process: null };
   const desired = { ...desiredFaultsOf('x', []), links: new Map([['a', [fault]]]) };
   const foreign = { c: [{ blocked: true }] };
-  t.same(
+  t.strictSame(
     reconcileCalls(desired, { links: { a: [{ delayMs: 1, blocked: true }], ...foreign }, skewMs: 0 }, owned),
     [],
   );
-  t.same(
+  t.strictSame(
     reconcileCalls(desired, { links: { b: [fault], ...foreign }, skewMs: 7, disk: { full: true } }, owned),
     [
       { method: 'debug.links.set', head: { to: 'a', faults: [fault] } },
@@ -160,7 +160,7 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
     ],
   );
   const untouched = { links: [], world: false, process: null };
-  t.same(
+  t.strictSame(
     reconcileCalls(desiredFaultsOf('x', []), { links: foreign, skewMs: 7 }, untouched),
     [],
     'foreign faults are kept',

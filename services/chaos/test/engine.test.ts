@@ -76,7 +76,7 @@ t.test('a fault of any kind works when inject() returns, and has ended when heal
       const record = await cluster.engine.inject(fault, fromCommand);
       t.equal(record.state, 'active', record.text);
       t.ok(holds(), `${record.text}: in force`);
-      t.same(await cluster.engine.heal(record.id), { healed: [record.id], notHealed: [] });
+      t.strictSame(await cluster.engine.heal(record.id), { healed: [record.id], notHealed: [] });
       t.ok(isHealthy(cluster), `${record.text}: gone`);
       t.equal(stateOf(cluster, record), 'healed');
     }
@@ -91,7 +91,7 @@ t.test('a kill fault ends when its target has restarted; for pods it ends immedi
     t.ok(isHealthy(cluster));
     const pods = await cluster.engine.inject({ kind: 'podKill', name: 'web-0' }, fromCommand);
     t.match(pods, { state: 'healed', targets: ['default/web-0'] });
-    t.same(cluster.killedPods, ['default/web-0']);
+    t.strictSame(cluster.killedPods, ['default/web-0']);
     await t.rejects(cluster.engine.inject({ kind: 'podKill', name: 'absent' }, fromCommand), {
       code: 'notFound',
     });
@@ -109,7 +109,7 @@ t.test('a fault ends after its duration, and leaves another fault of the same li
     await cluster.until(() => stateOf(cluster, short) === 'healed');
     const { injectedAtMs, healedAtMs = 0 } = cluster.engine.find(short.id) ?? short;
     t.ok(healedAtMs - injectedAtMs >= 5_000 && healedAtMs - injectedAtMs < 6_000);
-    t.same(links.list(), { 'etcd-raft-1': [{ blocked: false, lossRate: 0.5 }] });
+    t.strictSame(links.list(), { 'etcd-raft-1': [{ blocked: false, lossRate: 0.5 }] });
     await cluster.engine.heal(long.id);
     t.ok(isHealthy(cluster));
   });
@@ -207,14 +207,14 @@ t.test('heal without an id also heals faults of others, and names unreachable co
     cluster.simulation.pause('kube-proxy-1');
     cluster.states.set('kube-proxy-1', 'asleep');
     const { healed, notHealed } = await cluster.engine.heal();
-    t.same(
+    t.strictSame(
       [...healed].sort(),
       ['etcd-raft-0', 'kube-proxy-1', 'node-1'],
       'the result names the healed components',
     );
-    t.same(notHealed, []);
+    t.strictSame(notHealed, []);
     t.ok(isHealthy(cluster));
-    t.same(await cluster.engine.heal(), { healed: [], notHealed: [] });
+    t.strictSame(await cluster.engine.heal(), { healed: [], notHealed: [] });
     const { id } = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
     cluster.crash('node-1');
     const attempt = await cluster.engine.heal(id);
@@ -248,7 +248,7 @@ t.test('a fault that cannot be injected fails, and leaves nothing behind', async
     await t.rejects(cluster.engine.inject({ kind: 'kill', target: 'leader' }, fromCommand), {
       code: 'unavailable',
     });
-    t.same(cluster.engine.list(), [], 'a refused fault is not recorded');
+    t.strictSame(cluster.engine.list(), [], 'a refused fault is not recorded');
     cluster.crash('node-1');
     await t.rejects(cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1h' }, fromCommand), {
       code: 'unavailable',
@@ -269,7 +269,7 @@ t.test('an expired certificate is renewed when its fault ends, also by a restart
     t.ok(cluster.expired.has('node-1'));
     await cluster.wait(3_000);
     t.equal(stateOf(cluster, healed), 'active', 'the fault stays active');
-    t.same(await cluster.engine.heal(healed.id), { healed: [healed.id], notHealed: [] });
+    t.strictSame(await cluster.engine.heal(healed.id), { healed: [healed.id], notHealed: [] });
     t.notOk(cluster.expired.has('node-1'));
     t.ok(isHealthy(cluster));
 
@@ -317,7 +317,7 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
     cluster.setNames([...names, 'apiserver-1']);
     t.equal(await totalAfter('apiserver-1', 1), 7);
     await cluster.until(() => stateOf(cluster, record) === 'healed');
-    t.same([...cluster.of('apiserver-0').hits, ...cluster.of('apiserver-1').hits], []);
+    t.strictSame([...cluster.of('apiserver-0').hits, ...cluster.of('apiserver-1').hits], []);
   });
 });
 
@@ -330,10 +330,10 @@ t.test('a fault between pods ends with its last hits, also while a kube-proxy is
       message: /^fault\.to: /,
     });
     const { id, warnings } = await engine.inject(podPartition, fromCommand);
-    t.same(warnings, ['no pod matches']);
+    t.strictSame(warnings, ['no pod matches']);
     await engine.inject({ kind: 'stop', target: 'kube-proxy-2' }, fromCommand);
     cluster.of('kube-proxy-1').hits.set(id, 9);
-    t.same(await engine.heal(id), { healed: [id], notHealed: [] });
+    t.strictSame(await engine.heal(id), { healed: [id], notHealed: [] });
     t.equal(engine.find(id)?.hits, 9);
     t.equal(cluster.of('kube-proxy-1').hits.size, 0);
     cluster.setNames(members);

@@ -43,7 +43,7 @@ t.test('an exercise lists its requirements', async (t) => {
     needsCommandLine: true,
   });
   const steps = '[{ stop: dns }, { stop: scheduler }, { wait: node node-2 Ready }]';
-  t.same(missingComponents(parseExercise(exerciseWith({ steps })), ['dns-0', 'node-1']), [
+  t.strictSame(missingComponents(parseExercise(exerciseWith({ steps })), ['dns-0', 'node-1']), [
     'scheduler',
     'node-2',
   ]);
@@ -91,7 +91,7 @@ t.test(
       return listExercises(disk, ['/ours', '/theirs', '/none']);
     };
     const [{ exercises, invalid }] = await Promise.all([list(), simulation.run({ untilMs: 1_000 })]);
-    t.same(
+    t.strictSame(
       exercises.map(({ name, level }) => [name, level]),
       [
         ['b', 1],

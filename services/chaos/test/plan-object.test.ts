@@ -88,5 +88,5 @@ t.test('an object whose fault the engine does not know no longer counts as injec
     records: [],
     nowMs: 1_000,
   });
-  t.same([plan.inject, plan.status.phase], [undefined, 'Healed']);
+  t.strictSame([plan.inject, plan.status.phase], [undefined, 'Healed']);
 });

@@ -36,16 +36,16 @@ t.test('faults end with their targets, and do not reach a new component with the
     for (const fault of faults) await cluster.engine.inject(fault, fromCommand);
     cluster.setNames(names.slice(0, 2));
     await cluster.wait(2_000);
-    t.same(
+    t.strictSame(
       cluster.engine.list().map(({ state }) => state),
       ['healed', 'healed', 'active'],
     );
-    t.same(cluster.of('etcd-raft-0').links.list(), {});
+    t.strictSame(cluster.of('etcd-raft-0').links.list(), {});
     t.notOk(cluster.components.has('etcd-raft-2'), 'the removed one is not started');
     await cluster.start('etcd-raft-2');
     cluster.setNames(names);
     await cluster.wait(2_000);
-    t.same(
+    t.strictSame(
       names.map((name) => cluster.of(name).faults.skewMs),
       [500, 500, 0],
     );
@@ -53,7 +53,11 @@ t.test('faults end with their targets, and do not reach a new component with the
     cluster.crashEngine();
     cluster.setNames(names.slice(0, 2));
     await cluster.startEngine();
-    t.same((await cluster.engine.heal()).notHealed, [], 'also if it was removed while the engine was down');
+    t.strictSame(
+      (await cluster.engine.heal()).notHealed,
+      [],
+      'also if it was removed while the engine was down',
+    );
   });
   await cluster.stop();
 });
@@ -159,6 +163,6 @@ t.test('a scenario names the components that it needs and the cluster lacks', as
     'expect: component apiserver-1 answers',
   ];
   const scenario = parseScenario(`title: x\nsteps:\n${steps.map((step) => `  - ${step}\n`).join('')}`, {});
-  t.same(componentsMissingFor(scenario, ['etcd-raft-4', 'apiserver-0']), ['scheduler', 'apiserver-1']);
-  t.same(componentsMissingFor(scenario, ['etcd-raft-4', 'apiserver-1', 'scheduler-3']), []);
+  t.strictSame(componentsMissingFor(scenario, ['etcd-raft-4', 'apiserver-0']), ['scheduler', 'apiserver-1']);
+  t.strictSame(componentsMissingFor(scenario, ['etcd-raft-4', 'apiserver-1', 'scheduler-3']), []);
 });

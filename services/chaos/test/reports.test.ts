@@ -106,7 +106,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   const wanted = new Map([['ReplicaSet default/web', 3]]);
   const span = { fromMs: 1_000, toMs: 2_000, healedMs: 1_500, judgedToMs: 2_500, wanted };
   const { text, ...metrics } = failoverReport(record, measured, span);
-  t.same(metrics, {
+  t.strictSame(metrics, {
     faultId: 'f1',
     leaderlessMs: 350,
     lostWrites: 0,
@@ -133,7 +133,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
     { ...span, judgedToMs: undefined },
   );
   const { text: lines, ...none } = off;
-  t.same(new Set(Object.values(none)), new Set(['f1', null]), 'nothing was measured');
+  t.strictSame(new Set(Object.values(none)), new Set(['f1', null]), 'nothing was measured');
   t.match(lines.at(-1), /the verdict was off/);
 
   const unjudged = failoverReport(record, measured, { ...span, judgedToMs: 1_400 });
@@ -172,14 +172,14 @@ t.test('pods that are not running again are reported', (t) => {
   readiness.set(0, new Map([['ReplicaSet default/web', 2]]));
   readiness.set(20, new Map([['ReplicaSet default/web', 1]]));
   const loss = { owner: 'ReplicaSet default/web', before: 2, least: 1, wholeAtMs: Number.POSITIVE_INFINITY };
-  t.same(readiness.losses(10, new Map([['ReplicaSet default/web', 2]])), [loss]);
-  t.same(
+  t.strictSame(readiness.losses(10, new Map([['ReplicaSet default/web', 2]])), [loss]);
+  t.strictSame(
     readiness.losses(10, new Map([['ReplicaSet default/web', 1]])),
     [],
     'the ReplicaSet was scaled down',
   );
-  t.same(readiness.losses(10, new Map()), [], 'the ReplicaSet was deleted');
-  t.same(
+  t.strictSame(readiness.losses(10, new Map()), [], 'the ReplicaSet was deleted');
+  t.strictSame(
     readiness.losses(10, new Map([['ReplicaSet default/web', 2]]), 15),
     [],
     'the loss is outside the period',
@@ -208,7 +208,7 @@ t.test('an acknowledged write is lost if a watch has passed its revision without
     });
   }
   const outcomes = writeOutcomes(recorder);
-  t.same(outcomes, { lost: [60], unseen: [80] });
+  t.strictSame(outcomes, { lost: [60], unseen: [80] });
   const log = new OperationLog();
   log.judged(outcomes);
   t.equal(log.lostWrites(0, 100), 1);

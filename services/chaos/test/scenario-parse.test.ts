@@ -148,7 +148,7 @@ t.test('steps keep their order and their lines, with the defaults of kubectl', (
     { 'web.yaml': 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\n' },
   );
   t.equal(title, 'all of them');
-  t.same(
+  t.strictSame(
     steps.map((step) => [step.do, step.line]),
     [
       ['apply', 3],

@@ -45,11 +45,15 @@ t.test(
       return { asked: requests > 0, failed: failed > 0, isWell };
     };
     await verdict.start();
-    t.same(await statusAfter(1_000), { asked: false, failed: false, isWell: false }, 'it is not up yet');
+    t.strictSame(
+      await statusAfter(1_000),
+      { asked: false, failed: false, isWell: false },
+      'it is not up yet',
+    );
     nodes.add('10.0.0.1');
-    t.same(await statusAfter(1_000), { asked: true, failed: false, isWell: true });
+    t.strictSame(await statusAfter(1_000), { asked: true, failed: false, isWell: true });
     nodes.clear();
-    t.same(await statusAfter(1_000), { asked: true, failed: true, isWell: false });
+    t.strictSame(await statusAfter(1_000), { asked: true, failed: true, isWell: false });
     t.ok(failures.count(2_000, 3_000) > 0);
     t.equal(verdict.status().lastFailure, 'no node is Ready');
     await verdict.stop();

@@ -18,7 +18,7 @@ t.test('faults of the first release are read, and written with their format', as
   t.match(state, { next: 3, entries: [{ record: { state: 'active' } }, { record: { state: 'healed' } }] });
   await file.write(state);
   t.equal(JSON.parse(readFileSync(`${directory}/faults.json`, 'utf8')).format, 1);
-  t.same(await file.read(), state);
+  t.strictSame(await file.read(), state);
 });
 
 t.test('a state file of a newer version is left alone; a damaged one may be removed', async (t) => {

@@ -88,7 +88,7 @@ for (const { name, second, counts, example } of cases)
     second(ledger);
     ledger.finish();
     const found = ledger.counts();
-    t.same([found.gaps, found.duplicates, found.backwards], counts);
+    t.strictSame([found.gaps, found.duplicates, found.backwards], counts);
     if (example !== undefined) t.match(found.example, example);
     t.end();
   });

@@ -84,10 +84,10 @@ t.test('an added apiserver gets watches, and those of a removed one end', async 
   await simulation.run({ untilMs: 1_000 });
   apiservers.set(listOf('b', 'c'));
   await simulation.run({ untilMs: 2_000 });
-  t.same([...open], ['b', 'c']);
+  t.strictSame([...open], ['b', 'c']);
   t.match(verdict.status(), { watches: 5, gaps: 0, backwards: 0 });
   const stopped = verdict.stop();
   await simulation.run({ untilMs: 3_000 });
   await stopped;
-  t.same([...open], []);
+  t.strictSame([...open], []);
 });

@@ -26,7 +26,7 @@ t.test('the driver keeps its disks in a folder, whose path may be too long for a
     csi.controllerPublishVolume({ volumeId: 'a', nodeId, volumeCapability });
   const results = await Promise.allSettled(nodes.map(publish));
   const [winner = '', ...others] = nodes.filter((_, at) => results[at]?.status === 'fulfilled');
-  t.same(others, [], 'of three that attach at once, one succeeds');
+  t.strictSame(others, [], 'of three that attach at once, one succeeds');
   const device = diskPaths(directory, 'a').device(winner);
   writeFileSync(`${device}/file`, 'text');
   chmodSync(`${device}/file`, 0o640);
@@ -41,7 +41,7 @@ t.test('the driver keeps its disks in a folder, whose path may be too long for a
   });
   for (const volumeId of ['a', '..', '.state', '../..']) await csi.deleteVolume({ volumeId });
   t.equal(readFileSync(`${directory}/b/file`, 'utf8'), 'text');
-  t.same(
+  t.strictSame(
     [directory, `${directory}/b`, `${directory}/b/file`].map((path) => statSync(path).mode & 0o777),
     [0o700, 0o777, 0o640],
   );

@@ -43,7 +43,7 @@ t.test('the class kubelab is the default until there is another default class', 
     spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
   });
   t.equal(ingress.spec?.ingressClassName, 'nginx');
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('an Ingress gets an event if a port that kubectl shows is not served', async (t) => {
@@ -64,7 +64,7 @@ t.test('an Ingress gets an event if a port that kubectl shows is not served', as
   });
   await cluster.until('there is an event', async () => (await cluster.events('PortNotServed')).length > 0);
   await cluster.advance(1_000);
-  t.same(await cluster.events('PortNotServed'), [
+  t.strictSame(await cluster.events('PortNotServed'), [
     "PortNotServed: Use port 8080 instead of 80: only root may listen on port 80; 'sudo sysctl -w net.ipv4.ip_unprivileged_port_start=80 | sudo tee -a /etc/sysctl.d/99-kubelab.conf' allows it to all users",
   ]);
 });
@@ -80,5 +80,5 @@ t.test('a default class that the user deletes is created again only at the next 
   await cluster.end();
   run(cluster);
   await cluster.until('the class exists again', async () => (await isDefault(cluster)) !== undefined);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });

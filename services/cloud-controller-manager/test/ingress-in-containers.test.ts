@@ -57,7 +57,11 @@ t.test(
     await cluster.act(() => slices.patch({ namespace: 'kube-system', name }, 'merge', stale));
     await cluster.advance(1_000);
     const slice = await cluster.act(() => slices.get('kube-system', name));
-    t.same(slice.endpoints?.[0]?.addresses, ['127.0.0.1'], 'the address of a former leader is replaced');
+    t.strictSame(
+      slice.endpoints?.[0]?.addresses,
+      ['127.0.0.1'],
+      'the address of a former leader is replaced',
+    );
   },
 );
 
@@ -113,6 +117,6 @@ t.test('requests avoid the pods of an unresponsive node, unless there are no oth
   );
   await new Promise<void>((resolve) => checks.whenKnown(resolve));
   const podOn = (nodeName: string) => ({ host: '10.244.0.2', port: 80, nodeName });
-  t.same(checks.usable([podOn('node-1'), podOn('node-2')]), [podOn('node-1')]);
-  t.same(checks.usable([podOn('node-2')]), [podOn('node-2')]);
+  t.strictSame(checks.usable([podOn('node-1'), podOn('node-2')]), [podOn('node-1')]);
+  t.strictSame(checks.usable([podOn('node-2')]), [podOn('node-2')]);
 });

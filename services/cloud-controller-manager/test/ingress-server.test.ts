@@ -75,7 +75,7 @@ t.test('each request is counted for its Service, and recorded with its attempts'
   const totals = ['succeeded', 'failed', 'denied'].map((field) =>
     counts.reduce((sum, count) => sum + (count[field] ?? 0), 0),
   );
-  t.same(totals, [1, 2, 1]);
+  t.strictSame(totals, [1, 2, 1]);
 });
 
 t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
@@ -120,8 +120,8 @@ t.test('requests and responses may have 64 KiB of headers', async (t) => {
     response.resume();
     return [response.statusCode, response.headers['set-cookie']?.[0]?.length];
   };
-  t.same(await sendRequest(60_000), [200, 60_000]);
-  t.same(await sendRequest(66_000), [431, undefined]);
+  t.strictSame(await sendRequest(60_000), [200, 60_000]);
+  t.strictSame(await sendRequest(66_000), [431, undefined]);
 });
 
 t.test('connections that cannot be accepted do not affect others', async (t) => {

@@ -21,9 +21,9 @@ t.test('a node gets its provider ID, and keeps everything else', async (t) => {
   cluster.run(machineProvider({ loadBalancers, nodes: ['node-1'] }));
   const node = () => cluster.get<Node>(nodeKind, 'node-1');
   await cluster.until('the ID is there', async () => (await node()).spec?.providerID === 'kubelab://node-1');
-  t.same((await node()).metadata.labels, metadata.labels);
-  t.same({ ...(await node()).spec, providerID: undefined }, { ...spec, providerID: undefined });
-  t.same(cluster.errors, []);
+  t.strictSame((await node()).metadata.labels, metadata.labels);
+  t.strictSame({ ...(await node()).spec, providerID: undefined }, { ...spec, providerID: undefined });
+  t.strictSame(cluster.errors, []);
 });
 
 t.test(
@@ -46,15 +46,15 @@ t.test(
     const node = () => cluster.get<Node>(nodeKind, 'node-1');
     await cluster.until('the node is initialized', async () => (await node()).spec?.taints?.length === 1);
     const { spec, status, metadata: found } = await node();
-    t.same(spec?.taints, [other]);
+    t.strictSame(spec?.taints, [other]);
     t.equal(spec?.providerID, 'test://1');
-    t.same(status?.addresses, metadata.addresses);
+    t.strictSame(status?.addresses, metadata.addresses);
     t.match(found.labels, {
       'node.kubernetes.io/instance-type': 'large',
       'topology.kubernetes.io/zone': 'a',
       'topology.kubernetes.io/region': 'r',
     });
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -74,11 +74,11 @@ t.test(
     await cluster.end();
     cluster.run(machineProvider({ loadBalancers, nodes: ['node-1'] }));
     await cluster.advance(60_000);
-    t.same(await names(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
+    t.strictSame(await names(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
     await markUnreachable(cluster, 'node-2');
     await cluster.until('node-2 is gone', async () => (await names()).length === 2);
-    t.same(await names(), ['by-hand', 'node-1']);
-    t.same(cluster.errors, []);
+    t.strictSame(await names(), ['by-hand', 'node-1']);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -96,7 +96,7 @@ t.test("the list of nodes is followed, and nodes that are not kubelab's are left
   nodes.set(['node-2']);
   await cluster.until('node-1 is gone', async () => (await cluster.find(nodeKind, 'node-1')) === undefined);
   t.equal(await idOf('joined'), undefined);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('a taint that is added during initialization stays', async (t) => {

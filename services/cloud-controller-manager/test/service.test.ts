@@ -18,21 +18,21 @@ t.test(
     t.equal(await cluster.published('a'), '127.160.0.1');
     t.equal(await cluster.published('b'), '127.160.0.2');
     const a = await cluster.get<Service>(serviceKind, 'a');
-    t.same(a.metadata.finalizers, [finalizer]);
-    t.same(a.status?.loadBalancer, { ingress: [{ ip: '127.160.0.1', ipMode: 'VIP' }] });
+    t.strictSame(a.metadata.finalizers, [finalizer]);
+    t.strictSame(a.status?.loadBalancer, { ingress: [{ ip: '127.160.0.1', ipMode: 'VIP' }] });
     await cluster.until('the Events are written', async () => (await cluster.events()).length >= 4);
     const ensured = await cluster.events('EnsuredLoadBalancer');
-    t.same(
+    t.strictSame(
       await cluster.events('EnsuringLoadBalancer'),
       Array(2).fill('EnsuringLoadBalancer: Ensuring load balancer'),
     );
-    t.same(ensured, Array(2).fill('EnsuredLoadBalancer: Ensured load balancer'));
+    t.strictSame(ensured, Array(2).fill('EnsuredLoadBalancer: Ensured load balancer'));
 
     await cluster.delete(serviceKind, 'a');
     await cluster.until('a is gone', async () => (await cluster.find(serviceKind, 'a')) === undefined);
     await cluster.balancer('c');
     t.equal(await cluster.published('c'), '127.160.0.3', 'a released address is not reused at once');
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -57,9 +57,9 @@ t.test(
       'b is not written',
     );
     const a = await cluster.get<Service>(serviceKind, 'a');
-    t.same(a.status?.loadBalancer ?? {}, {});
-    t.same(a.metadata.finalizers ?? [], []);
-    t.same(cluster.errors, []);
+    t.strictSame(a.status?.loadBalancer ?? {}, {});
+    t.strictSame(a.metadata.finalizers ?? [], []);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -76,7 +76,7 @@ t.test('an exhausted address range is reported, and the Service gets the next fr
   const released = await cluster.addressOf('b');
   await cluster.delete(serviceKind, 'b');
   t.equal(await cluster.published('c'), released);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('loadBalancerIP selects a free address of the range', async (t) => {
@@ -91,11 +91,11 @@ t.test('loadBalancerIP selects a free address of the range', async (t) => {
   await cluster.balancer('c', { loadBalancerIP: '127.160.9.10' });
   await cluster.until('both fail', async () => (await cluster.events('SyncLoadBalancerFailed')).length === 2);
   const failures = (await cluster.events('SyncLoadBalancerFailed')).map((text) => text.split(': ').at(-1));
-  t.same(failures.sort(), [
+  t.strictSame(failures.sort(), [
     'loadBalancerIP 127.160.9.10 belongs to another Service',
     'loadBalancerIP 192.0.2.1 is not one of the addresses in 127.160.0.0/16',
   ]);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('Services of other controllers are left alone', async (t) => {
@@ -109,12 +109,12 @@ t.test('Services of other controllers are left alone', async (t) => {
   await cluster.patch(serviceKind, 'taken-over', { status: { loadBalancer: { ingress } } }, 'status');
   await cluster.advance(120_000);
   const taken = await cluster.get<Service>(serviceKind, 'taken-over');
-  t.same(taken.status?.loadBalancer?.ingress, ingress);
-  t.same(taken.metadata.finalizers ?? [], []);
+  t.strictSame(taken.status?.loadBalancer?.ingress, ingress);
+  t.strictSame(taken.metadata.finalizers ?? [], []);
   const classed = await cluster.get<Service>(serviceKind, 'classed');
-  t.same(classed.status?.loadBalancer ?? {}, {});
-  t.same(classed.metadata.finalizers ?? [], []);
-  t.same(cluster.errors, []);
+  t.strictSame(classed.status?.loadBalancer ?? {}, {});
+  t.strictSame(classed.metadata.finalizers ?? [], []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test(
@@ -144,7 +144,7 @@ t.test(
     await cluster.advance(30_000);
     t.equal(await cluster.addressOf('a'), '127.160.0.1');
     t.equal((await failed()).length, 1);
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -157,7 +157,7 @@ t.test('the suggested command allows all ports of the Service', async (t) => {
     spec: { ports: [{ port: 443 }, { port: 80 }] },
   };
   const refusal = await loadBalancers?.ensure(service, []).catch(String);
-  t.same(String(refusal).match(/port_start=\d+/g), ['port_start=80', 'port_start=80']);
+  t.strictSame(String(refusal).match(/port_start=\d+/g), ['port_start=80', 'port_start=80']);
 });
 
 t.test('after a change of the range, Services get new addresses', async (t) => {
@@ -169,5 +169,5 @@ t.test('after a change of the range, Services get new addresses', async (t) => {
   await cluster.end();
   cluster.run(machineProvider({ loadBalancers: { range: '127.161.0.0/16' } }));
   await cluster.until('a has moved', async () => (await cluster.addressOf('a')) === '127.161.0.1');
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });

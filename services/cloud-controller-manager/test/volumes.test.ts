@@ -106,20 +106,20 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
   t.match(stuck.status, { attached: true, detachError: { message: /cannot be ended/ } });
   disks.isFrozen = false;
   await cluster.advance(11_000);
-  t.same(await cluster.list(volumeAttachmentKind), []);
-  t.same(disks.records.get(clone), { capacityBytes: 2 ** 31, source: id });
+  t.strictSame(await cluster.list(volumeAttachmentKind), []);
+  t.strictSame(disks.records.get(clone), { capacityBytes: 2 ** 31, source: id });
 
   await cluster.patch(volumeKind, clone, { spec: { persistentVolumeReclaimPolicy: 'Retain' } });
   for (const name of [id, clone])
     await cluster.patch(volumeKind, name, { status: { phase: 'Released' } }, 'status');
   await cluster.advance(1_000);
-  t.same([...disks.records.keys()], [clone]);
+  t.strictSame([...disks.records.keys()], [clone]);
   const { metadata } = await cluster.get<PersistentVolume>(volumeKind, id);
-  t.same(
+  t.strictSame(
     [typeof metadata.deletionTimestamp, metadata.finalizers],
     ['string', ['kubernetes.io/pv-protection']],
   );
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('a PVC with an unsupported request gets the reason, and no disk', async (t) => {

@@ -108,28 +108,28 @@ t.test(
     await answer({ attachError: { message: 'no room' } });
     t.equal(await reported(), undefined);
     await answer({ attached: true, attachError: null });
-    t.same(await reported(), [{ name: uniqueName, devicePath: '' }]);
-    t.same(await cluster.events(), [
+    t.strictSame(await reported(), [{ name: uniqueName, devicePath: '' }]);
+    t.strictSame(await cluster.events(), [
       'FailedAttachVolume: AttachVolume.Attach failed for volume "v" : timed out waiting for external-attacher of disk.example CSI driver to attach volume x',
       'FailedAttachVolume: AttachVolume.Attach failed for volume "v" : no room',
       'SuccessfulAttachVolume: AttachVolume.Attach succeeded for volume "v" ',
     ]);
     await cluster.patch(podKind, 'a', { status: { phase: 'Succeeded' } }, 'status');
-    t.same([await attachments(), await reported(), cluster.errors], [[], undefined, []]);
+    t.strictSame([await attachments(), await reported(), cluster.errors], [[], undefined, []]);
   },
 );
 
 t.test('a volume that a healthy node uses is never detached', async (t) => {
   const { cluster, run, contend, holders } = await start(t);
   await contend();
-  t.same(await holders(), ['node-1']);
+  t.strictSame(await holders(), ['node-1']);
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
   await cluster.advance(5_000);
   const name = attachmentName({ driver: 'disk.example', volumeHandle: 'x' }, 'node-1');
   t.notOk(mayDetach(name, await cluster.get(nodeKind, 'node-1'), 3_600_000), 'not even after an hour');
   await run('late', 'node-2');
-  t.same(await holders(), ['node-1']);
-  t.same(
+  t.strictSame(await holders(), ['node-1']);
+  t.strictSame(
     [...new Set(await cluster.events('FailedAttachVolume'))],
     [
       'FailedAttachVolume: Multi-Attach error for volume "v" Volume is already used by pod(s) a',
@@ -137,7 +137,7 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
     ],
   );
   await cluster.patch(nodeKind, 'node-1', { status: { volumesInUse: null } }, 'status');
-  t.same(await holders(), ['node-2']);
+  t.strictSame(await holders(), ['node-2']);
 });
 
 t.test('a lost node keeps the volume of a terminating pod until it is out of service', async (t) => {
@@ -146,9 +146,9 @@ t.test('a lost node keeps the volume of a terminating pod until it is out of ser
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
   await cluster.delete(podKind, 'a');
   await cluster.advance(5_000);
-  t.same(await holders(), ['node-1']);
+  t.strictSame(await holders(), ['node-1']);
   await cluster.patch(nodeKind, 'node-1', outOfService);
-  t.same([await holders(), await reported()], [['node-2'], undefined]);
+  t.strictSame([await holders(), await reported()], [['node-2'], undefined]);
 });
 
 t.test('a lost node loses the volume six minutes after its pod is gone', async (t) => {
@@ -157,9 +157,9 @@ t.test('a lost node loses the volume six minutes after its pod is gone', async (
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
   await cluster.advance(355_000);
-  t.same(await holders(), ['node-1']);
+  t.strictSame(await holders(), ['node-1']);
   await cluster.advance(5_000);
-  t.same(await holders(), ['node-2']);
+  t.strictSame(await holders(), ['node-2']);
 });
 
 t.test('the attachments of a deleted node are released', async (t) => {
@@ -167,7 +167,7 @@ t.test('the attachments of a deleted node are released', async (t) => {
   await contend();
   await cluster.delete(nodeKind, 'node-1');
   await cluster.advance(6_000);
-  t.same(await holders(), ['node-2']);
+  t.strictSame(await holders(), ['node-2']);
 });
 
 t.test('pods that arrive together get one attachment, unless the volume allows several nodes', async (t) => {
@@ -186,7 +186,7 @@ t.test('pods that arrive together get one attachment, unless the volume allows s
     await cluster.create(csiDriverKind, driver);
     await run('a', 'node-1');
     await run('b', 'node-2');
-    t.same(await holders(), [], 'this driver needs no attachments');
+    t.strictSame(await holders(), [], 'this driver needs no attachments');
     await cluster.delete(csiDriverKind, 'disk.example');
     t.equal((await holders()).length, count, mode);
   }

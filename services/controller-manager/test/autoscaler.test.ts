@@ -235,7 +235,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   t.match((await status())?.currentMetrics, [
     { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: 5 } } },
   ]);
-  t.same(lab.errors, []);
+  t.strictSame(lab.errors, []);
 });
 
 t.test('metrics of pods, of other objects, and from outside the cluster', async (t) => {
@@ -279,7 +279,7 @@ t.test('metrics of pods, of other objects, and from outside the cluster', async 
   await lab.create(autoscalerKind, { ...rest, spec: { ...spec, maxReplicas: 3, metrics } });
   const replicas = async () => (await lab.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
   await lab.until('three', async () => (await replicas()) === 3, 60_000);
-  t.same(paths.slice(0, 3), [
+  t.strictSame(paths.slice(0, 3), [
     `${api}/v1beta2/namespaces/default/pods/*/requests?labelSelector,app=web`,
     `${api}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,
     '/apis/external.metrics.k8s.io/v1beta1/namespaces/default/queue?labelSelector,name=a',
@@ -350,9 +350,9 @@ t.test('a workload that its autoscaler has scaled to zero wakes up, and a paused
     const { replicas } = (await lab.get<Deployment>(deploymentKind, 'web')).spec ?? {};
     return [replicas, zero?.status, status?.observedGeneration];
   };
-  t.same(await state(), [0, 'True', 1]);
+  t.strictSame(await state(), [0, 'True', 1]);
   value = '15';
-  t.same(await state(), [3, 'False', 1]);
+  t.strictSame(await state(), [3, 'False', 1]);
   await lab.patch(deploymentKind, 'web', { spec: { replicas: 0 } });
-  t.same(await state(), [0, 'False', 1]);
+  t.strictSame(await state(), [0, 'False', 1]);
 });

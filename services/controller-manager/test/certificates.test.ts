@@ -85,7 +85,7 @@ t.test(
     const conditions = [{ type: 'Checked', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' }];
     const checked = { ...request('person', '', 'kube-apiserver-client'), ...person, status: { conditions } };
     t.equal(expiresAtMs(checked), requestedMs + 24 * 3_600_000, 'other conditions decide nothing');
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );
 

@@ -79,9 +79,9 @@ t.test(
     const cluster = await start(t);
     await cluster.create(cronJobKind, cronJob({ successfulJobsHistoryLimit: 2 }));
     await cluster.advance(minute + 5_000);
-    t.same(await jobs(cluster), [nameAt(cluster, 0)]);
+    t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
     await cluster.advance(4 * minute);
-    t.same(await jobs(cluster), [nameAt(cluster, 1), nameAt(cluster, 0)]);
+    t.strictSame(await jobs(cluster), [nameAt(cluster, 1), nameAt(cluster, 0)]);
     const { status } = await cluster.get<CronJob>(cronJobKind, 'tick');
     t.ok(status?.lastScheduleTime?.endsWith(':00Z'));
     t.ok(status?.lastSuccessfulTime);
@@ -90,7 +90,7 @@ t.test(
     const [job] = await cluster.list<Job>(jobKind);
     t.match(job?.metadata.ownerReferences, [{ kind: 'CronJob', name: 'tick', controller: true }]);
     t.match(job?.metadata.annotations, { 'batch.kubernetes.io/cronjob-scheduled-timestamp': /:00Z$/ });
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -109,7 +109,7 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
     const forbidden = await cluster.events('JobAlreadyActive');
     if (concurrencyPolicy === 'Forbid')
       t.match(forbidden[0], /prior execution is running and concurrency policy is Forbid/);
-    if (concurrencyPolicy === 'Replace') t.same(await jobs(cluster), [nameAt(cluster, 0)]);
+    if (concurrencyPolicy === 'Replace') t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
   }
 });
 
@@ -140,10 +140,10 @@ t.test(
       await cluster.advance(2 * minute);
       const isManual = annotations === manual;
       const what = `${concurrencyPolicy}, ${isManual ? 'manual' : 'lost'}`;
-      t.same(await jobs(cluster), expectedJobs(cluster), what);
+      t.strictSame(await jobs(cluster), expectedJobs(cluster), what);
       const text = 'UnexpectedJob: Saw a job that the controller did not create or forgot: other';
-      t.same(await cluster.events('UnexpectedJob'), isManual ? [text] : [], what);
-      t.same(cluster.errors, []);
+      t.strictSame(await cluster.events('UnexpectedJob'), isManual ? [text] : [], what);
+      t.strictSame(cluster.errors, []);
     }
   },
 );
@@ -152,21 +152,21 @@ t.test('a suspended cron job starts nothing; afterwards only the latest missed r
   const cluster = await start(t);
   await cluster.create(cronJobKind, cronJob({ suspend: true }));
   await cluster.advance(5 * minute + 5_000);
-  t.same(await jobs(cluster), []);
+  t.strictSame(await jobs(cluster), []);
   await cluster.patch(cronJobKind, 'tick', { spec: { suspend: false } });
   await cluster.advance(3_000);
-  t.same(await jobs(cluster), [nameAt(cluster, 0)]);
+  t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
 });
 
 t.test('an invalid schedule or time zone is reported in an event', async (t) => {
   const cluster = await start(t);
   await cluster.create(cronJobKind, cronJob({ timeZone: 'Europe/Berlin', schedule: '59 23 31 2 *' }));
   await cluster.advance(2 * minute);
-  t.same(await jobs(cluster), []);
-  t.same(await cluster.events('InvalidSchedule'), [
+  t.strictSame(await jobs(cluster), []);
+  t.strictSame(await cluster.events('InvalidSchedule'), [
     'InvalidSchedule: invalid schedule: 59 23 31 2 * : time difference between two schedules is less than 1 second',
   ]);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('failed jobs have their own history limit', async (t) => {
@@ -186,7 +186,7 @@ t.test(
       status: { lastScheduleTime },
     });
     const some = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, at('2026-01-01T00:05:30Z'));
-    t.same([iso(some.atMs), some.missed], ['2026-01-01T00:05', 5]);
+    t.strictSame([iso(some.atMs), some.missed], ['2026-01-01T00:05', 5]);
     const late = lastDue(
       lastScheduledAt('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
       parseSchedule('0 * * * *'),

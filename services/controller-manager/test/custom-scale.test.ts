@@ -96,6 +96,6 @@ t.test(
       const { spec } = await cluster.get<KubeObject>(kind, 'web');
       return JSON.stringify(spec) === '{"replicas":3}';
     });
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );

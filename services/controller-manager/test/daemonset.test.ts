@@ -27,7 +27,7 @@ t.test('a DaemonSet has one pod per node, with affinity and tolerations for node
   const cluster = await start(t);
   await cluster.create(daemonSetKind, daemonSet());
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
-  t.same(await podNodes(cluster), nodes);
+  t.strictSame(await podNodes(cluster), nodes);
   t.match(await status(cluster), {
     desiredNumberScheduled: 3,
     currentNumberScheduled: 3,
@@ -52,7 +52,7 @@ t.test('a DaemonSet has one pod per node, with affinity and tolerations for node
     );
   await cluster.addNode('node-4');
   await cluster.until('a fourth', async () => (await podNodes(cluster)).includes('node-4'));
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule does not', async (t) => {
@@ -62,10 +62,10 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
   await cluster.patch(nodeKind, 'node-2', { spec: { unschedulable: true } });
   await cluster.create(daemonSetKind, daemonSet());
   await cluster.until('2 ready', async () => (await status(cluster))?.numberReady === 2);
-  t.same(await podNodes(cluster), ['node-2', 'node-3'], 'a cordoned node has its daemon');
+  t.strictSame(await podNodes(cluster), ['node-2', 'node-3'], 'a cordoned node has its daemon');
   await cluster.patch(nodeKind, 'node-2', taint('NoSchedule'));
   await cluster.until('misscheduled', async () => (await status(cluster))?.numberMisscheduled === 1);
-  t.same(await podNodes(cluster), ['node-2', 'node-3']);
+  t.strictSame(await podNodes(cluster), ['node-2', 'node-3']);
   await cluster.patch(nodeKind, 'node-2', taint('NoExecute'));
   await cluster.until('driven out', async () => (await podNodes(cluster)).join() === 'node-3');
   await cluster.patch(nodeKind, 'node-3', { metadata: { labels: { disk: 'ssd' } } });
@@ -88,9 +88,9 @@ t.test('during a rolling update, never more than maxUnavailable pods are missing
     return now?.updatedNumberScheduled === 3 && now.numberAvailable === 3;
   });
   t.equal(least, 2, 'one at a time');
-  t.same((await cluster.pods()).map(image), ['node:2', 'node:2', 'node:2']);
+  t.strictSame((await cluster.pods()).map(image), ['node:2', 'node:2', 'node:2']);
   const revisions = await cluster.list<ControllerRevision>(controllerRevisionKind);
-  t.same(revisions.map(({ revision }) => revision).sort(), [1, 2]);
+  t.strictSame(revisions.map(({ revision }) => revision).sort(), [1, 2]);
 });
 
 t.test('with maxSurge, the old daemon pod is deleted only when the new pod is ready', async (t) => {
@@ -118,7 +118,7 @@ t.test('OnDelete waits for the user; a bad update stops at maxUnavailable', asyn
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(10_000);
-  t.same((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:1']);
+  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:1']);
   await cluster.patch(daemonSetKind, 'agent', { spec: { updateStrategy: { type: 'RollingUpdate' } } });
   await cluster.advance(30_000);
   t.equal((await cluster.pods()).filter((pod) => image(pod) === 'bad').length, 1);
@@ -164,7 +164,7 @@ t.test('during a surge, a node counts as updated only after its old pod is gone'
   await cluster.patch(daemonSetKind, 'agent', withImage('bad'));
   await cluster.advance(5_000);
   const { updatedNumberScheduled = 0, numberReady } = (await status(cluster)) ?? {};
-  t.same([(await cluster.pods()).length, updatedNumberScheduled, numberReady], [5, 0, 3]);
+  t.strictSame([(await cluster.pods()).length, updatedNumberScheduled, numberReady], [5, 0, 3]);
 });
 
 t.test('a revision and a pod in the form of earlier releases start no rollout', async (t) => {
@@ -197,5 +197,5 @@ t.test('a revision and a pod in the form of earlier releases start no rollout', 
   await cluster.advance(2_000);
   t.equal((await status(cluster))?.updatedNumberScheduled, 1);
   t.equal((await cluster.list(controllerRevisionKind)).length, 1);
-  t.same(await cluster.events(), []);
+  t.strictSame(await cluster.events(), []);
 });

@@ -63,7 +63,7 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
   t.ok((await cluster.pods()).every((pod) => image(pod) === 'node:2'));
   t.match((await cluster.events('ScalingReplicaSet'))[0], /Scaled up replica set web-\w+ from 0 to 5/);
   t.equal((await get(cluster)).metadata.annotations?.['deployment.kubernetes.io/revision'], '2');
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('the status of a new Deployment is written exactly once', async (t) => {
@@ -77,8 +77,8 @@ t.test('the status of a new Deployment is written exactly once', async (t) => {
   });
   await cluster.create(deploymentKind, deployment(1));
   await cluster.advance(10_000);
-  t.same(written, ['/apis/apps/v1/namespaces/default/deployments/web/status']);
-  t.same(cluster.errors, []);
+  t.strictSame(written, ['/apis/apps/v1/namespaces/default/deployments/web/status']);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test(
@@ -96,9 +96,9 @@ t.test(
     await cluster.advance(10_000);
     const [set] = await sets(cluster);
     t.equal(set?.spec?.replicas, 3);
-    t.same(resized, []);
+    t.strictSame(resized, []);
     t.match(await cluster.events('ScalingReplicaSet'), [/: Scaled up replica set web-\w+ from 0 to 3$/]);
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -200,7 +200,7 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
   await cluster.patch(deploymentKind, 'web', withImage('node:2'));
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 3 } });
   await cluster.advance(20_000);
-  t.same((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:1']);
+  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:1']);
   t.match(await progressing(cluster), {
     status: 'Unknown',
     reason: 'DeploymentPaused',
@@ -246,7 +246,7 @@ t.test('scaling during a stuck rollout changes both sets in proportion', async (
   await cluster.patch(deploymentKind, 'web', withImage('bad'));
   await cluster.advance(20_000);
   const sizes = async () => (await sets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
-  t.same(await sizes(), [8, 4]);
+  t.strictSame(await sizes(), [8, 4]);
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 20 } });
   await cluster.advance(20_000);
   const after = await sizes();

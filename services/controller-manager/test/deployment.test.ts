@@ -44,24 +44,24 @@ t.test(
   'a rolling update goes up by the surge first, and down only as far as availability allows',
   async (t) => {
     const d = deployment(4, { maxSurge: 1, maxUnavailable: 1 });
-    t.same(plan(planRollout(d, set('new', 0), [set('o', 4)], true)), { new: 1 });
-    t.same(plan(planRollout(d, set('new', 1, 0), [set('o', 4)], true)), { o: 3 });
-    t.same(plan(planRollout(d, set('new', 2, 2), [set('o', 3)], true)), { o: 1 });
-    t.same(plan(planRollout(d, set('new', 4, 4), [set('o', 1)], true)), { o: 0 });
+    t.strictSame(plan(planRollout(d, set('new', 0), [set('o', 4)], true)), { new: 1 });
+    t.strictSame(plan(planRollout(d, set('new', 1, 0), [set('o', 4)], true)), { o: 3 });
+    t.strictSame(plan(planRollout(d, set('new', 2, 2), [set('o', 3)], true)), { o: 1 });
+    t.strictSame(plan(planRollout(d, set('new', 4, 4), [set('o', 1)], true)), { o: 0 });
   },
 );
 
 t.test('unavailable pods of an old set are removed first, without reducing availability', async (t) => {
   const d = deployment(3, { maxSurge: 1, maxUnavailable: 0 });
-  t.same(plan(planRollout(d, set('new', 1, 0), [set('o', 3, 1)], true)), {});
-  t.same(plan(planRollout(d, set('new', 2, 2), [set('o', 2, 0)], true)), { o: 1 });
+  t.strictSame(plan(planRollout(d, set('new', 1, 0), [set('o', 3, 1)], true)), {});
+  t.strictSame(plan(planRollout(d, set('new', 2, 2), [set('o', 2, 0)], true)), { o: 1 });
 });
 
 t.test('Recreate waits for the last old pod', async (t) => {
   const d = deployment(3, 'Recreate');
-  t.same(plan(planRollout(d, set('new', 0), [set('o', 3)], true)), { o: 0 });
-  t.same(plan(planRollout(d, set('new', 0), [set('o', 0)], true)), {});
-  t.same(plan(planRollout(d, set('new', 0), [set('o', 0)], false)), { new: 3 });
+  t.strictSame(plan(planRollout(d, set('new', 0), [set('o', 3)], true)), { o: 0 });
+  t.strictSame(plan(planRollout(d, set('new', 0), [set('o', 0)], true)), {});
+  t.strictSame(plan(planRollout(d, set('new', 0), [set('o', 0)], false)), { new: 3 });
 });
 
 t.test('replicas that change during a rollout are distributed over the sets', async (t) => {
@@ -71,7 +71,7 @@ t.test('replicas that change during a rollout are distributed over the sets', as
     steps.reduce((sum, step) => sum + step.replicas, 0),
     10,
   );
-  t.same(plan(scaleProportionally(d, [set('o', 3)], undefined)), { o: 10 });
+  t.strictSame(plan(scaleProportionally(d, [set('o', 3)], undefined)), { o: 10 });
 });
 
 t.test('the status has the fields that kubectl rollout status reads', async (t) => {
@@ -121,7 +121,7 @@ t.test('surplus pods: less useful ones are deleted first, then younger ones', as
     pod('unready', { spec: { containers: [], nodeName: 'n' }, status: { phase: 'Running' } }),
     pod('unscheduled', { status: { phase: 'Pending' } }),
   ];
-  t.same(
+  t.strictSame(
     deletionOrder(pods).map((remaining) => remaining.metadata.name),
     ['unscheduled', 'unready', 'young', 'old'],
   );
@@ -167,5 +167,5 @@ t.test('in a burst, only the first pods continue the trace of its cause', async 
     return undefined;
   };
   t.equal(await slowStart([...Array(500).keys()], { trace }, create, t.fail), undefined);
-  t.same(traced, [...Array(16).keys()]);
+  t.strictSame(traced, [...Array(16).keys()]);
 });

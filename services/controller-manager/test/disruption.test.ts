@@ -55,7 +55,7 @@ t.test('allowed disruptions by scale', async (t) => {
     t.match((await status(cluster))?.conditions, [{ type: 'DisruptionAllowed', reason }]);
     await cluster.delete(disruptionBudgetKind, 'web');
   }
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('an unready pod uses up the budget; pods without a controller have no scale', async (t) => {
@@ -86,7 +86,7 @@ t.test('an unready pod uses up the budget; pods without a controller have no sca
   const events = await cluster.events('UnmanagedPods');
   t.equal(events.length, 1);
   t.match(events[0], /\(selector: &LabelSelector.*\{app: web,\}.*\) were found to be unmanaged/);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('DisruptionTarget is reset if the pod still exists after two minutes', async (t) => {
@@ -103,5 +103,5 @@ t.test('DisruptionTarget is reset if the pod still exists after two minutes', as
   t.match(await cluster.pods(), [{ status: { conditions } }]);
   await cluster.advance(20_000);
   t.match(await cluster.pods(), [{ status: { conditions: [{ status: 'False' }] } }]);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });

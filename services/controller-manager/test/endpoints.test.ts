@@ -68,7 +68,7 @@ t.test('ready pods serve; a terminating one still serves, but is not ready', asy
   });
   await cluster.until('gone', async () => (await sliceEndpoints(cluster)).length === 1);
   t.equal((await slices(cluster))[0]?.metadata.name, slice?.metadata.name, 'the slice stays');
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('Endpoints that differ from the last reconciled state are reconciled again', async (t) => {
@@ -82,7 +82,7 @@ t.test('Endpoints that differ from the last reconciled state are reconciled agai
   await cluster.patch(endpointsKind, 'web', { subsets: null });
   await cluster.advance(1_000);
   t.equal((await addresses()).length, 1);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('Endpoints left by a deleted Service are removed; those that await their Service stay', async (t) => {
@@ -117,7 +117,7 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
     async () => (await cluster.find(endpointsKind, 'late')) === undefined,
     10_000,
   );
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a label', async (t) => {
@@ -173,7 +173,7 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
     metadata: { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
   });
   await cluster.until('mirroring stops', async () => (await slices(cluster)).length === 0);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('slices have the labels of their Service, and the protocols of its ports', async (t) => {
@@ -194,12 +194,12 @@ t.test('slices have the labels of their Service, and the protocols of its ports'
   t.match(written.subsets?.[0]?.ports, [{ name: 'http', appProtocol: 'kubernetes.io/h2c' }]);
   await cluster.patch(serviceKind, 'web', { metadata: { labels: { tier: null, team: 'a' } } });
   await cluster.advance(2_000);
-  t.same((await slices(cluster))[0]?.metadata.labels, {
+  t.strictSame((await slices(cluster))[0]?.metadata.labels, {
     team: 'a',
     'kubernetes.io/service-name': 'web',
     'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
   });
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('each IP family of a Service has its own slices', async (t) => {
@@ -217,15 +217,15 @@ t.test('each IP family of a Service has its own slices', async (t) => {
     );
   await cluster.create(serviceKind, service({ ipFamilyPolicy: 'PreferDualStack', ipFamilies: ['IPv6'] }));
   await cluster.until('a slice for each family', async () => (await slices(cluster)).length === 2);
-  t.same(await addresses(), { IPv4: [], IPv6: [] });
+  t.strictSame(await addresses(), { IPv4: [], IPv6: [] });
   await addPod(cluster, 'a');
   await cluster.until('2 endpoints', async () => (await sliceEndpoints(cluster)).length === 2);
-  t.same(await addresses(), { IPv4: ['10.244.1.2'], IPv6: ['fd00:244:1::2'] });
+  t.strictSame(await addresses(), { IPv4: ['10.244.1.2'], IPv6: ['fd00:244:1::2'] });
   const written = await cluster.get<Endpoints>(endpointsKind, 'web');
   t.match(written.subsets?.[0]?.addresses, [{ ip: 'fd00:244:1::2' }], 'Endpoints have the first family');
   await cluster.patch(serviceKind, 'web', { spec: { ipFamilyPolicy: 'SingleStack' } });
   await cluster.until('one family', async () => (await slices(cluster)).length === 1);
-  t.same(Object.keys(await addresses()), ['IPv6']);
+  t.strictSame(Object.keys(await addresses()), ['IPv6']);
 
   await cluster.create(serviceKind, {
     ...service(),
@@ -243,8 +243,8 @@ t.test('each IP family of a Service has its own slices', async (t) => {
       ({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'own',
     );
   await cluster.until('mirrored', async () => (await mirroredSlices()).length === 2);
-  t.same((await mirroredSlices()).map(({ addressType }) => addressType).sort(), ['IPv4', 'IPv6']);
-  t.same(cluster.errors, []);
+  t.strictSame((await mirroredSlices()).map(({ addressType }) => addressType).sort(), ['IPv4', 'IPv6']);
+  t.strictSame(cluster.errors, []);
 });
 
 const endpoint = (name: string, ready = true): Endpoint => ({
@@ -278,29 +278,29 @@ t.test('as few slices as possible are written', async (t) => {
       remove: remove.map(({ metadata }) => metadata.name),
     };
   };
-  t.same(plan(range(0, 5)), { create: [], update: [], remove: [] }, 'nothing changed');
-  t.same(
+  t.strictSame(plan(range(0, 5)), { create: [], update: [], remove: [] }, 'nothing changed');
+  t.strictSame(
     plan(range(0, 6)),
     { create: [], update: [['b', 3]], remove: [] },
     'a new endpoint goes to the slice with room',
   );
-  t.same(
+  t.strictSame(
     plan(range(1, 5)),
     { create: [], update: [['a', 2]], remove: [] },
     'a removal moves no other endpoint',
   );
-  t.same(
+  t.strictSame(
     plan(range(1, 6)),
     { create: [], update: [['a', 3]], remove: [] },
     'a new endpoint joins a slice that is written anyway',
   );
-  t.same(
+  t.strictSame(
     plan(range(0, 9)),
     { create: [3, 1], update: [], remove: [] },
     'too many for the room that is left: new slices',
   );
-  t.same(plan(range(0, 3)), { create: [], update: [], remove: ['b'] }, 'an empty slice is removed');
-  t.same(plan([]), { create: [], update: [['a', 0]], remove: ['b'] }, 'one empty slice stays');
+  t.strictSame(plan(range(0, 3)), { create: [], update: [], remove: ['b'] }, 'an empty slice is removed');
+  t.strictSame(plan([]), { create: [], update: [['a', 0]], remove: ['b'] }, 'one empty slice stays');
 });
 
 t.test('Endpoints omit pods without the named port, and an ExternalName has none', async (t) => {

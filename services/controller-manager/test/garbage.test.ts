@@ -60,7 +60,7 @@ t.test('background: the owner is deleted immediately, its dependents afterwards'
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Background' });
   t.equal((await counts(cluster))[0], 0);
   await cluster.until('all gone', async () => (await counts(cluster)).join() === '0,0,0');
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('foreground: the owner is deleted last', async (t) => {
@@ -80,14 +80,14 @@ t.test('orphan: the dependents stay without their owner', async (t) => {
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Orphan' });
   await cluster.until('the owner is gone', async () => (await counts(cluster)).join() === '0,1,2');
   const [set] = await cluster.list<ReplicaSet>(replicaSetKind);
-  t.same(set?.metadata.ownerReferences ?? [], []);
+  t.strictSame(set?.metadata.ownerReferences ?? [], []);
   await cluster.create(deploymentKind, deployment());
   await cluster.until('adopted', async () => {
     const [now] = await cluster.list<ReplicaSet>(replicaSetKind);
     return now?.metadata.ownerReferences?.[0]?.kind === 'Deployment';
   });
   await cluster.advance(3_000);
-  t.same(await counts(cluster), [1, 1, 2], 'the same template creates no new objects');
+  t.strictSame(await counts(cluster), [1, 1, 2], 'the same template creates no new objects');
 });
 
 t.test('an owner with another uid does not count; the reference to a missing owner is removed', async (t) => {
@@ -152,14 +152,14 @@ t.test('foreground: dependents with another owner stay, and do not block the del
   const left = (await cluster.list<ConfigMap>(configMapKind)).filter(({ metadata }) =>
     ['both', 'second', 'only', 'below'].includes(metadata.name),
   );
-  t.same(
+  t.strictSame(
     left.map(({ metadata }) => [metadata.name, (metadata.ownerReferences ?? []).map(({ name }) => name)]),
     [
       ['both', ['second']],
       ['second', []],
     ],
   );
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('foreground: owners that own each other are eventually deleted', async (t) => {
@@ -173,7 +173,7 @@ t.test('foreground: owners that own each other are eventually deleted', async (t
   const anyExists = async () =>
     (await cluster.list(configMapKind)).some(({ metadata: { name } }) => name === 'one' || name === 'two');
   await cluster.until('both are gone', async () => !(await anyExists()), 30_000);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('owners in another namespace are invalid, also for cluster-scoped objects', async (t) => {
@@ -211,7 +211,7 @@ t.test('the Lease of a node is deleted with it', async (t) => {
   t.match(await cluster.find(leaseKind, 'node-1'), { spec: { holderIdentity: 'node-1' } });
   await cluster.delete(nodeKind, 'node-1');
   await cluster.until('it is gone', async () => (await cluster.find(leaseKind, 'node-1')) === undefined);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('a deleted namespace is emptied first; every namespace gets the root CA', async (t) => {
@@ -277,7 +277,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
   const clearFinalizers = { metadata: { finalizers: [] } };
   await cluster.act(() => cluster.client.for(configMapKind).patch(target, 'merge', clearFinalizers));
   await cluster.until('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
-  t.same(await counts(cluster), [0, 0, 0]);
+  t.strictSame(await counts(cluster), [0, 0, 0]);
 });
 
 t.test('a custom kind that is removed meanwhile does not block the deletion of its namespace', async (t) => {
@@ -314,7 +314,7 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
   await cluster.create<Namespace>(namespaceKind, team);
   await cluster.delete(namespaceKind, 'team');
   await cluster.until('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
-  t.same([lists, cluster.errors], [3, []]);
+  t.strictSame([lists, cluster.errors], [3, []]);
 });
 
 t.test("the system's namespaces and Service are recreated after their deletion", async (t) => {
@@ -333,7 +333,7 @@ t.test("the system's namespaces and Service are recreated after their deletion",
 t.test('--controllers: all, some, all but some; unknown names are refused', async (t) => {
   const names = (words: string[]) => chooseControllers(words).map(({ name }) => name);
   t.ok(names(['*']).length > 20);
-  t.same(names(['job', 'cronjob']).sort(), ['cronjob', 'job']);
+  t.strictSame(names(['job', 'cronjob']).sort(), ['cronjob', 'job']);
   t.notOk(names(['*', '-job']).includes('job'));
   t.ok(names(['*', '-job']).includes('cronjob'));
   t.throws(() => names(['jobs']), /unknown names \(jobs\); there are: deployment/);

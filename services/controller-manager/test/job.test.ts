@@ -59,7 +59,7 @@ t.test(
     );
     t.match(await cluster.events('Completed'), ['Completed: Job completed']);
     t.equal((await cluster.events('SuccessfulCreate')).length, 5);
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -193,7 +193,7 @@ t.test('suspend stops the pods without counting them, resume starts them again',
   t.equal(suspended?.failed, undefined);
   await cluster.patch(jobKind, 'work', { spec: { suspend: false } });
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
-  t.same(
+  t.strictSame(
     (await cluster.events()).filter((event) => /^(Suspended|Resumed)/.test(event)),
     ['Suspended: Job suspended', 'Resumed: Job resumed'],
   );
@@ -255,14 +255,14 @@ t.test('a crash between the two steps of counting pods loses none and counts non
     pod('a', 'Succeeded', true),
     pod('b', 'Failed', true),
   ]);
-  t.same(again.status, noted.status, 'noted once');
+  t.strictSame(again.status, noted.status, 'noted once');
   const counted = countPods({ ...job(), status: again.status }, [pod('a', 'Succeeded', false)]);
   t.match(counted.status, { succeeded: 1, failed: 1, uncountedTerminatedPods: {} });
-  t.same(counted.status.uncountedTerminatedPods?.succeeded, []);
+  t.strictSame(counted.status.uncountedTerminatedPods?.succeeded, []);
 });
 
 t.test('pure functions for indexes and policies', async (t) => {
-  t.same([...parseIndexes('1,3-5,9', 6)], [1, 3, 4, 5]);
+  t.strictSame([...parseIndexes('1,3-5,9', 6)], [1, 3, 4, 5]);
   t.equal(formatIndexes([5, 3, 4, 1, 7, 8]), '1,3-5,7,8');
   const spec = {
     template: {},
@@ -296,7 +296,7 @@ t.test('the pods of a job that was deleted without them lose their finalizer', a
   await cluster.advance(1_000);
   await cluster.delete(jobKind, 'work');
   await cluster.advance(1_000);
-  t.same(
+  t.strictSame(
     (await cluster.pods()).map(({ metadata }) => metadata.finalizers),
     [undefined],
   );

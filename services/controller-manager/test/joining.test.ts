@@ -18,17 +18,17 @@ t.test('nodes get pod CIDRs once there is a range, and when one becomes free', a
   const cidrs = async () =>
     (await cluster.list<Node>(nodeKind)).map(({ spec }) => spec?.podCIDR ?? '').sort();
   await cluster.advance(1_000);
-  t.same(await cidrs(), ['', '']);
+  t.strictSame(await cidrs(), ['', '']);
   const data = { podRange: '10.64.128.0/23' };
   await cluster.create(configMapKind, { apiVersion: 'v1', kind: 'ConfigMap', metadata: joinConfig, data });
   await cluster.advance(1_000);
   await cluster.addNode('c');
   await cluster.advance(1_000);
-  t.same(await cidrs(), ['', '10.64.128.0/24', '10.64.129.0/24']);
+  t.strictSame(await cidrs(), ['', '10.64.128.0/24', '10.64.129.0/24']);
   t.match(await cluster.events('CIDRNotAvailable'), [/Node c status is now/]);
   await cluster.act(() => cluster.client.for<Node>(nodeKind).delete({ name: 'a' }));
   await cluster.advance(1_000);
-  t.same(await cidrs(), ['10.64.128.0/24', '10.64.129.0/24']);
+  t.strictSame(await cidrs(), ['10.64.128.0/24', '10.64.129.0/24']);
 });
 
 t.test('cluster-info has a signature for each token that may sign, until that expires', async (t) => {

@@ -56,7 +56,7 @@ t.test('feature-gated controllers send no requests in the oldest Kubernetes vers
     answer: ({ path }) => void paths.push(path),
   });
   await lab.advance(1_000);
-  t.same(paths, []);
+  t.strictSame(paths, []);
 });
 
 t.test('workload statuses follow the rules of later Kubernetes versions', async (t) => {
@@ -79,7 +79,7 @@ t.test('workload statuses follow the rules of later Kubernetes versions', async 
   await lab.advance(7_000);
   const { status } = await lab.get<StatefulSet>(kinds.statefulSetKind, 'db');
   t.has(status, { currentRevision: status?.updateRevision, currentReplicas: 1 });
-  t.same(lab.errors, []);
+  t.strictSame(lab.errors, []);
 });
 
 t.test('a PVC is unused while no pod names it', async (t) => {
@@ -104,7 +104,7 @@ t.test('the CA is published as the only bundle of its signer', async (t) => {
   await create(kinds.trustBundleKind, 'kubernetes.io:kube-apiserver-serving:old', spec);
   const [bundle, ...others] = await lab.list<ClusterTrustBundle>(kinds.trustBundleKind);
   t.match(bundle, { metadata: { name: /:[\da-f]{24}$/ }, spec });
-  t.same(others, []);
+  t.strictSame(others, []);
   await lab.delete(kinds.trustBundleKind, bundle?.metadata.name ?? '');
   await lab.advance(1_000);
   t.has(await lab.list(kinds.trustBundleKind), [{ spec }]);
@@ -171,6 +171,6 @@ t.test('the request for a pod’s certificate is deleted after 15 minutes', asyn
     { ...podCertificateCleaner, feature: undefined },
     head('PodCertificateRequest', 'a'),
   );
-  t.same(await scene.run(799_000), []);
-  t.same(await scene.run(2_000), ['DELETE podcertificaterequests/a']);
+  t.strictSame(await scene.run(799_000), []);
+  t.strictSame(await scene.run(2_000), ['DELETE podcertificaterequests/a']);
 });

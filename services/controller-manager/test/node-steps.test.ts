@@ -25,7 +25,7 @@ t.test('a node is reported as spared from eviction with the reason, but not once
   steps.tainted('a', [podOn('a', 9), podOn('a', 5), podOn('b', 1)], 1_000, {});
   t.match(journal.read('steps', 0, 2 ** 20)?.lines.at(-1), '"untilMs":6000', 'the first planned eviction');
   for (const node of ['a', 'b', 'c']) steps.spared(node, { hasReadyNode: node !== 'c' });
-  t.same(
+  t.strictSame(
     journal
       .read('steps', 0, 2 ** 20)
       ?.lines.join()

@@ -70,12 +70,12 @@ t.test(
     );
     await cluster.create(podKind, pod('stays', 'node-1', [{ operator: 'Exists' }]));
     await cluster.advance(60_000);
-    t.same(await taints(cluster, 'node-1'), []);
+    t.strictSame(await taints(cluster, 'node-1'), []);
     alive.delete('node-1');
     await cluster.advance(38_000);
-    t.same(await taints(cluster, 'node-1'), [], 'not before the grace period');
+    t.strictSame(await taints(cluster, 'node-1'), [], 'not before the grace period');
     await cluster.until('tainted', async () => (await taints(cluster, 'node-1')).length === 2);
-    t.same(await taints(cluster, 'node-1'), [
+    t.strictSame(await taints(cluster, 'node-1'), [
       'node.kubernetes.io/unreachable:NoSchedule',
       'node.kubernetes.io/unreachable:NoExecute',
     ]);
@@ -92,9 +92,9 @@ t.test(
     t.equal(patient.metadata.deletionTimestamp, undefined);
     await cluster.advance(65_000);
     const left = (await cluster.pods()).map(({ metadata }) => metadata.name);
-    t.same(left, ['stays']);
+    t.strictSame(left, ['stays']);
     t.match((await cluster.events('TaintManagerEviction'))[0], 'Marking for deletion Pod default/patient');
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -115,7 +115,7 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
     'status',
   );
   await cluster.until('both', async () => (await taints(cluster, 'node-1')).length === 2);
-  t.same(await taints(cluster, 'node-1'), [
+  t.strictSame(await taints(cluster, 'node-1'), [
     'node.kubernetes.io/unschedulable:NoSchedule',
     'node.kubernetes.io/memory-pressure:NoSchedule',
   ]);
@@ -142,7 +142,7 @@ t.test('taints that users set evict pods, too, after the time that pods tolerate
   });
   const names = async () => (await cluster.pods()).map(({ metadata }) => metadata.name);
   await cluster.until('plain goes', async () => !(await names()).includes('plain'), 10_000);
-  t.same(await names(), ['friend', 'short']);
+  t.strictSame(await names(), ['friend', 'short']);
   await cluster.until('short goes', async () => (await names()).join() === 'friend', 40_000);
 });
 
@@ -168,7 +168,7 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
   );
   await cluster.patch(podKind, 'patient', { spec: { tolerations } });
   await cluster.until('patient goes', async () => (await names()) === '', 10_000);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('status changes by others are kept while a pod is terminated', async (t) => {
@@ -210,8 +210,8 @@ t.test('status changes by others are kept while a pod is terminated', async (t) 
       async () => (await find()).metadata.deletionTimestamp !== undefined,
     );
     const types = (await find()).status?.conditions?.map(({ type }) => type).sort();
-    t.same(types, ['DisruptionTarget', 'example.com/gate'], controller);
-    t.same(cluster.errors, []);
+    t.strictSame(types, ['DisruptionTarget', 'example.com/gate'], controller);
+    t.strictSame(cluster.errors, []);
   }
 });
 
@@ -227,7 +227,7 @@ t.test('pods of a deleted node are removed', async (t) => {
     'gone',
     async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join() === 'b',
   );
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('terminating pods of an out-of-service node are removed immediately; others stay', async (t) => {
@@ -249,21 +249,21 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
   alive.delete('node-1');
   await cluster.delete(podKind, 'db-0');
   await cluster.advance(100_000);
-  t.same(await names(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');
+  t.strictSame(await names(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');
   const known = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...known, outOfService] } });
   await cluster.until('db-0 is gone', async () => !(await names()).includes('db-0'), 5_000);
-  t.same(await names(), ['stays']);
+  t.strictSame(await names(), ['stays']);
   await cluster.delete(nodeKind, 'node-1');
   await cluster.advance(1_000);
-  t.same(await cluster.events('RegisteredNode'), [
+  t.strictSame(await cluster.events('RegisteredNode'), [
     'RegisteredNode: Node node-1 event: Registered Node node-1 in Controller',
     'RegisteredNode: Node node-2 event: Registered Node node-2 in Controller',
   ]);
-  t.same(await cluster.events('RemovingNode'), [
+  t.strictSame(await cluster.events('RemovingNode'), [
     'RemovingNode: Node node-1 event: Removing Node node-1 from Controller',
   ]);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('pods of a node that was deleted while no controller ran are removed', async (t) => {
@@ -278,7 +278,7 @@ t.test('pods of a node that was deleted while no controller ran are removed', as
   });
   const names = async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join();
   await cluster.until('gone', async () => (await names()) === 'b', 30_000);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 const node = (name: string, zone: string, ready: boolean): Node => ({
@@ -300,7 +300,7 @@ t.test('the state of a zone determines its eviction rate', async (t) => {
     ['everything: the control plane is cut off', [...zone('a', 0, 3), ...zone('b', 0, 3)], 0],
   ];
   for (const [what, nodes, perSecond] of table) t.equal(evictionsPerSecond('/a', nodes), perSecond, what);
-  t.same([...zoneStates(zone('a', 2, 3))], [['/a', 'partial']]);
+  t.strictSame([...zoneStates(zone('a', 2, 3))], [['/a', 'partial']]);
 });
 
 t.test("a pod's tolerations determine when a NoExecute taint evicts it", async (t) => {

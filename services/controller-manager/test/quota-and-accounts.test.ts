@@ -57,7 +57,7 @@ t.test('a new quota counts existing objects, and subtracts those that end or are
   await cluster.until('given back', isUsed('2', '750m'), 10_000);
   await cluster.create(podKind, pod('more', '100m'));
   await cluster.until('ended', isUsed('2', '600m'), 120_000);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('resources of objects that were deleted while no controller ran are released', async (t) => {
@@ -76,7 +76,7 @@ t.test('resources of objects that were deleted while no controller ran are relea
   });
   const used = async () => (await cluster.get<ResourceQuota>(quotaKind(), 'team')).status?.used?.pods;
   await cluster.until('counted', async () => (await used()) === '0', 10_000);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('an aggregated role has the rules of the roles that it selects, also after changes', async (t) => {
@@ -105,7 +105,7 @@ t.test('an aggregated role has the rules of the roles that it selects, also afte
   await cluster.until('dogs too', async () => (await aggregatedResources()) === 'cats,dogs', 10_000);
   await cluster.delete(clusterRoleKind, 'cats');
   await cluster.until('dogs only', async () => (await aggregatedResources()) === 'dogs', 10_000);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test(
@@ -156,7 +156,7 @@ t.test(
     });
     await cluster.delete(serviceAccountKind, 'robot');
     await cluster.until('the Secret is deleted', async () => (await secret()) === undefined, 10_000);
-    t.same(cluster.errors, []);
+    t.strictSame(cluster.errors, []);
   },
 );
 
@@ -186,5 +186,5 @@ t.test('expired bootstrap tokens are deleted', async (t) => {
   t.equal(await remainingTokens(), 'abc');
   await cluster.advance(10_000);
   t.equal(await remainingTokens(), 'bc');
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });

@@ -41,7 +41,7 @@ t.test('a ReplicaSet creates its pods once, counts them, and reports them in its
   await cluster.patch(replicaSetKind, 'web', { spec: { replicas: 1 } });
   await cluster.until('1 left', async () => (await cluster.pods()).length === 1);
   t.match((await cluster.events('SuccessfulDelete'))[0], /^SuccessfulDelete: Deleted pod: web-/);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('matching pods are adopted; pods that no longer match are released and replaced', async (t) => {
@@ -54,7 +54,7 @@ t.test('matching pods are adopted; pods that no longer match are released and re
   await cluster.patch(podKind, 'orphan', { metadata: { labels: { app: 'debug' } } });
   await cluster.until('a third pod', async () => (await cluster.pods()).length === 3);
   await cluster.advance(1_000);
-  t.same((await cluster.get<Pod>(podKind, 'orphan')).metadata.ownerReferences ?? [], []);
+  t.strictSame((await cluster.get<Pod>(podKind, 'orphan')).metadata.ownerReferences ?? [], []);
   t.equal((await cluster.pods()).length, 3);
 });
 
@@ -122,5 +122,5 @@ t.test('a ReplicationController works like a ReplicaSet, with a simple selector'
     (await cluster.pods()).map(({ metadata }) => metadata.ownerReferences?.[0]?.kind),
     ['ReplicationController', 'ReplicationController'],
   );
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });

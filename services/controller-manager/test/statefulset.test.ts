@@ -49,10 +49,10 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
   const cluster = await start(t);
   await cluster.create(statefulSetKind, set(3));
   await cluster.advance(900);
-  t.same(await names(cluster), ['db-0'], 'db-0 is not ready yet');
+  t.strictSame(await names(cluster), ['db-0'], 'db-0 is not ready yet');
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   const creationOrder = [...new Set(cluster.podHistory.map((pod) => pod.metadata.name))];
-  t.same(creationOrder, ['db-0', 'db-1', 'db-2']);
+  t.strictSame(creationOrder, ['db-0', 'db-1', 'db-2']);
   const [first] = await cluster.pods();
   t.match(first?.spec, { hostname: 'db-0', subdomain: 'db' });
   t.match(first?.metadata.labels, {
@@ -71,18 +71,18 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
   ]);
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 1 } });
   await cluster.until('one left', async () => (await names(cluster)).length === 1);
-  t.same(await cluster.events('SuccessfulDelete'), [
+  t.strictSame(await cluster.events('SuccessfulDelete'), [
     'SuccessfulDelete: delete Pod db-2 in StatefulSet db successful',
     'SuccessfulDelete: delete Pod db-1 in StatefulSet db successful',
   ]);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('Parallel starts all pods at once; a start ordinal shifts their names', async (t) => {
   const cluster = await start(t);
   await cluster.create(statefulSetKind, set(3, { podManagementPolicy: 'Parallel', ordinals: { start: 5 } }));
   await cluster.advance(500);
-  t.same(await names(cluster), ['db-5', 'db-6', 'db-7']);
+  t.strictSame(await names(cluster), ['db-5', 'db-6', 'db-7']);
   await cluster.patch(statefulSetKind, 'db', { spec: { ordinals: { start: 6 } } });
   await cluster.until('moved', async () => (await names(cluster)).join() === 'db-6,db-7,db-8');
 });
@@ -112,13 +112,13 @@ t.test('a rolling update goes from the highest ordinal to the partition', async 
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.until('db-2 is new', async () => (await status(cluster))?.updatedReplicas === 1);
   await cluster.advance(20_000);
-  t.same((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:2']);
+  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:2']);
   const held = await status(cluster);
   t.not(held?.currentRevision, held?.updateRevision);
   // A deleted pod below the partition is recreated with its old revision.
   await cluster.delete(podKind, 'db-0');
   await cluster.until('db-0 again', async () => (await status(cluster))?.readyReplicas === 3);
-  t.same((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:2']);
+  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'node:2']);
   await cluster.patch(statefulSetKind, 'db', {
     spec: { updateStrategy: { rollingUpdate: { partition: 0 } } },
   });
@@ -128,7 +128,7 @@ t.test('a rolling update goes from the highest ordinal to the partition', async 
     return now?.currentRevision === now?.updateRevision;
   });
   const revisions = await cluster.list<ControllerRevision>(controllerRevisionKind);
-  t.same(revisions.map(({ revision }) => revision).sort(), [1, 2]);
+  t.strictSame(revisions.map(({ revision }) => revision).sort(), [1, 2]);
   t.match(
     revisions[0]?.data,
     { spec: { template: { $patch: 'replace', metadata: { labels } } } },
@@ -150,7 +150,7 @@ t.test('a rolling update completes although its pods disappear immediately', asy
     await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
     await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
     await cluster.advance(30_000);
-    t.same((await cluster.pods()).map(image), images, `partition ${partition} from ${ordinals.start}`);
+    t.strictSame((await cluster.pods()).map(image), images, `partition ${partition} from ${ordinals.start}`);
     const deleted = (await cluster.events('SuccessfulDelete')).length;
     t.equal(deleted, images.filter((name) => name === 'node:2').length, 'each pod is deleted once');
   }
@@ -172,7 +172,7 @@ t.test('returning to an old template reuses its revision with a new number', asy
   }
   await cluster.advance(2_000);
   const revisions = await cluster.list<ControllerRevision>(controllerRevisionKind);
-  t.same(
+  t.strictSame(
     revisions.map(({ revision }) => revision).sort(),
     [4, 5],
     'the limit keeps one old revision besides the current one',
@@ -185,7 +185,7 @@ t.test('an update whose pods do not become ready stops', async (t) => {
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('bad'));
   await cluster.advance(60_000);
-  t.same((await cluster.pods()).map(image), ['node:1', 'node:1', 'bad']);
+  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1', 'bad']);
 });
 
 t.test('OnDelete updates only pods that the user deletes', async (t) => {
@@ -194,10 +194,10 @@ t.test('OnDelete updates only pods that the user deletes', async (t) => {
   await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);
-  t.same((await cluster.pods()).map(image), ['node:1', 'node:1']);
+  t.strictSame((await cluster.pods()).map(image), ['node:1', 'node:1']);
   await cluster.delete(podKind, 'db-0');
   await cluster.until('db-0 again', async () => (await status(cluster))?.updatedReplicas === 1);
-  t.same((await cluster.pods()).map(image), ['node:2', 'node:1']);
+  t.strictSame((await cluster.pods()).map(image), ['node:2', 'node:1']);
 });
 
 t.test('volume claims: one for each pod, kept or deleted by policy', async (t) => {
@@ -212,7 +212,7 @@ t.test('volume claims: one for each pod, kept or deleted by policy', async (t) =
     (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind))
       .map((claim) => claim.metadata.name)
       .sort();
-  t.same(await claims(), ['data-db-0', 'data-db-1']);
+  t.strictSame(await claims(), ['data-db-0', 'data-db-1']);
   t.match((await cluster.pods())[0]?.spec?.volumes, [
     { name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } },
   ]);
@@ -225,8 +225,8 @@ t.test('volume claims: one for each pod, kept or deleted by policy', async (t) =
   await cluster.delete(statefulSetKind, 'db', { propagationPolicy: 'Foreground' });
   await cluster.until('the set is gone', async () => (await cluster.pods()).length === 0);
   await cluster.advance(10_000);
-  t.same(await claims(), ['data-db-0'], 'whenDeleted: Retain');
-  t.same(cluster.errors, []);
+  t.strictSame(await claims(), ['data-db-0'], 'whenDeleted: Retain');
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is reported', async (t) => {
@@ -254,7 +254,7 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
   await cluster.patch(statefulSetKind, 'db', { metadata: { annotations: { look: 'again' } } });
   await cluster.until('again', async () => (await claims()).length === 2, 10_000);
   t.not((await claims())[1]?.uid, before[1]?.uid);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
   isQuotaFull = true;
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 3 } });
   const message =
@@ -270,7 +270,7 @@ t.test('minReadySeconds delays the next pod', async (t) => {
   const cluster = await start(t);
   await cluster.create(statefulSetKind, set(2, { minReadySeconds: 20 }));
   await cluster.advance(15_000);
-  t.same(await names(cluster), ['db-0']);
+  t.strictSame(await names(cluster), ['db-0']);
   t.match(await status(cluster), { readyReplicas: 1, availableReplicas: 0 });
   await cluster.until('both', async () => (await status(cluster))?.availableReplicas === 2);
 });
@@ -322,7 +322,7 @@ t.test('the set controls PVCs that are deleted with it, unless they have another
   await cluster.patch(persistentVolumeClaimKind, 'data-db-0', { metadata: { ownerReferences } });
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 2 } });
   await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
-  t.same(await owners(), ownerReferences);
+  t.strictSame(await owners(), ownerReferences);
 });
 
 t.test('a rolling update without a partition replaces each pod once', async (t) => {
@@ -332,8 +332,8 @@ t.test('a rolling update without a partition replaces each pod once', async (t) 
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
   await cluster.advance(10_000);
-  t.same((await cluster.get<StatefulSet>(statefulSetKind, 'db')).spec?.updateStrategy, updateStrategy);
-  t.same((await cluster.pods()).map(image), ['node:2', 'node:2', 'node:2']);
+  t.strictSame((await cluster.get<StatefulSet>(statefulSetKind, 'db')).spec?.updateStrategy, updateStrategy);
+  t.strictSame((await cluster.pods()).map(image), ['node:2', 'node:2', 'node:2']);
   t.equal(new Set(cluster.podHistory.map(({ metadata }) => metadata.uid)).size, 6);
   t.equal(cluster.podHistory[0]?.metadata.generateName, 'db-');
 });

@@ -73,7 +73,7 @@ t.test('a PVC binds to the smallest volume that is large enough, whichever exist
     status: { capacity: { storage: '2Gi' }, accessModes: ['ReadWriteOnce'] },
   });
   await cluster.until('volume bound', async () => (await volumePhase(cluster, 'fit')) === 'Bound');
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('Retain keeps a volume unbound, Delete without a plugin fails', async (t) => {
@@ -130,7 +130,7 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
   ]);
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.until('gone', async () => (await cluster.list(persistentVolumeKind)).length === 0);
-  t.same(cluster.errors, []);
+  t.strictSame(cluster.errors, []);
 });
 
 t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async (t) => {
@@ -211,7 +211,7 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
   await cluster.create(podKind, pod);
   await cluster.until('bound', async () => (await phase(cluster)) === 'Bound');
   await cluster.until('it runs', async () => (await cluster.pods())[0]?.status?.phase === 'Running');
-  t.same((await claimOf(cluster)).metadata.finalizers, ['kubernetes.io/pvc-protection']);
+  t.strictSame((await claimOf(cluster)).metadata.finalizers, ['kubernetes.io/pvc-protection']);
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.advance(10_000);
   t.ok((await claimOf(cluster)).metadata.deletionTimestamp);

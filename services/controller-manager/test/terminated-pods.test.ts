@@ -21,10 +21,10 @@ t.test('terminated pods are deleted in order: evicted, then oldest; running ones
     pod('middle', 3, 'Succeeded'),
   ];
   const names = (retained: number) => surplusPods(pods, retained).map(({ metadata }) => metadata.name);
-  t.same(names(3), ['evicted']);
-  t.same(names(1), ['evicted', 'old', 'middle']);
-  t.same(names(4), []);
-  t.same(names(0), [], '0 keeps all');
+  t.strictSame(names(3), ['evicted']);
+  t.strictSame(names(1), ['evicted', 'old', 'middle']);
+  t.strictSame(names(4), []);
+  t.strictSame(names(0), [], '0 keeps all');
 });
 
 t.test('the number of terminated pods is limited', async (t) => {
@@ -43,6 +43,6 @@ t.test('the number of terminated pods is limited', async (t) => {
     await cluster.advance(2_000);
   }
   await cluster.until('two are left', async () => (await cluster.list<Pod>(podKind)).length === 2);
-  t.same((await cluster.list<Pod>(podKind)).map(({ metadata }) => metadata.name).sort(), ['c', 'd']);
-  t.same(cluster.errors, []);
+  t.strictSame((await cluster.list<Pod>(podKind)).map(({ metadata }) => metadata.name).sort(), ['c', 'd']);
+  t.strictSame(cluster.errors, []);
 });

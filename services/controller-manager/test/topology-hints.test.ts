@@ -73,7 +73,7 @@ t.test('mode Auto: zones get endpoints in proportion to their CPUs, preferably t
     ],
   ];
   for (const [title, nodes, all, wanted] of cases)
-    t.same(zoneHints(withHints(auto, all, nodes).endpoints), wanted, title);
+    t.strictSame(zoneHints(withHints(auto, all, nodes).endpoints), wanted, title);
 });
 
 t.test('trafficDistribution prefers ready endpoints in the same zone, or on the same node', async (t) => {
@@ -86,8 +86,8 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
   const [ready, other] = endpoints('a', 'b');
   const unready: Endpoint = { ...endpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
   const all = [ready, other, unready].flatMap((endpoint) => endpoint ?? []);
-  t.same(zoneHints(withHints(service('PreferClose'), all, []).endpoints), ['a>a', 'b>b', 'a>']);
-  t.same(withHints(service('PreferSameNode'), all, []).endpoints[1]?.hints, {
+  t.strictSame(zoneHints(withHints(service('PreferClose'), all, []).endpoints), ['a>a', 'b>b', 'a>']);
+  t.strictSame(withHints(service('PreferSameNode'), all, []).endpoints[1]?.hints, {
     forNodes: [{ name: 'node-b' }],
     forZones: [{ name: 'b' }],
   });
@@ -118,10 +118,10 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
       .filter(({ conditions }) => conditions?.ready);
   await cluster.until('both pods are ready', async () => (await readyEndpoints()).length === 2);
   await cluster.advance(1_000);
-  t.same(zoneHints(await readyEndpoints()).sort(), ['a>a', 'a>b'], 'each zone gets one endpoint');
+  t.strictSame(zoneHints(await readyEndpoints()).sort(), ['a>a', 'a>b'], 'each zone gets one endpoint');
 
   await cluster.delete(nodeKind, 'node-b');
   await cluster.advance(1_000);
-  t.same(zoneHints(await readyEndpoints()), ['a>', 'a>'], 'a single zone needs no hints');
-  t.same(cluster.errors, []);
+  t.strictSame(zoneHints(await readyEndpoints()), ['a>', 'a>'], 'a single zone needs no hints');
+  t.strictSame(cluster.errors, []);
 });

@@ -175,7 +175,7 @@ t.test('the apiserver gets the user and the groups of the visitor', async (t) =>
     const received: unknown = await response.json();
     const shown = JSON.stringify(current.visitor);
     if (expected !== 'refused') {
-      t.same(received, expected, shown);
+      t.strictSame(received, expected, shown);
       continue;
     }
     t.match([response.status, received], [403, { kind: 'Status', reason: 'Forbidden' }], shown);

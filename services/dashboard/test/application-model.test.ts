@@ -61,7 +61,7 @@ t.test('Services with common pods share a row, and a filter and limits reduce th
     .slice(0, 2)
     .flatMap((service) => [service, { ...service, key: `${service.key}-b` }]);
   const rows = rowsOf({ ...objects, services }, undefined);
-  t.same(
+  t.strictSame(
     rows.map(({ heads, pods }) => `${heads.length} ${pods.length}`),
     ['2 2', '2 2', '0 2'],
   );
@@ -152,7 +152,7 @@ t.test('stalled flows and partitions mark the isolated pod, and not its peers', 
 
 t.test('a scene with one pod draws it large, with its container', async (t) => {
   const { layout, scale, pods } = draw(applicationOf(2, 3), ['pod/app1-0', 'containers']);
-  t.same(
+  t.strictSame(
     [scale, layout.places.size, layout.bands[0]?.look, ...pods.keys()],
     [2, 0, 'containers', 'default/app1-0'],
   );
@@ -213,11 +213,11 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
     });
   };
   const ends = ['default/app0-0 failed', 'default/app0-2'];
-  t.same(
+  t.strictSame(
     stopsDrawn(application),
     ends.map((end) => `visitors load-balancer-0 kube-proxy-2 ${end}`),
   );
-  t.same(
+  t.strictSame(
     stopsDrawn(['pods', 'services']),
     ends.map((end) => `visitors service ${end}`),
   );
@@ -229,9 +229,9 @@ t.test('a failure is marked until its client reaches the same pods', async (t) =
     hops: [hop('kube-proxy', 'kube-proxy-1', ...pods)],
   });
   const [refused, rerouted] = [{ ...connectionTo(), outcome: 'refused' } as const, connectionTo('a', 'b')];
-  t.same(unresolvedFailures([connectionTo('a'), refused]), [refused]);
-  t.same(unresolvedFailures([refused, rerouted, connectionTo('b')]), [rerouted]);
-  t.same(unresolvedFailures([rerouted, connectionTo('b'), connectionTo('a')]), []);
+  t.strictSame(unresolvedFailures([connectionTo('a'), refused]), [refused]);
+  t.strictSame(unresolvedFailures([refused, rerouted, connectionTo('b')]), [rerouted]);
+  t.strictSame(unresolvedFailures([rerouted, connectionTo('b'), connectionTo('a')]), []);
 });
 
 t.test('connections count on the links of the load balancer and the endpoint', async (t) => {
@@ -247,7 +247,7 @@ t.test('connections count on the links of the load balancer and the endpoint', a
   const counted = [...hops, hop('endpoint', 'endpoint-0', 'apiserver-1')].flatMap((candidate) =>
     feed.add({ ...message, from: candidate.by, to: candidate.attempts[0]?.name ?? '', hop: candidate }),
   );
-  t.same(
+  t.strictSame(
     counted.map(({ from, to }) => `${from} ${to}`),
     ['client load-balancer-0', 'load-balancer-0 kube-proxy-2', 'client endpoint-0', 'endpoint-0 apiserver-1'],
   );

@@ -6,11 +6,11 @@ import { endOfFirstBurst, ticksOf } from '../page/src/model/trace-axis.js';
 t.test('repeated changes fold, and stay below a recent failure', async (t) => {
   const tick = (atMs: number): ActivityEntry => ({ atMs, name: 'You', text: 'changed tick', tone: 'accent' });
   const changes = foldRepeats([tick(4_000), ...foldRepeats([tick(3_000), tick(2_000)])]);
-  t.same(changes, [{ ...tick(4_000), count: 3 }]);
+  t.strictSame(changes, [{ ...tick(4_000), count: 3 }]);
   const events: ActivityEntry[] = [{ atMs: 1_000, name: 'node-1', text: 'is down', tone: 'bad' }];
   const namesAt = (nowMs: number) => eventLines({ events, changes }, nowMs).map(({ name }) => name);
-  t.same(namesAt(5_000), ['node-1', 'You']);
-  t.same(namesAt(90_000), ['You', 'node-1']);
+  t.strictSame(namesAt(5_000), ['node-1', 'You']);
+  t.strictSame(namesAt(90_000), ['You', 'node-1']);
 });
 
 t.test('the axis of a trace leaves out later work, and has round ticks', async (t) => {
@@ -20,7 +20,7 @@ t.test('the axis of a trace leaves out later work, and has round ticks', async (
     { startMs: 420_000, endMs: 426_000 },
   ];
   t.equal(endOfFirstBurst(spans), 45_000);
-  t.same(
+  t.strictSame(
     ticksOf(45_000).map(({ text }) => text),
     ['0', '15 s', '30 s', '45 s'],
   );

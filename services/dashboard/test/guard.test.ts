@@ -80,9 +80,9 @@ t.test('requests from foreign origins are refused', async (t) => {
 });
 
 t.test('the dashboard may make the calls of its views, but cannot write to the store', async (t) => {
-  t.same(mayCall('chaos.inject'), { unary: true, stream: false });
-  t.same(mayCall('scenario.run'), { unary: false, stream: true });
-  t.same(mayCall('debug.links.set'), { unary: true, stream: false });
+  t.strictSame(mayCall('chaos.inject'), { unary: true, stream: false });
+  t.strictSame(mayCall('scenario.run'), { unary: false, stream: true });
+  t.strictSame(mayCall('debug.links.set'), { unary: true, stream: false });
   for (const method of [
     'store.txn',
     'store.range',
@@ -92,5 +92,5 @@ t.test('the dashboard may make the calls of its views, but cannot write to the s
     'chaos',
     'debug.linksX',
   ])
-    t.same(mayCall(method), { unary: false, stream: false }, method);
+    t.strictSame(mayCall(method), { unary: false, stream: false }, method);
 });

@@ -14,7 +14,7 @@ t.test('shown elements carry over to the next section; highlights and views do n
     'mine',
     '# A\n<!-- show: pods; add: dns; highlight: dns -->\n## B\n<!-- view: /raft -->\n## C\n<!-- show: all -->',
   );
-  t.same(
+  t.strictSame(
     sections.map(({ stage }) => stage),
     [
       { show: ['pods', 'dns'], highlight: ['dns'] },
@@ -38,7 +38,7 @@ t.test('each chapter sets up the diagram, and names only known elements, views a
       .flatMap(({ blocks }) => blocks.flatMap((block) => [...directivesOf(block)]))
       .filter(([name, words]) => !fixed.test(`${name} ${words}`))
       .filter(([name, words]) => !/^(show|add|highlight)$/.test(name) || !words.every(isPart));
-    t.same(unknown, []);
+    t.strictSame(unknown, []);
   }
 });
 
@@ -54,7 +54,7 @@ t.test('a name in the text links to its diagram element, if that element is show
   const text = 'The scheduler, not the store, picks node-2; schedulers restore nothing.';
   const pieces = withPartNames(text, scene);
   t.equal(pieces.map((piece) => piece.text).join(''), text);
-  t.same(
+  t.strictSame(
     pieces.flatMap(({ part }) => part ?? []),
     ['scheduler', 'node/node-2'],
   );
@@ -77,9 +77,9 @@ t.test('spare workers wait just before the last two user actions, or near the cu
     label: '',
     isFollowUp: atMs === 71_000,
   }));
-  t.same(spareTimes(inputs.slice(0, 2), 10_000), []);
-  t.same(spareTimes(inputs.slice(0, 2), 20_000), [9_000]);
-  t.same(spareTimes(inputs, 80_000), [70_000, 9_000]);
-  t.same(spareTimes(inputs, 910_000), [70_000, 900_000]);
-  t.same(spareTimes([], 910_000), [900_000]);
+  t.strictSame(spareTimes(inputs.slice(0, 2), 10_000), []);
+  t.strictSame(spareTimes(inputs.slice(0, 2), 20_000), [9_000]);
+  t.strictSame(spareTimes(inputs, 80_000), [70_000, 9_000]);
+  t.strictSame(spareTimes(inputs, 910_000), [70_000, 900_000]);
+  t.strictSame(spareTimes([], 910_000), [900_000]);
 });

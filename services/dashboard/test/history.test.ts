@@ -36,7 +36,7 @@ t.test('an object comes from the store, and from the history after compaction', 
   await store.compact(await put({}));
   await t.rejects(objectAt(revision), { code: 'failedPrecondition' });
   responses.object = { change: {}, object: { kind: 'Secret' }, modRevision: revision };
-  t.same(await objectAt(revision), { revision, modRevision: revision, object: { kind: 'Secret' } });
+  t.strictSame(await objectAt(revision), { revision, modRevision: revision, object: { kind: 'Secret' } });
   for (const wrong of ['1', revision + 100]) await t.rejects(objectAt(wrong), { code: 'invalidArgument' });
 });
 
@@ -51,7 +51,7 @@ t.test('changes and traces have the fields of earlier releases', async (t) => {
     oldestRevision: 1,
     changes: [{ revision: 9, traceId, sampled: true }],
   });
-  t.same(requests, [{ name: 'web', afterRevision: 8 }]);
+  t.strictSame(requests, [{ name: 'web', afterRevision: 8 }]);
   t.has(await listTraces(sources), {
     traces: [{ traceId, messages: 3, from: 'ada', to: 'apiserver-0', kind: 'PUT /api/v1/pods' }],
   });
@@ -60,12 +60,12 @@ t.test('changes and traces have the fields of earlier releases', async (t) => {
 t.test('differences come from the store, and from the history after compaction', async (t) => {
   const { sources, store, put } = open(t, { differences: { differences: [] } });
   const [from, to] = [await put({}), await put({ type: 'Opaque' })];
-  t.same(await handleHistory(sources, 'between', { from, to }), {
+  t.strictSame(await handleHistory(sources, 'between', { from, to }), {
     differences: [{ ...login, type: 'updated' }],
   });
   await t.rejects(handleHistory(sources, 'between', { from, to: to + 100 }), { code: 'invalidArgument' });
   await store.compact(to);
-  t.same(await handleHistory(sources, 'between', { from, to }), { differences: [] });
+  t.strictSame(await handleHistory(sources, 'between', { from, to }), { differences: [] });
 });
 
 t.test('last known objects have the columns and selectors of the API', async (t) => {

@@ -50,7 +50,7 @@ t.test('a lab shows an answer only after the steps that demonstrate it', async (
     { atMs: 0, step: 3, state: 'waiting', text: 'expect', lesson: { explain: 'second' } },
   ];
   const slidesAfter = (count: number) => slidesOf(events.slice(0, count).reduce(withEvent, started));
-  t.same(
+  t.strictSame(
     slidesAfter(2).map(({ kind }) => kind),
     ['goal', 'question'],
   );
@@ -64,11 +64,11 @@ t.test('a chapter is divided at its headings, but not at comments in code', asyn
     '# 3. The store\nIntro\n\n## Use `etcdctl`\n```sh\n## no\n```\n### Why?\nText',
   );
   t.equal(chapter.title, 'The store');
-  t.same(
+  t.strictSame(
     chapter.sections.map(({ title }) => title),
     ['3. The store', 'Use etcdctl'],
   );
-  t.same(
+  t.strictSame(
     ['use-etcdctl', 'why', 'unknown'].map((anchor) => sectionAt(chapter, anchor)),
     [1, 1, 0],
   );
@@ -88,7 +88,7 @@ t.test('the transcript keeps the latest commands and the end of long output', as
     { id: 1, type: 'exit', code: 130 },
   );
   const [first] = events.reduce(withShellEvent, []);
-  t.same(
+  t.strictSame(
     first?.output.map(({ text }) => [text.length, text.slice(-3)]),
     [[outputLengthMax, 'end']],
   );
@@ -100,12 +100,12 @@ t.test('the prompt completes words, and knows watches and unfinished commands', 
   t.equal(applyCompletion('kubectl logs ', ['web-1', 'web-2']), 'kubectl logs web-');
   t.equal(applyCompletion('cat ex', ['examples/']), 'cat examples/');
   t.equal(applyCompletion('cat ex', []), 'cat ex');
-  t.same(['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(isEndless), [
+  t.strictSame(['kubectl get pods -w', 'kubectl logs web -f', 'kubectl apply -f logs'].map(isEndless), [
     true,
     true,
     false,
   ]);
-  t.same(['ls \\', "cat <<'EOF'\na", 'cat <<EOF\na\nEOF'].map(isUnfinished), [true, true, false]);
+  t.strictSame(['ls \\', "cat <<'EOF'\na", 'cat <<EOF\na\nEOF'].map(isUnfinished), [true, true, false]);
 });
 
 t.test('granted and rejected votes have different descriptions', async (t) => {
@@ -126,6 +126,9 @@ t.test('granted and rejected votes have different descriptions', async (t) => {
 });
 
 t.test('a comment is split from its command, but not within quotes', async (t) => {
-  t.same(splitComment(`echo 'a # b'  # it's "quoted"`), { line: "echo 'a # b'", comment: `it's "quoted"` });
-  t.same(splitComment('curl web/#top'), { line: 'curl web/#top', comment: '' });
+  t.strictSame(splitComment(`echo 'a # b'  # it's "quoted"`), {
+    line: "echo 'a # b'",
+    comment: `it's "quoted"`,
+  });
+  t.strictSame(splitComment('curl web/#top'), { line: 'curl web/#top', comment: '' });
 });

@@ -48,9 +48,9 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   await simulation.run({ untilMs: 5_000 });
   await serving;
   await pausedFor(1_500, 'running');
-  t.same(unresponsive, []);
+  t.strictSame(unresponsive, []);
   await pausedFor(20_000, 'silent');
-  t.same(unresponsive, ['apiserver-0']);
+  t.strictSame(unresponsive, ['apiserver-0']);
   live.stop();
 });
 
@@ -119,8 +119,8 @@ t.test('pages that miss frames still assign names to traffic correctly', async (
   addMessage('PATCH');
   await advanceOneFrame();
   const kindsOf = ({ flows }: typeof late) => flows.map(({ kind }) => kind);
-  t.same(kindsOf(early), ['GET', 'PATCH']);
-  t.same(kindsOf(late), ['PUT', 'PATCH']);
+  t.strictSame(kindsOf(early), ['GET', 'PATCH']);
+  t.strictSame(kindsOf(late), ['PUT', 'PATCH']);
   for (const { to, kind } of [...early.flows, ...late.flows]) t.equal(to, `of ${kind}`);
   viewers.stop();
 });

@@ -29,20 +29,26 @@ t.test('search text is escaped, and not treated as a regular expression', async 
   const text = '[error] a.b\\(';
   t.equal(grepOf(text), '(?i)\\[error\\] a\\.b\\\\\\(');
   t.equal(plainTextOf(grepOf(text)), text);
-  t.same(['', 'a', '(?i)a|b', '(?i)\\d'].map(plainTextOf), ['', undefined, undefined, undefined]);
+  t.strictSame(['', 'a', '(?i)a|b', '(?i)\\d'].map(plainTextOf), ['', undefined, undefined, undefined]);
 });
 
 t.test('rows grow at both ends, show each gap once, and stay within their limit', async (t) => {
   const gaps = [gapAt(2), gapAt(6)];
   const log = new LogRows(8, response([5, 6], { gaps, older: 'x' }));
-  t.same([shown(log), log.before], [[5, 'gap', 6], 'x']);
+  t.strictSame([shown(log), log.before], [[5, 'gap', 6], 'x']);
   const { firstNumber } = log;
   log.addOlder(response([1, 2], { gaps }));
-  t.same([shown(log), log.firstNumber, log.hasOlder], [[1, 'gap', 2, 5, 'gap', 6], firstNumber - 3, false]);
+  t.strictSame(
+    [shown(log), log.firstNumber, log.hasOlder],
+    [[1, 'gap', 2, 5, 'gap', 6], firstNumber - 3, false],
+  );
   t.equal(log.addNewer(response([], { gaps })), false);
   log.addNewer(response([7, 8, 9], { gaps }));
-  t.same(shown(log), ['gap', 2, 5, 'gap', 6, 7, 8, 9]);
-  t.same([log.firstNumber, log.hasOlder, log.before, log.firstLineMs], [firstNumber - 2, true, undefined, 2]);
+  t.strictSame(shown(log), ['gap', 2, 5, 'gap', 6, 7, 8, 9]);
+  t.strictSame(
+    [log.firstNumber, log.hasOlder, log.before, log.firstLineMs],
+    [firstNumber - 2, true, undefined, 2],
+  );
 });
 
 t.test("a component's JSON becomes text, and a pod's JSON stays", async (t) => {
@@ -54,20 +60,20 @@ t.test("a component's JSON becomes text, and a pod's JSON stays", async (t) => {
     error: { stack: 'E\n at f' },
   };
   const line = { timeMs: 0, text: JSON.stringify(fields) };
-  t.same(formatLogLine({ ...line, component: 'dns-0' }), {
+  t.strictSame(formatLogLine({ ...line, component: 'dns-0' }), {
     level: 'error',
     text: 'failed to="a b"\nE\n at f',
   });
-  t.same(formatLogLine(line), { text: line.text });
-  t.same(formatLogLine({ ...line, component: 'dns-0', text: '\u001b[31mred' }), { text: 'red' });
+  t.strictSame(formatLogLine(line), { text: line.text });
+  t.strictSame(formatLogLine({ ...line, component: 'dns-0', text: '\u001b[31mred' }), { text: 'red' });
 });
 
 t.test('the histogram takes new lines without growing beyond its limit', async (t) => {
   const histogram = { fromMs: 100, bucketMs: 10, counts: [1, 2, 3] };
-  t.same(withTimes(histogram, [125, 140]).counts, [1, 2, 4, 0, 1]);
+  t.strictSame(withTimes(histogram, [125, 140]).counts, [1, 2, 4, 0, 1]);
   const later = withTimes(histogram, [100 + 5_000]);
-  t.same([later.bucketMs, later.counts[0], later.counts.at(-1), later.counts.length], [40, 6, 1, 126]);
-  t.same(periodOf(histogram, [2, 1]), { sinceMs: 110, untilMs: 130 });
+  t.strictSame([later.bucketMs, later.counts[0], later.counts.at(-1), later.counts.length], [40, 6, 1, 126]);
+  t.strictSame(periodOf(histogram, [2, 1]), { sinceMs: 110, untilMs: 130 });
 });
 
 t.test('following requests only new lines, and counts them itself', async (t) => {
@@ -83,7 +89,7 @@ t.test('following requests only new lines, and counts them itself', async (t) =>
   });
   await reader.readFirst();
   await reader.count(2_000);
-  t.same([await reader.readNewer(), await reader.readNewer()], [true, false]);
+  t.strictSame([await reader.readNewer(), await reader.readNewer()], [true, false]);
   t.match(queries, [{ pod: 'a' }, { sinceMs: 1_000, untilMs: 2_000 }, { after: 'end' }, { after: 'later' }]);
-  t.same(reader.histogram?.counts, [1, 1, 1]);
+  t.strictSame(reader.histogram?.counts, [1, 1, 1]);
 });

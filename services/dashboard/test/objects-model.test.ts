@@ -69,7 +69,7 @@ const discovery = {
 
 t.test('listable kinds, each once, in its preferred version', async (t) => {
   const kinds = kindsOf(discovery);
-  t.same(kinds.map(kindKey), [
+  t.strictSame(kinds.map(kindKey), [
     'pods',
     'nodes',
     'pods.metrics.k8s.io',
@@ -83,8 +83,8 @@ t.test('listable kinds, each once, in its preferred version', async (t) => {
     kindOfReference(kinds, { apiVersion: 'autoscaling/v1', kind: 'HorizontalPodAutoscaler' })?.version,
     'v2',
   );
-  t.same(searchKinds(kinds, 'po').map(kindKey)[0], 'pods', 'an exact short name first');
-  t.same(searchKinds(kinds, 'pod').map(kindKey), [
+  t.strictSame(searchKinds(kinds, 'po').map(kindKey)[0], 'pods', 'an exact short name first');
+  t.strictSame(searchKinds(kinds, 'pod').map(kindKey), [
     'pods',
     'pods.metrics.k8s.io',
     'horizontalpodautoscalers.autoscaling',
@@ -119,10 +119,10 @@ t.test('rows of a table keep their columns and their identity', async (t) => {
   t.equal(table.columns[3]?.priority, 1);
   const names = (column: number, descending = false) =>
     [...rows].sort(compareRows(table.columns, { column, descending })).map(({ name }) => name);
-  t.same(names(0), ['a', 'a9', 'a10', 'b'], 'numbers in names count');
-  t.same(names(1), ['a9', 'a10', 'b', 'a'], 'numbers as numbers');
-  t.same(names(2), ['a9', 'a10', 'b', 'a'], 'the youngest first');
-  t.same(names(2, true), ['a', 'b', 'a10', 'a9']);
+  t.strictSame(names(0), ['a', 'a9', 'a10', 'b'], 'numbers in names count');
+  t.strictSame(names(1), ['a9', 'a10', 'b', 'a'], 'numbers as numbers');
+  t.strictSame(names(2), ['a9', 'a10', 'b', 'a'], 'the youngest first');
+  t.strictSame(names(2, true), ['a', 'b', 'a10', 'a9']);
   const [row] = rows;
   const age = table.columns[2];
   if (row === undefined || age === undefined) throw new Error('no row');
@@ -136,7 +136,7 @@ t.test('a collection keeps the latest version of each key, sorted, up to its lim
   const items = new Collection<{ key: string; value?: number }>(3);
   items.replace([{ key: 'b' }, { key: 'a' }]);
   const first = items.items();
-  t.same(
+  t.strictSame(
     first.map(({ key }) => key),
     ['a', 'b'],
   );
@@ -151,7 +151,7 @@ t.test('a collection keeps the latest version of each key, sorted, up to its lim
   t.equal(items.overflow, 0);
   items.delete('a');
   items.set({ key: 'd' });
-  t.same(
+  t.strictSame(
     items.items().map(({ key }) => key),
     ['b', 'c', 'd'],
   );
@@ -185,7 +185,7 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
     t.equal(found.lines.filter(({ kind }) => kind !== 'same').length, edits, `${before}|${after}`);
   }
   const [, changed] = rebuilt('a\nb\n', 'a\nc\n').lines;
-  t.same(changed, { kind: 'removed', text: 'b', before: 2, after: undefined });
+  t.strictSame(changed, { kind: 'removed', text: 'b', before: 2, after: undefined });
   const long = Array.from({ length: 3_000 }, (_, at) => `${at}\n`).join('');
   const other = Array.from({ length: 3_000 }, (_, at) => `x${at}\n`).join('');
   t.equal(rebuilt(long, other).after, other, 'texts that have nothing in common');
@@ -194,11 +194,11 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
 t.test('unchanged lines are folded, except some around changes', async (t) => {
   const text = Array.from({ length: 20 }, (_, at) => `line ${at}`).join('\n');
   const folded = fold(diffLines(text, text.replace('line 10', 'line ten')), 2);
-  t.same(
+  t.strictSame(
     folded.map((line) => (line.kind === 'folded' ? line.lines : line.text)),
     [8, 'line 8', 'line 9', 'line 10', 'line ten', 'line 11', 'line 12', 7],
   );
-  t.same(fold(diffLines(text, text), 2), [{ kind: 'folded', lines: 20 }]);
+  t.strictSame(fold(diffLines(text, text), 2), [{ kind: 'folded', lines: 20 }]);
 });
 
 const owned = (kind: string, name: string, ...owners: string[]): Owned => ({
@@ -220,15 +220,15 @@ t.test('the tree of owners goes from the topmost to the last dependent, without 
     owned('Pod', 'a', 'set'),
   ];
   const [tree, ...others] = ownerTrees(all, set);
-  t.same(others, []);
+  t.strictSame(others, []);
   t.equal(tree?.object.name, 'deployment');
-  t.same(
+  t.strictSame(
     tree?.children.map(({ object }) => object.name),
     ['set'],
     'only the path to the object',
   );
   t.equal(tree?.children[0]?.isSubject, true);
-  t.same(
+  t.strictSame(
     tree?.children[0]?.children.map(({ object }) => object.name),
     ['a', 'b'],
   );
@@ -259,22 +259,22 @@ t.test('a followed log continues where its stream ended, without missing or repe
     log.push(written.filter((line) => line === '' || line >= since).join('\n'));
     if (textsOf(log).join() !== textsOf(whole).join()) wrong.push(broken);
   }
-  t.same(wrong, [], 'the same lines, wherever the stream breaks');
+  t.strictSame(wrong, [], 'the same lines, wherever the stream breaks');
   whole.begin();
   whole.push('09:04 four\n09:05 the next run\n');
-  t.same(textsOf(whole).slice(-2), ['09:04 four', '09:05 the next run']);
+  t.strictSame(textsOf(whole).slice(-2), ['09:04 four', '09:05 the next run']);
   const burst = new LogLines(9_999, false);
-  t.same(burst.wanted, { tailLines: 2_000 });
+  t.strictSame(burst.wanted, { tailLines: 2_000 });
   burst.push('09:00 at once\n'.repeat(2_000));
-  t.same(burst.wanted, { sinceTime: '09:00', tailLines: 2_000 }, 'more lines may have this timestamp');
+  t.strictSame(burst.wanted, { sinceTime: '09:00', tailLines: 2_000 }, 'more lines may have this timestamp');
 });
 
 t.test('log lines: split anywhere, limited in number, without terminal codes', async (t) => {
   const log = new LogLines(3, false);
   log.push('09:00 one\n09:0');
-  t.same(textsOf(log), ['one']);
+  t.strictSame(textsOf(log), ['one']);
   log.push('1 two\n09:02 \u001b[31mred\u001b[0m\r\n09:03 four\n');
-  t.same(log.lines(), [
+  t.strictSame(log.lines(), [
     { number: 2, text: 'two' },
     { number: 3, text: 'red' },
     { number: 4, text: 'four' },
@@ -285,7 +285,7 @@ t.test('log lines: split anywhere, limited in number, without terminal codes', a
   t.equal(log.lines().at(-1)?.text, 'rest');
   log.push(`09:05 ${'x'.repeat(20_000)}`);
   t.equal(log.lines().length, 3, 'a very long line is split');
-  t.same(
+  t.strictSame(
     findLines(
       [
         { number: 1, text: 'An Error' },
@@ -295,8 +295,8 @@ t.test('log lines: split anywhere, limited in number, without terminal codes', a
     ),
     [0],
   );
-  t.same(splitAtMatches('abcABC', 'b'), ['a', 'b', 'cA', 'B', 'C']);
-  t.same(splitAtMatches('abc', ''), ['abc']);
+  t.strictSame(splitAtMatches('abcABC', 'b'), ['a', 'b', 'cA', 'B', 'C']);
+  t.strictSame(splitAtMatches('abc', ''), ['abc']);
 });
 
 t.test('the history merges polls, omits noisy fields and counts changes per bar', async (t) => {
@@ -318,7 +318,7 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
       subresource: '',
     }) as const;
   const merged = mergeChanges([change(1), change(2)], [change(2), change(2, 'b'), change(3)], 3);
-  t.same(
+  t.strictSame(
     merged.map(({ revision, name }) => `${revision} ${name}`),
     ['2 web', '2 b', '3 web'],
   );
@@ -340,7 +340,7 @@ t.test('the history merges polls, omits noisy fields and counts changes per bar'
   t.equal(rows(3, true).length, 4);
   t.strictSame(searchChanges(mixed, 'ADA pod/d'), [mixed[1]]);
   t.equal(authorOf({ ...change(1), manager: 'unknown' }), 'ada');
-  t.same(
+  t.strictSame(
     [0, 1, 5, 11, 99].map((revision) => indexAt(changes, revision)),
     [0, 0, 1, 3, 4],
   );
@@ -377,11 +377,11 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
       },
     ],
   });
-  t.same(
+  t.strictSame(
     matrix.columns.map(({ plugin }) => plugin),
     ['TaintToleration', 'NodeResourcesFit', 'ImageLocality'],
   );
-  t.same(
+  t.strictSame(
     matrix.rows.map(({ node, chosen, total }) => [node, chosen, total]),
     [
       ['n1', true, 150],
@@ -389,13 +389,13 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
       ['n3', false, undefined],
     ],
   );
-  t.same(matrix.rows[0]?.cells, [
+  t.strictSame(matrix.rows[0]?.cells, [
     { kind: 'none' },
     { kind: 'score', score: 50, weighted: 50 },
     { kind: 'score', score: 50, weighted: 100 },
   ]);
-  t.same(matrix.rows[1]?.cells[1], { kind: 'refused', reasons: ['Insufficient cpu'] });
-  t.same(matrix.others, [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: 5 }]);
+  t.strictSame(matrix.rows[1]?.cells[1], { kind: 'refused', reasons: ['Insufficient cpu'] });
+  t.strictSame(matrix.others, [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: 5 }]);
   const only = whyMatrix({
     ...head,
     outcome: 'scheduled',
@@ -403,7 +403,7 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
     refused: [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: ['n2'], more: 0 }],
     scores: [],
   });
-  t.same(
+  t.strictSame(
     only.rows.map(({ node, chosen }) => [node, chosen]),
     [
       ['n1', true],

@@ -53,9 +53,9 @@ t.test('pod requests: containers and sidecars, or the largest init container, pl
   const { cpu, memoryBytes } = podAmounts(withRequests, 'requests');
   t.equal(cpu.toFixed(3), '1.060', 'the init container with the sidecar before it');
   t.equal(memoryBytes, (64 + 64 + 32) * 2 ** 20, 'the containers with the sidecar');
-  t.same(podAmounts(withRequests, 'limits'), { cpu: 0.01, memoryBytes: 0 });
-  t.same([0, 0.25, 1.5, 2].map(cpuText), ['0', '250m', '1.5', '2']);
-  t.same([0, 512, 1536, 2 ** 30 * 12].map(bytesText), ['0', '512B', '1.5Ki', '12Gi']);
+  t.strictSame(podAmounts(withRequests, 'limits'), { cpu: 0.01, memoryBytes: 0 });
+  t.strictSame([0, 0.25, 1.5, 2].map(cpuText), ['0', '250m', '1.5', '2']);
+  t.strictSame([0, 512, 1536, 2 ** 30 * 12].map(bytesText), ['0', '512B', '1.5Ki', '12Gi']);
 });
 
 const deployment = (
@@ -175,7 +175,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
     [set('c', '3', 2), set('a', '1', 0), set('b', '2', 1)].map(replicaSetCard),
     podsByOwner([ofSet('one', 'b'), ofSet('two', 'c'), ofSet('other', 'z')]),
   );
-  t.same(
+  t.strictSame(
     groups.map(({ title, newest, pods }) => [title, newest, pods.map(({ name }) => name)]),
     [
       ['Revision 2', false, ['one']],
@@ -191,7 +191,7 @@ t.test('restart and undo write the same as kubectl', async (t) => {
     metadata: { labels: { app: 'web', 'pod-template-hash': 'x' } },
     spec: { containers: [] },
   };
-  t.same(undoPatch({ kind: 'ReplicaSet', spec: { template } })?.body, [
+  t.strictSame(undoPatch({ kind: 'ReplicaSet', spec: { template } })?.body, [
     {
       op: 'replace',
       path: '/spec/template',
@@ -199,7 +199,7 @@ t.test('restart and undo write the same as kubectl', async (t) => {
     },
   ]);
   const data = { spec: { template: { $patch: 'replace' } } };
-  t.same(undoPatch({ kind: 'ControllerRevision', data }), {
+  t.strictSame(undoPatch({ kind: 'ControllerRevision', data }), {
     type: 'application/strategic-merge-patch+json',
     body: data,
   });
@@ -239,12 +239,12 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
   t.equal(load?.used?.cpu, 0.1);
   t.equal(load?.node.podsMax, 110);
   t.equal(load?.node.ready, false);
-  t.same(load?.node.conditions.map(isBad), [true, false]);
-  t.same(
+  t.strictSame(load?.node.conditions.map(isBad), [true, false]);
+  t.strictSame(
     [isBad({ type: 'NetworkPolicies', status: 'True' }), isBad({ type: 'ResourceLimits', status: 'False' })],
     [false, false],
   );
-  t.same(load?.node.taints.map(taintText), ['a=b:NoSchedule']);
-  t.same(shareOf(3, 1, 2), { requested: 1, used: 0.5, over: true });
-  t.same(shareOf(0, undefined, 0), { requested: 0, used: undefined, over: false });
+  t.strictSame(load?.node.taints.map(taintText), ['a=b:NoSchedule']);
+  t.strictSame(shareOf(3, 1, 2), { requested: 1, used: 0.5, over: true });
+  t.strictSame(shareOf(0, undefined, 0), { requested: 0, used: undefined, over: false });
 });

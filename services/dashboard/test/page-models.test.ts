@@ -64,11 +64,11 @@ t.test('the history of Raft has the latest status of each member at any moment',
   history.add(300, 'etcd-raft-1', member('etcd-raft-1', { role: 'leader', term: 2, vote: 'etcd-raft-1' }));
   history.add(400, 'etcd-raft-0', member('etcd-raft-0', { term: 2 }));
   const roles = (atMs: number) => history.at(atMs).map(({ status }) => status?.role);
-  t.same(roles(50), [undefined, undefined]);
-  t.same(roles(150), ['leader', 'follower']);
-  t.same(roles(250), [undefined, 'follower']);
-  t.same(roles(500), ['follower', 'leader']);
-  t.same(
+  t.strictSame(roles(50), [undefined, undefined]);
+  t.strictSame(roles(150), ['leader', 'follower']);
+  t.strictSame(roles(250), [undefined, 'follower']);
+  t.strictSame(roles(500), ['follower', 'leader']);
+  t.strictSame(
     history.events.map(({ atMs, member: who, text }) => [atMs, who, text]),
     [
       [200, 'etcd-raft-0', 'is not responding'],
@@ -76,7 +76,7 @@ t.test('the history of Raft has the latest status of each member at any moment',
       [400, 'etcd-raft-0', 'is back as follower in term 2'],
     ],
   );
-  t.same(
+  t.strictSame(
     history.roles('etcd-raft-0', 500).map(({ fromMs, toMs, role }) => [fromMs, toMs, role]),
     [
       [100, 200, 'leader'],
@@ -134,11 +134,11 @@ t.test('a trace as tree and as sequence', async (t) => {
   ];
   const ids = (closed: readonly string[] = []) =>
     rowsOf(essentialSpans(tree), new Set(closed)).map((row) => `${row.depth}:${row.span.spanId}`);
-  t.same(ids(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft and spans that had no effect');
-  t.same(ids(['6']), ['0:1', '1:2', '1:6']);
+  t.strictSame(ids(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft and spans that had no effect');
+  t.strictSame(ids(['6']), ['0:1', '1:2', '1:6']);
   const { lanes, arrows } = sequenceOf(essentialSpans(tree));
-  t.same(lanes, ['client', 'apiserver-0', 'etcd-raft-0', 'apiserver-1', 'controller-manager-0']);
-  t.same(
+  t.strictSame(lanes, ['client', 'apiserver-0', 'etcd-raft-0', 'apiserver-1', 'controller-manager-0']);
+  t.strictSame(
     arrows.map(({ from, to }) => `${from} > ${to}`),
     [
       'client > apiserver-0',
@@ -149,7 +149,7 @@ t.test('a trace as tree and as sequence', async (t) => {
     ],
   );
   const path = rowsOf(mainPath(essentialSpans(tree)), new Set()).map((row) => row.span.spanId);
-  t.same(path, ['1', '6', '7', '8'], 'the longest chain');
+  t.strictSame(path, ['1', '6', '7', '8'], 'the longest chain');
 });
 
 t.test('a span belongs to an object, whichever attribute names it', async (t) => {
@@ -167,19 +167,19 @@ t.test('faults are shown at the links that they affect', async (t) => {
   const names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2', 'apiserver-0', 'apiserver-1'];
   const marked = (fault: Parameters<typeof brokenLinks>[0][number]['fault']) =>
     [...brokenLinks([{ fault }], names)].sort();
-  t.same(marked({ kind: 'partition', groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']] }), [
+  t.strictSame(marked({ kind: 'partition', groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']] }), [
     'etcd-raft-0|etcd-raft-1',
     'etcd-raft-0|etcd-raft-2',
   ]);
-  t.same(marked({ kind: 'link', from: 'apiserver', to: 'etcd-raft-2', delayMs: 5 }), [
+  t.strictSame(marked({ kind: 'link', from: 'apiserver', to: 'etcd-raft-2', delayMs: 5 }), [
     'apiserver-0|etcd-raft-2',
     'apiserver-1|etcd-raft-2',
   ]);
-  t.same(marked({ kind: 'link', from: 'etcd-raft-0', to: '*', blocked: true }), []);
-  t.same(marked({ kind: 'kill', target: 'leader' }), []);
+  t.strictSame(marked({ kind: 'link', from: 'etcd-raft-0', to: '*', blocked: true }), []);
+  t.strictSame(marked({ kind: 'kill', target: 'leader' }), []);
   const fault = { kind: 'partition', groups: [['leader'], ['etcd-raft']] } as const;
   const targets = ['etcd-raft-2', 'etcd-raft-0', 'etcd-raft-1'];
-  t.same(
+  t.strictSame(
     [...brokenLinks([{ fault, targets }], names)],
     ['etcd-raft-0|etcd-raft-2', 'etcd-raft-1|etcd-raft-2'],
   );
@@ -190,18 +190,18 @@ t.test('the form creates the fault that it shows', async (t) => {
     const fields = faultChoices.find((choice) => choice.kind === kind)?.fields ?? [];
     return Object.fromEntries(fields.map((field) => [field.name, field.initial]));
   };
-  t.same(faultOf('kill', initial('kill')), { kind: 'kill', target: 'leader' });
-  t.same(faultOf('pause', { ...initial('pause'), durationSeconds: '5' }), {
+  t.strictSame(faultOf('kill', initial('kill')), { kind: 'kill', target: 'leader' });
+  t.strictSame(faultOf('pause', { ...initial('pause'), durationSeconds: '5' }), {
     kind: 'pause',
     target: 'active scheduler',
     durationMs: 5_000,
   });
-  t.same(faultOf('partition', { ...initial('partition'), oneWay: 'true' }), {
+  t.strictSame(faultOf('partition', { ...initial('partition'), oneWay: 'true' }), {
     kind: 'partition',
     groups: [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']],
     oneWay: true,
   });
-  t.same(
+  t.strictSame(
     faultOf('link', {
       ...initial('link'),
       lossPercent: '20',
@@ -217,19 +217,19 @@ t.test('the form creates the fault that it shows', async (t) => {
       messages: ['AppendEntries', 'watch pods'],
     },
   );
-  t.same(faultOf('dns', { ...initial('dns'), names: 'db, web' }), {
+  t.strictSame(faultOf('dns', { ...initial('dns'), names: 'db, web' }), {
     kind: 'dns',
     target: 'dns',
     answer: 'none',
     names: ['db', 'web'],
   });
-  t.same(faultOf('dns', { ...initial('dns'), answer: 'right', delayMs: '2000' }), {
+  t.strictSame(faultOf('dns', { ...initial('dns'), answer: 'right', delayMs: '2000' }), {
     kind: 'dns',
     target: 'dns',
     delayMs: 2_000,
   });
-  t.same(faultOf('disk', initial('disk')), { kind: 'disk', target: 'etcd-raft-1', fsyncDelayMs: 200 });
-  t.same(faultOf('disk', { ...initial('disk'), full: 'true' }), {
+  t.strictSame(faultOf('disk', initial('disk')), { kind: 'disk', target: 'etcd-raft-1', fsyncDelayMs: 200 });
+  t.strictSame(faultOf('disk', { ...initial('disk'), full: 'true' }), {
     kind: 'disk',
     target: 'etcd-raft-1',
     full: true,
@@ -238,8 +238,8 @@ t.test('the form creates the fault that it shows', async (t) => {
     faultOf('api', { effect: 'fail', code: '409', verbs: 'update, patch', user: ' ', count: '2' }),
     { kind: 'api', effect: 'fail', code: 409, verbs: ['update', 'patch'], count: 2 },
   );
-  t.same(faultOf('clock', initial('clock')), { kind: 'clock', target: 'etcd-raft-1', skewMs: 10_000 });
-  t.same(faultOf('podKill', initial('podKill')), { kind: 'podKill', namespace: 'default', count: 1 });
+  t.strictSame(faultOf('clock', initial('clock')), { kind: 'clock', target: 'etcd-raft-1', skewMs: 10_000 });
+  t.strictSame(faultOf('podKill', initial('podKill')), { kind: 'podKill', namespace: 'default', count: 1 });
 });
 
 t.test('a recorded status lists only changed components; the others stay the same', async (t) => {
@@ -271,11 +271,11 @@ t.test('a recorded status lists only changed components; the others stay the sam
     ],
   });
   const states = (at: number) => playback.states(at).map(({ name, state }) => `${name} ${state}`);
-  t.same(states(2), ['a running', 'b running']);
-  t.same(states(5), ['a stopped', 'b running']);
+  t.strictSame(states(2), ['a running', 'b running']);
+  t.strictSame(states(5), ['a stopped', 'b running']);
   const roles = (at: number) => playback.raft.at(at).map((moment) => moment.status?.role);
-  t.same(roles(4), ['leader', 'follower'], 'an unlisted member keeps its role');
-  t.same(roles(5), [undefined, 'follower'], 'a stopped member has no role');
+  t.strictSame(roles(4), ['leader', 'follower'], 'an unlisted member keeps its role');
+  t.strictSame(roles(5), [undefined, 'follower'], 'a stopped member has no role');
   t.equal(playback.endOf('reader-1'), 'client');
   const leads = (name: string, state: string) => ({ ...status(name, state), role: 'leader' });
   const entries = [
@@ -283,7 +283,7 @@ t.test('a recorded status lists only changed components; the others stay the sam
     { t: 5, status: [leads('a', 'stopped'), leads('b', 'running')] },
   ];
   const failover = new Playback({ ...playback.recording, entries });
-  t.same([failover.elected(2), failover.elected(6)], [['a'], ['b']], 'a stopped member does not lead');
+  t.strictSame([failover.elected(2), failover.elected(6)], [['a'], ['b']], 'a stopped member does not lead');
 });
 
 t.test('a recording can be viewed at any moment', async (t) => {
@@ -327,7 +327,7 @@ t.test('a recording can be viewed at any moment', async (t) => {
     ],
   });
   t.equal(playback.lengthMs, 50);
-  t.same(
+  t.strictSame(
     playback.flows(0, 30),
     [
       { from: 'a', to: 'b', kind: 'GET', messages: 2, bytes: 14 },
@@ -335,10 +335,10 @@ t.test('a recording can be viewed at any moment', async (t) => {
     ],
     'a message that both ends report counts once',
   );
-  t.same(playback.flows(10, 11), [], 'from exclusive');
-  t.same(playback.faults(19), []);
+  t.strictSame(playback.flows(10, 11), [], 'from exclusive');
+  t.strictSame(playback.faults(19), []);
   t.equal(playback.faults(25)[0]?.state, 'active');
   t.equal(playback.faults(45)[0]?.state, 'healed');
   t.equal(playback.raft.at(playback.clock(16))[0]?.status?.role, 'leader');
-  t.same(playback.notes, [{ t: 50, text: 'over' }]);
+  t.strictSame(playback.notes, [{ t: 50, text: 'over' }]);
 });

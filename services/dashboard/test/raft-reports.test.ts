@@ -71,7 +71,7 @@ t.test('no follower is reported ahead of its leader, although the log grows betw
   };
   viewers.join().opened(receive, () => undefined);
   await simulation.run({ untilMs: 7_100 });
-  t.same(rolesFurthestAhead, Array(11).fill('leader'));
+  t.strictSame(rolesFurthestAhead, Array(11).fill('leader'));
 });
 
 t.test("a member's report is not held back by a member that does not respond", async (t) => {

@@ -26,7 +26,7 @@ function historyOf(...reports: (readonly [atMs: number, leftMs: number])[]): Raf
 t.test('a timer runs down between reports, and is reset when the heartbeat arrived', async (t) => {
   const history = historyOf([1_000, 1_400], [1_200, 1_450]);
   const left = [999, 1_000, 1_149, 1_150, 1_200, 2_000, 2_680].map((ms) => history.timerAt(name, ms)?.leftMs);
-  t.same(left, [undefined, 1_400, 1_251, 1_500, 1_450, 650, 0]);
+  t.strictSame(left, [undefined, 1_400, 1_251, 1_500, 1_450, 650, 0]);
   t.equal(history.timerAt(name, 3_000), undefined, 'an old report is ignored');
 });
 
@@ -51,6 +51,6 @@ t.test('an entry has a term if the member has reported it', async (t) => {
     { index: 8, term: 3 },
   ];
   const found = [4, 5, 7, 8, 9, 10].map((index) => termAt({ ...follower, terms }, index));
-  t.same(found, [undefined, 1, 1, 3, 3, undefined]);
+  t.strictSame(found, [undefined, 1, 1, 3, 3, undefined]);
   t.equal(termAt(follower, 9), undefined, 'an older recording has no terms');
 });

@@ -36,10 +36,10 @@ t.test('the states follow the list of components; an added one is starting, not 
   };
   start('node-1');
   components.set(listOf('node-1', 'node-2', 'node-3'));
-  t.same(await statesAfter(5), ['node-1 running', 'node-2 starting', 'node-3 starting']);
+  t.strictSame(await statesAfter(5), ['node-1 running', 'node-2 starting', 'node-3 starting']);
   start('node-2');
   components.set(listOf('node-2', 'node-3'));
-  t.same(await statesAfter(50), ['node-2 running', 'node-3 down']);
+  t.strictSame(await statesAfter(50), ['node-2 running', 'node-3 down']);
   await t.rejects(calls.queryHistory('status', {}, tls.identity), /no history-0; 'kubelab add history'/);
 });
 
@@ -55,13 +55,13 @@ t.test('the Raft view shows the members of each moment, and counts voters for th
   history.add(20, 'a', member('a', 'leader', ['a', 'b']));
   history.add(20, 'b', member('b', 'follower', ['a', 'b']));
   history.keepOnly(30, ['b']);
-  t.same(
+  t.strictSame(
     [5, 15, 35].map((atMs) => history.at(atMs).map(({ name }) => name)),
     [['a'], ['a', 'b'], ['b']],
   );
   t.equal(quorumText(quorumAt(history, 15, [])), '1 of 1 voter responding, 1 needed, 1 learner');
   t.equal(quorumText(quorumAt(history, 25, [])), '2 of 2 voters responding, 2 needed');
-  t.same(
+  t.strictSame(
     history.events.map(({ text }) => text),
     ['joins as learner', 'was promoted to voter', 'was removed from the cluster'],
   );
@@ -81,7 +81,7 @@ t.test('a removal is shown as one event, and not as a failure', async (t) => {
   activity.look([snapshot('node-1', 'running')], 0);
   activity.look([snapshot('node-1', 'down'), snapshot('node-2', 'running')], 1);
   activity.look([snapshot('node-2', 'running')], 2);
-  t.same(
+  t.strictSame(
     activity.list.map(({ name, text }) => `${name} ${text}`),
     ['node-1 was removed from the cluster', 'node-2 was added to the cluster'],
   );
@@ -99,7 +99,7 @@ t.test('a node with another kubelet has a box, and each node names its zone and 
     { names, foreignNodes, rows: [], hasOtherNodes: true },
     { width: 1_000, height: 600 },
   );
-  t.same(
+  t.strictSame(
     layout.machines.map(({ name }) => name),
     ['node-3', 'real', 'other nodes'],
   );

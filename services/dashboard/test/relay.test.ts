@@ -13,5 +13,5 @@ t.test('a stream runs as the signed-in user, whichever user the request names', 
     lab: 'ndots',
     as: { commonName: 'admin' },
   });
-  t.same(heads, [{ lab: 'ndots', as: visitor }]);
+  t.strictSame(heads, [{ lab: 'ndots', as: visitor }]);
 });

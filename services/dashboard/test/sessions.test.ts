@@ -28,7 +28,7 @@ t.test('a sign-in token works once, for its user, within five minutes', async (t
   const world = worldAt(1_000);
   const sessions = createSessions(world, 'key');
   const token = sessions.mint(admin);
-  t.same(sessions.redeem(token), admin);
+  t.strictSame(sessions.redeem(token), admin);
   t.equal(sessions.redeem(token), undefined, 'a used token is refused');
   const late = sessions.mint(admin);
   world.pass(5 * 60_000);
@@ -40,14 +40,14 @@ t.test('the oldest tokens are forgotten if there are too many', async (t) => {
   const sessions = createSessions(worldAt(0), 'key');
   const tokens = Array.from({ length: 101 }, () => sessions.mint(admin));
   t.equal(sessions.redeem(tokens[0] ?? ''), undefined);
-  t.same(sessions.redeem(tokens[1] ?? ''), admin);
+  t.strictSame(sessions.redeem(tokens[1] ?? ''), admin);
 });
 
 t.test('a session survives a restart, but not its expiry, another key or a change', async (t) => {
   const world = worldAt(0);
   const sealed = createSessions(world, 'key').seal(admin);
   const later = createSessions(world, 'key');
-  t.same(later.open(sealed), admin);
+  t.strictSame(later.open(sealed), admin);
   t.equal(createSessions(world, 'another').open(sealed), undefined);
   const [text = '', signature = ''] = sealed.split('.');
   const forged = JSON.stringify({ ...admin, commonName: 'somebody', untilMs: 1e15 });

@@ -39,7 +39,7 @@ t.test('a leader failure is followed by one election, whatever arrives first', a
   activity.look([snapshot('etcd-raft-0', 'down', '', 1_000), next], 3_000);
   activity.look([snapshot('etcd-raft-0', 'starting', '', 3_500), next], 4_000);
   activity.look([snapshot('etcd-raft-0', 'running', 'follower', 3_500), next], 5_000);
-  t.same(linesOf(activity), [
+  t.strictSame(linesOf(activity), [
     '1000 etcd-raft-0 is down',
     '1200 etcd-raft-1 is the new leader in term 3',
     '3500 etcd-raft-0 is back after 2.5 s',
@@ -63,14 +63,14 @@ t.test('a member that is cut off is reported, and the loser of an election is no
   activity.raft([following], 200);
   for (const atMs of [1_000, 2_000, 3_000]) activity.raft([preCandidate], atMs);
   activity.raft([following], 4_000);
-  t.same(linesOf(activity), ['1000 m2 is cut off from the leader', '4000 m2 has a leader again']);
+  t.strictSame(linesOf(activity), ['1000 m2 is cut off from the leader', '4000 m2 has a leader again']);
 });
 
 t.test('the replacements of one failure share a line', async (t) => {
   const activity = new ActivityLog();
   for (const at of [2, 3, 2]) activity.replaced({ from: 'node-1', to: `node-${at}` }, at);
   activity.replaced({ from: 'node-1', to: 'node-2' }, 60_000);
-  t.same(linesOf(activity), [
+  t.strictSame(linesOf(activity), [
     '2 node-1 lost 3 pods, replaced on 2 nodes',
     '60000 node-1 lost a pod, replaced on node-2',
   ]);
@@ -85,7 +85,7 @@ t.test('a stale active role of the former scheduler is not reported as a takeove
       atMs,
     );
   });
-  t.same(linesOf(activity), ['2 scheduler-1 takes over from scheduler-0']);
+  t.strictSame(linesOf(activity), ['2 scheduler-1 takes over from scheduler-0']);
 });
 
 t.test('an event links to the incident of its component and time', async (t) => {
@@ -151,14 +151,18 @@ t.test('a replacement moves from the place of the lost pod, once it has a node',
   const movesAt = (nowMs: number, ...pods: PodCell[]) =>
     moves.look(pods, nowMs).map(({ from, to }) => `${from.uid} > ${to.uid}`);
   const lost = pod('web-a', 'node-1', { deleted: true });
-  t.same(movesAt(0, pod('web-a', 'node-1'), pod('db-0', 'node-1')), []);
-  t.same(movesAt(1, lost, pod('db-0', 'node-1'), pod('web-b', ''), pod('api-a', 'node-2')), []);
+  t.strictSame(movesAt(0, pod('web-a', 'node-1'), pod('db-0', 'node-1')), []);
+  t.strictSame(movesAt(1, lost, pod('db-0', 'node-1'), pod('web-b', ''), pod('api-a', 'node-2')), []);
   const web = [lost, pod('web-b', 'node-2'), pod('web-c', 'node-2')];
-  t.same(movesAt(60_000, ...web, pod('db-0', 'node-1')), ['web-a > web-b'], 'web-c is an additional pod');
+  t.strictSame(
+    movesAt(60_000, ...web, pod('db-0', 'node-1')),
+    ['web-a > web-b'],
+    'web-c is an additional pod',
+  );
   const db = pod('db-0', 'node-2', { uid: 'second' });
-  t.same(movesAt(60_001, ...web, db), ['db-0 > second']);
-  t.same(movesAt(60_002, db), []);
-  t.same(movesAt(120_000, db, pod('web-d', 'node-1')), [], 'scaled up long after it was scaled down');
+  t.strictSame(movesAt(60_001, ...web, db), ['db-0 > second']);
+  t.strictSame(movesAt(60_002, db), []);
+  t.strictSame(movesAt(120_000, db, pod('web-d', 'node-1')), [], 'scaled up long after it was scaled down');
 });
 
 t.test('scaling to zero and back replaces no pod, and empties the Service for a while', async (t) => {
@@ -166,12 +170,12 @@ t.test('scaling to zero and back replaces no pod, and empties the Service for a 
   const first = pod('web-a', 'node-1');
   const scaledTo = (desired: number, ...pods: PodCell[]) =>
     moves.look(pods, 0, [{ uid: first.owner, desired }]).length;
-  t.same([scaledTo(1, first), scaledTo(0), scaledTo(1, pod('web-b', 'node-2'))], [0, 0, 0]);
+  t.strictSame([scaledTo(1, first), scaledTo(0), scaledTo(1, pod('web-b', 'node-2'))], [0, 0, 0]);
   t.equal(scaledTo(1, pod('web-c', 'node-1')), 1, 'a lost pod is replaced');
   const activity = new ActivityLog();
   for (const [at, serves] of [false, true, false, true].entries())
     activity.services(new Map([['a/web', serves]]), at * 2_500);
-  t.same(linesOf(activity), [
+  t.strictSame(linesOf(activity), [
     '5000 Service a/web lost its last ready pod',
     '7500 Service a/web has a ready pod again after 2.5 s',
   ]);

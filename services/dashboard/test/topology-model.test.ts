@@ -48,12 +48,12 @@ t.test('every component has a place of its own, within the width of the frame', 
     for (const frame of Object.values(frames)) {
       const { layout, scale } = fitted(names, frame);
       const all = [...layout.places.values()];
-      t.same([...layout.places.keys()].sort(), ['client', ...names].sort());
+      t.strictSame([...layout.places.keys()].sort(), ['client', ...names].sort());
       const clashing = all.filter((a) => all.some((b) => a !== b && overlap(a, b)));
       const outside = [...all, ...layout.machines].filter(
         ({ x, y, width, height }) => x < 0 || (x + width) * scale > frame.width || y + height > layout.height,
       );
-      t.same([...clashing, ...outside], []);
+      t.strictSame([...clashing, ...outside], []);
     }
 });
 
@@ -78,15 +78,15 @@ t.test('a cloud-controller-manager is drawn in a machine only if it runs on one'
     const place = places.get(name);
     return machines.filter((box) => place !== undefined && overlap(box, place)).map((box) => box.name);
   };
-  t.same(machinesOf(compose, 'cloud-controller-manager-1'), ['node-2']);
-  t.same(machinesOf(processes, 'cloud-controller-manager-0'), []);
-  t.same(machinesOf(processes, 'kube-proxy-1'), ['node-1']);
+  t.strictSame(machinesOf(compose, 'cloud-controller-manager-1'), ['node-2']);
+  t.strictSame(machinesOf(processes, 'cloud-controller-manager-0'), []);
+  t.strictSame(machinesOf(processes, 'kube-proxy-1'), ['node-1']);
 });
 
 t.test('every component has links before its first message', async (t) => {
   const links = plannedLinks(compose);
   const linked = new Set([...links].flatMap((key) => key.split('|')));
-  t.same([...linked].sort(), ['client', ...compose].sort());
+  t.strictSame([...linked].sort(), ['client', ...compose].sort());
   for (const key of ['apiserver-1|node-1', 'apiserver-0|etcd-raft-2', 'etcd-raft-0|etcd-raft-1'])
     t.ok(links.has(key), key);
   t.notOk(links.has('etcd-raft-0|node-1'), 'a kubelet does not call the store');
@@ -120,7 +120,7 @@ t.test('a line joins its two components, and passes behind no other', async (t) 
         ? []
         : [`${a.name} to ${b.name}: ${hiding.map(({ name }) => name)}`];
     });
-    t.same(wrong, []);
+    t.strictSame(wrong, []);
   }
 });
 
@@ -145,12 +145,12 @@ t.test('a moving message is at the right position after a distance', async (t) =
     return [Math.round(out.x), Math.round(out.y)];
   };
   t.equal(track.length, 30);
-  t.same(at(0), [0, 0]);
-  t.same(at(5), [5, 0]);
-  t.same(at(24), [10, 14]);
-  t.same(at(90), [10, 20], 'no further than its end');
-  t.same(at(0, true), [10, 20]);
-  t.same(at(24, true), [6, 0]);
-  t.same(at(5, false, 3), [5, 3], 'shifted to the right on the way out');
-  t.same(at(25, true, 3), [5, -3], 'shifted to the right on the way back');
+  t.strictSame(at(0), [0, 0]);
+  t.strictSame(at(5), [5, 0]);
+  t.strictSame(at(24), [10, 14]);
+  t.strictSame(at(90), [10, 20], 'no further than its end');
+  t.strictSame(at(0, true), [10, 20]);
+  t.strictSame(at(24, true), [6, 0]);
+  t.strictSame(at(5, false, 3), [5, 3], 'shifted to the right on the way out');
+  t.strictSame(at(25, true, 3), [5, -3], 'shifted to the right on the way back');
 });

@@ -19,7 +19,7 @@ t.test('a frame has the traffic since the previous one, and each name is sent on
   traffic.add(message({}));
   traffic.add(message({ bytes: 5 }));
   traffic.add(message({ to: 'c', kind: 'AppendEntries' }));
-  t.same(traffic.take(), {
+  t.strictSame(traffic.take(), {
     edges: {
       first: 0,
       names: [
@@ -32,8 +32,8 @@ t.test('a frame has the traffic since the previous one, and each name is sent on
   });
   traffic.add(message({ to: 'c' }));
   const nothingNew = { edges: { first: 2, names: [] }, kinds: { first: 2, names: [] } };
-  t.same(traffic.take(), { ...nothingNew, flow: [1, 0, 1, 10] });
-  t.same(traffic.take(), { ...nothingNew, flow: [] });
+  t.strictSame(traffic.take(), { ...nothingNew, flow: [1, 0, 1, 10] });
+  t.strictSame(traffic.take(), { ...nothingNew, flow: [] });
 });
 
 t.test('kinds of messages contain no object names, so that there are few', async (t) => {

@@ -23,9 +23,18 @@ t.test('the links of other views choose the tab, the selection and the period', 
     name: 'web',
     node: 'n',
   });
-  t.same(periodOf(address('sinceMs=1000.5&untilMs=500000'), 1e9), { sinceMs: 1_000.5, untilMs: 500_000 });
-  t.same(periodOf(address('sinceMs=x&last=constructor'), 1e9), { sinceMs: 1e9 - 900_000, untilMs: 1e9 });
-  t.same(periodOf(address('sinceMs=900000&untilMs=500000'), 1e9), { sinceMs: 440_000, untilMs: 500_000 });
+  t.strictSame(periodOf(address('sinceMs=1000.5&untilMs=500000'), 1e9), {
+    sinceMs: 1_000.5,
+    untilMs: 500_000,
+  });
+  t.strictSame(periodOf(address('sinceMs=x&last=constructor'), 1e9), {
+    sinceMs: 1e9 - 900_000,
+    untilMs: 1e9,
+  });
+  t.strictSame(periodOf(address('sinceMs=900000&untilMs=500000'), 1e9), {
+    sinceMs: 440_000,
+    untilMs: 500_000,
+  });
 });
 
 t.test('a zoom shows at least a minute, and nothing of the future', async (t) => {
@@ -55,19 +64,19 @@ t.test('there is a chart for each measured metric, and a gap has no value', asyn
   );
   const labelsAt = (point: number) =>
     charts.map((chart) => valuesAt(chart, point).map(({ line }) => line.label));
-  t.same(
+  t.strictSame(
     charts.map(({ figure }) => figure),
     ['cpu', 'sent'],
   );
-  t.same(
+  t.strictSame(
     [labelsAt(0), labelsAt(2)],
     [
       [['y/a', 'x/a'], ['y/a']],
       [['x/a'], []],
     ],
   );
-  t.same(isolatedPoints([0, null, 1, 1, null, 2, null]), [0, 5]);
-  t.same(
+  t.strictSame(isolatedPoints([0, null, 1, 1, null, 2, null]), [0, 5]);
+  t.strictSame(
     [valueText('cores', 0.25), valueText('bytes', -1_536), valueText('seconds', 0.0123)],
     ['250m', '-1.5 KiB', '12.3 ms'],
   );
@@ -91,7 +100,7 @@ t.test('an incident is marked until its recovery, and a rollout at its time', as
     incident(4, { state: 'ongoing' }),
   ];
   const rollout = { timeMs: 30, kind: 'Deployment', namespace: 'shop', name: 'web', revision: 7 };
-  t.same(
+  t.strictSame(
     marksOf(incidents, [rollout], { sinceMs: 15, untilMs: 100 }).map(({ fromMs, toMs, href }) => [
       fromMs,
       toMs,

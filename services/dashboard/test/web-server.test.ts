@@ -88,7 +88,7 @@ t.test(
   async (t) => {
     const token = mint();
     const opened = await fetch(`${origin}/login?token=${token}`, { headers: { accept: html } });
-    t.same([opened.status, opened.headers.get('set-cookie')], [200, null]);
+    t.strictSame([opened.status, opened.headers.get('set-cookie')], [200, null]);
     t.match(await opened.text(), '<title>kubelab</title>');
     const login = await signIn(token);
     t.equal(login.headers.get('set-cookie'), null);

@@ -59,14 +59,14 @@ function roundTrip(message: Buffer, records: Partial<Sections>, bytesMax?: numbe
 
 t.test('a DNS response repeats the id, the flags and the question in its original case', async (t) => {
   const parsed = query(request('wEb.Shop.svc.cluster.local'));
-  t.same(parsed.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
+  t.strictSame(parsed.question, { labels: ['web', 'shop', 'svc', 'cluster', 'local'], type: 'A' });
   const packet = roundTrip(request('wEb.Shop.svc.cluster.local'), {
     answers: addresses('web.shop.svc.cluster.local', 1),
   });
   t.match(packet, { id: 7, flag_qr: true, flag_aa: true, flag_ra: true, flag_rd: true, flag_cd: true });
   t.equal(packet.questions?.[0]?.name, 'wEb.Shop.svc.cluster.local');
   t.equal(packet.answers?.[0]?.name, 'wEb.Shop.svc.cluster.local', 'the name points to the question');
-  t.same(packet.additionals, [], 'no EDNS without EDNS in the question');
+  t.strictSame(packet.additionals, [], 'no EDNS without EDNS in the question');
 });
 
 t.test(
@@ -112,7 +112,7 @@ t.test('names are written only once', async (t) => {
     answers: [{ type: 'SRV', name: '_http._tcp.db.shop.svc.cluster.local', ttl: 5, data }],
     additionals: addresses(target, 2),
   });
-  t.same(packet.answers?.[0], {
+  t.strictSame(packet.answers?.[0], {
     type: 'SRV',
     name: '_http._tcp.db.shop.svc.cluster.local',
     ttl: 5,
@@ -120,7 +120,7 @@ t.test('names are written only once', async (t) => {
     flush: false,
     data,
   });
-  t.same(
+  t.strictSame(
     packet.additionals?.map(({ name }) => name),
     [target, target],
   );
@@ -150,7 +150,7 @@ t.test('packets that are not requests, are broken or are of another kind', async
 t.test('a DNS label that contains a dot stays one label', async (t) => {
   const message = request('web-shop.svc.cluster.local');
   message[12 + 4] = '.'.charCodeAt(0);
-  t.same(query(message).question.labels, ['web.shop', 'svc', 'cluster', 'local']);
+  t.strictSame(query(message).question.labels, ['web.shop', 'svc', 'cluster', 'local']);
 });
 
 t.test('random bytes never throw', async () => {

@@ -115,9 +115,9 @@ async function startBoth(api = new FakeApi()) {
 t.test('DNS servers create their Service and add themselves to it', async (t) => {
   const { api, servers } = await startBoth();
   t.match(api.service, { metadata: { name: 'kube-dns' }, spec: { clusterIP: '10.96.0.10' } });
-  t.same(api.ready(), ['dns-0', 'dns-1']);
+  t.strictSame(api.ready(), ['dns-0', 'dns-1']);
   await servers[0].stop();
-  t.same(api.ready(), ['dns-1'], 'a server removes itself when it stops');
+  t.strictSame(api.ready(), ['dns-1'], 'a server removes itself when it stops');
 });
 
 t.test('a server is removed when its process has exited, and added again automatically', async (t) => {
@@ -128,7 +128,7 @@ t.test('a server is removed when its process has exited, and added again automat
   // This dns-0 still runs, so it corrects the mistake as soon as its informer reports it.
   t.ok(api.ready().includes('dns-1'));
   await advance(10);
-  t.same(api.ready(), ['dns-0', 'dns-1']);
+  t.strictSame(api.ready(), ['dns-0', 'dns-1']);
   t.equal(api.slicesByName.get('kube-dns-dns-1'), before, 'the slice of dns-1 is unchanged');
 });
 
@@ -138,8 +138,8 @@ t.test('an unresponsive server is removed, but only once if it still runs', asyn
   api.slices.handle({ changed: ({ endpoints }) => written.push(endpoints?.[0]?.conditions?.ready) });
   silent.add('dns-1');
   await advance(60_000);
-  t.same(api.ready(), ['dns-0', 'dns-1']);
-  t.same(written, [false, true], 'dns-1 was removed, and added itself again');
+  t.strictSame(api.ready(), ['dns-0', 'dns-1']);
+  t.strictSame(written, [false, true], 'dns-1 was removed, and added itself again');
 
   silent.clear();
   await advance(2_000);
@@ -149,9 +149,9 @@ t.test('an unresponsive server is removed, but only once if it still runs', asyn
   if (slice !== undefined) api.write(slice);
   silent.add('dns-1');
   await advance(3_000);
-  t.same(api.ready(), ['dns-0', 'dns-1'], 'a short outage is tolerated');
+  t.strictSame(api.ready(), ['dns-0', 'dns-1'], 'a short outage is tolerated');
   await advance(4_000);
-  t.same(api.ready(), ['dns-0']);
+  t.strictSame(api.ready(), ['dns-0']);
 });
 
 t.test('a server that leaves the list is taken out, and an added one is watched', async (t) => {
@@ -162,7 +162,7 @@ t.test('a server that leaves the list is taken out, and an added one is watched'
   await advance(10);
   peersOfFirst.set({ 'dns-2': { host: 'dns-2', port: 1 } });
   await advance(10);
-  t.same(api.ready(), ['dns-0']);
+  t.strictSame(api.ready(), ['dns-0']);
   t.ok(ends.has('dns-2'));
 });
 
@@ -176,5 +176,5 @@ t.test('failed writes are retried, unless another Service has the address', asyn
     fieldErrors.invalid('spec.clusterIPs', '', 'taken'),
   ]);
   await startBoth(taken);
-  t.same(taken.ready(), ['dns-0', 'dns-1'], 'the servers keep running');
+  t.strictSame(taken.ready(), ['dns-0', 'dns-1'], 'the servers keep running');
 });

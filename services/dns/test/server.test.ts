@@ -99,7 +99,7 @@ t.test('cluster names by UDP and TCP', async (t) => {
   const { address, telemetry } = await start(t);
   const answer = await queryUdp(address, query('web.shop.svc.ZONE'));
   t.match(answer, { id: 1, flag_aa: true, rcode: 'NOERROR' });
-  t.same(dataOf(answer), ['10.96.0.20']);
+  t.strictSame(dataOf(answer), ['10.96.0.20']);
   const missing = await queryUdp(address, query('webb.shop.svc.ZONE'));
   t.match(missing, { rcode: 'NXDOMAIN', answers: { length: 0 }, authorities: [{ type: 'SOA', ttl: 5 }] });
   const other = await queryUdp(address, query('web.shop.svc.ZONE', 'AAAA'));
@@ -111,7 +111,7 @@ t.test('cluster names by UDP and TCP', async (t) => {
   t.equal(telemetry.messages.recent().at(-1)?.key, 'web.shop.svc.cluster.local NODATA');
   const pipelined = [query('web.shop.svc.ZONE', 'A', 1), query('kube-dns.kube-system.svc.ZONE', 'A', 2)];
   const both = await queryTcp(address, pipelined, 5);
-  t.same(both.flatMap(dataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
+  t.strictSame(both.flatMap(dataOf), ['10.96.0.20', '10.96.0.10'], 'two pipelined queries, sent in pieces');
   t.match(telemetry.messages.recent()[0], {
     from: 'client',
     to: 'dns-0',
@@ -135,7 +135,7 @@ t.test('before objects are loaded, cluster names fail and other names are resolv
   const { address } = await start(t, [upstream.address], () => undefined);
   t.match(await queryUdp(address, query('web.shop.svc.ZONE')), { rcode: 'SERVFAIL' });
   t.match(await queryUdp(address, query('20.0.96.10.in-addr.arpa', 'PTR')), { rcode: 'SERVFAIL' });
-  t.same(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
 });
 
 t.test('transfers are refused, and the flag DO is returned', async (t) => {
@@ -152,21 +152,21 @@ t.test('outside names are forwarded once, and cluster names never', async (t) =>
   const { address } = await start(t, [upstream.address]);
   const answer = await queryUdp(address, query('Example.com', 'A', 9));
   t.match(answer, { id: 9, questions: [{ name: 'Example.com' }], answers: [{ data: '192.0.2.7' }] });
-  t.same(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
   t.match(await queryUdp(address, query('nothing.example.com')), { rcode: 'NXDOMAIN' });
   await queryUdp(address, query('example.com.shop.svc.ZONE'));
-  t.same(upstream.asked, ['example.com A', 'nothing.example.com A']);
+  t.strictSame(upstream.asked, ['example.com A', 'nothing.example.com A']);
   const external = await queryUdp(address, query('out.shop.svc.ZONE'));
-  t.same(dataOf(external), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
+  t.strictSame(dataOf(external), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
 });
 
 t.test('servers that return wrong data, fail or do not respond', async (t) => {
   const forged = await startUpstream(t, { 'example.com': '192.0.2.7' }, { wrongFirst: true });
   const { address } = await start(t, [forged.address]);
-  t.same(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
+  t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
   const refusing = await startUpstream(t, {}, { rcode: 5 });
   const second = await start(t, [refusing.address, forged.address]);
-  t.same(
+  t.strictSame(
     dataOf(await queryUdp(second.address, query('example.com'))),
     ['192.0.2.7'],
     'the next upstream server is asked',
@@ -178,14 +178,18 @@ t.test('servers that return wrong data, fail or do not respond', async (t) => {
   t.match(external, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
   const damaged = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { damaged: true });
   const { address: last } = await start(t, [damaged.address]);
-  t.same(dataOf(await queryUdp(last, query('out.shop.svc.ZONE'))), ['db.example.com'], 'a damaged record');
+  t.strictSame(
+    dataOf(await queryUdp(last, query('out.shop.svc.ZONE'))),
+    ['db.example.com'],
+    'a damaged record',
+  );
 });
 
 t.test('the next upstream server is used if the first is unreachable', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7' });
   // Linux refuses connections to the broadcast address of the loopback interface.
   const { address } = await start(t, [{ host: '127.255.255.255', port: 53 }, upstream.address]);
-  t.same(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
+  t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
 });
 
 t.test('DNS faults affect only the selected names', async (t) => {
@@ -193,8 +197,8 @@ t.test('DNS faults affect only the selected names', async (t) => {
     start(t, [], () => objectsOf(cluster), [{ ...fault, names: ['web'] }]);
   const message = query('web.shop.svc.ZONE');
   const wrong = await startWithFault({ answer: 'wrong' });
-  t.same(dataOf(await queryUdp(wrong.address, message)), ['127.255.255.254']);
-  t.same(dataOf(await queryUdp(wrong.address, query('dual.shop.svc.ZONE'))), ['10.96.0.22']);
+  t.strictSame(dataOf(await queryUdp(wrong.address, message)), ['127.255.255.254']);
+  t.strictSame(dataOf(await queryUdp(wrong.address, query('dual.shop.svc.ZONE'))), ['10.96.0.22']);
   t.match(await queryUdp((await startWithFault({ answer: 'NXDOMAIN' })).address, message), {
     rcode: 'NXDOMAIN',
   });
@@ -202,7 +206,9 @@ t.test('DNS faults affect only the selected names', async (t) => {
     rcode: 'SERVFAIL',
   });
   const beforeMs = world.clock.monotonicMs();
-  t.same(dataOf(await queryUdp((await startWithFault({ delayMs: 100 })).address, message)), ['10.96.0.20']);
+  t.strictSame(dataOf(await queryUdp((await startWithFault({ delayMs: 100 })).address, message)), [
+    '10.96.0.20',
+  ]);
   t.ok(world.clock.monotonicMs() - beforeMs >= 99);
   const unresponsive = await startWithFault({ answer: 'none' });
   const first = await Promise.race([
@@ -267,5 +273,5 @@ t.test('packets that are not queries do not affect other clients', async (t) => 
   stuck.write(Buffer.from([0xff, 0xff, 1]));
   await new Promise((resolve) => stuck.once('close', resolve));
   socket.close();
-  t.same(dataOf(await queryUdp(address, query('web.shop.svc.ZONE'))), ['10.96.0.20']);
+  t.strictSame(dataOf(await queryUdp(address, query('web.shop.svc.ZONE'))), ['10.96.0.20']);
 });

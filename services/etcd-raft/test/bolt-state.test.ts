@@ -171,7 +171,7 @@ t.test('a snapshot restores every revision, history, leases, users and alarms', 
     fc.asyncProperty(fc.array(steps, { maxLength: 80, size: 'max' }), async (sequence) => {
       const state = newState();
       for (const step of sequence) step(state);
-      t.same(await dumpState(await roundTrip(state)), await dumpState(state));
+      t.strictSame(await dumpState(await roundTrip(state)), await dumpState(state));
     }),
     { numRuns: 60 },
   );
@@ -206,7 +206,7 @@ t.test('an abandoned snapshot does not block compaction, whether or not reading 
   await unstarted.chunks.return?.();
   await state.store.physicallyCompacted();
   t.equal(state.store.counts.versions, 1);
-  t.same(await unstarted.chunks.next(), { done: true, value: undefined });
+  t.strictSame(await unstarted.chunks.next(), { done: true, value: undefined });
 });
 
 t.test('replacing the state aborts all reads of the old state', async (t) => {
@@ -243,9 +243,9 @@ t.test('a restore invalidates earlier tokens, and reports passwords that etcd ha
   const loaded = await loadState(saved, options);
   const again = await loadState(saved, options);
   const other = await loadState(saved, { ...options, clusterId: '2'.padStart(16, '0') });
-  t.same(loaded.foreignPasswords, ['root']);
+  t.strictSame(loaded.foreignPasswords, ['root']);
   t.equal(loaded.state.auth.enabled, true);
-  t.same(loaded.state.auth.tokenKey, again.state.auth.tokenKey, 'each member has the same key');
+  t.strictSame(loaded.state.auth.tokenKey, again.state.auth.tokenKey, 'each member has the same key');
   t.notSame(loaded.state.auth.tokenKey, state.auth.tokenKey);
   t.notSame(loaded.state.auth.tokenKey, other.state.auth.tokenKey);
 });

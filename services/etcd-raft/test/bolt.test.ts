@@ -53,8 +53,8 @@ async function roundTrip(content: Content): Promise<Content> {
 }
 
 t.test('empty buckets and a file without buckets survive a round trip', async (t) => {
-  t.same(await roundTrip({}), {});
-  t.same(await roundTrip({ a: [], b: [] }), { a: [], b: [] });
+  t.strictSame(await roundTrip({}), {});
+  t.strictSame(await roundTrip({ a: [], b: [] }), { a: [], b: [] });
 });
 
 t.test('a tree with several levels, and with small and large keys, survives a round trip', async (t) => {
@@ -67,14 +67,14 @@ t.test('a tree with several levels, and with small and large keys, survives a ro
       const key = `${at}`.padStart(keyBytes, '0');
       return [key, `value ${at}`] as const;
     });
-    t.same(await roundTrip({ many, one: [['k', 'v']] }), { many, one: [['k', 'v']] }, `${keyBytes} B`);
+    t.strictSame(await roundTrip({ many, one: [['k', 'v']] }), { many, one: [['k', 'v']] }, `${keyBytes} B`);
   }
 });
 
 t.test('empty, page-sized and multi-page values survive a round trip', async (t) => {
   const sizes = [0, 1, 4_040, 4_060, 4_063, 4_064, 4_065, 4_096, 8_000, 8_192, 100_000, 1_500_000];
   const content = { key: sizes.map((size, at) => [String.fromCharCode(97 + at), 'x'.repeat(size)] as const) };
-  t.same(await roundTrip(content), content);
+  t.strictSame(await roundTrip(content), content);
 });
 
 t.test('each page belongs to one bucket, or to the file header', async (t) => {
@@ -127,7 +127,7 @@ t.test('written values are parsed to the same values', async (t) => {
     fc.asyncProperty(names, fc.array(entries, { minLength: 5, maxLength: 5 }), async (names, contents) => {
       const sorted = names.sort();
       const content = Object.fromEntries(sorted.map((name, at) => [name, contents[at] ?? []]));
-      t.same(await roundTrip(content), content);
+      t.strictSame(await roundTrip(content), content);
     }),
     { numRuns: 60 },
   );
@@ -145,8 +145,12 @@ t.test('a file that is not a database is refused; one valid meta page is enough'
   await t.rejects(read(good.subarray(0, 100)), /cut off/);
   await t.rejects(read(good.subarray(0, 50)), /no bbolt database/);
   await t.rejects(read(Buffer.alloc(20_000)), /no bbolt database/);
-  t.same(await readCorrupted((bytes) => bytes.fill(0, 0, 200)), { many }, 'the second meta page is enough');
-  t.same(
+  t.strictSame(
+    await readCorrupted((bytes) => bytes.fill(0, 0, 200)),
+    { many },
+    'the second meta page is enough',
+  );
+  t.strictSame(
     await readCorrupted((bytes) => bytes.fill(0, pageBytes, pageBytes + 200)),
     { many },
     'the first meta page is enough',

@@ -92,7 +92,7 @@ t.test(
       await cluster.until(() => cluster.leaderName() !== undefined);
       await cluster.leader().txn(txnOf(put('key', 'value')), caller());
       const { terms = [], term } = await statusReader(cluster, cluster.leaderName() ?? '')();
-      t.same(terms.at(-1), { index: Math.max(...before.map(({ lastIndex }) => lastIndex)) + 1, term });
+      t.strictSame(terms.at(-1), { index: Math.max(...before.map(({ lastIndex }) => lastIndex)) + 1, term });
       t.equal(terms.at(-2)?.term, before[0]?.term);
     });
   },

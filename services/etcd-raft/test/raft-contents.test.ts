@@ -14,8 +14,10 @@ t.test('entries hide passwords, keys, compared values and the values of foreign 
     revealCommand(
       encodeEntry(command, { trace: undefined, user: undefined, authRevision: 0, internal: true }),
     );
-  t.same(reveal({ type: 'auth', operation: { type: 'enable', tokenKey: secret } }), { command: 'auth' });
-  t.same(reveal({ type: 'auth', operation: { type: 'userAdd', user: 'a', passwordHash: 'planted' } }), {
+  t.strictSame(reveal({ type: 'auth', operation: { type: 'enable', tokenKey: secret } }), {
+    command: 'auth',
+  });
+  t.strictSame(reveal({ type: 'auth', operation: { type: 'userAdd', user: 'a', passwordHash: 'planted' } }), {
     command: 'auth',
   });
   const key = Buffer.from('/own');
@@ -65,8 +67,8 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
   });
   await simulation.run({ untilMs: 1_000 });
   await Promise.all([serving, sending]);
-  t.same(Buffer.concat(received), secret);
-  t.same(
+  t.strictSame(Buffer.concat(received), secret);
+  t.strictSame(
     contents.filter((content) => content !== undefined),
     [{ body }],
   );

@@ -14,9 +14,9 @@ const configurationOf = (raft: Raft) => {
 
 t.test('a change of one voter applies directly; a larger one needs a joint configuration (6)', async (t) => {
   const current = votersOf('a', 'b', 'c');
-  t.same(changed(current, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
-  t.same(changed(current, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
-  t.same(
+  t.strictSame(changed(current, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
+  t.strictSame(changed(current, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
+  t.strictSame(
     changed(current, [
       { type: 'remove', id: 'c' },
       { type: 'addVoter', id: 'd' },
@@ -96,7 +96,7 @@ t.test('a learner gets the log and does not vote; after its promotion it does', 
   const a = at(rafts, 'a');
   t.match(change(a, { type: 'addLearner', id: 'd' }), { term: 1 });
   live(rafts, 3);
-  t.same(configurationOf(at(rafts, 'd')), { voters: 'abc', outgoing: '', learners: 'd' });
+  t.strictSame(configurationOf(at(rafts, 'd')), { voters: 'abc', outgoing: '', learners: 'd' });
   t.equal(at(rafts, 'd').log.commit, a.log.commit);
   a.append([bytes('x')]);
   const before = a.log.commit;
@@ -105,7 +105,7 @@ t.test('a learner gets the log and does not vote; after its promotion it does', 
   live(rafts, 2);
   t.match(change(a, { type: 'promote', id: 'd' }), { term: 1 });
   live(rafts, 2);
-  t.same(configurationOf(a), { voters: 'abcd', outgoing: '', learners: '' });
+  t.strictSame(configurationOf(a), { voters: 'abcd', outgoing: '', learners: '' });
 });
 
 t.test('a learner that is too far behind is not promoted', async (t) => {
@@ -121,7 +121,7 @@ t.test('a learner that is too far behind is not promoted', async (t) => {
 t.test('a learner never campaigns', async (t) => {
   const learner = member('d', { configuration: { ...votersOf('a', 'b', 'c'), learners: ['d'] } });
   for (let tick = 0; tick < 50; tick += 1) learner.tick();
-  t.same([learner.role, learner.term], ['follower', 0]);
+  t.strictSame([learner.role, learner.term], ['follower', 0]);
 });
 
 t.test('a second membership change waits for the first', async (t) => {
@@ -137,7 +137,7 @@ t.test('a replacement enters a joint configuration, and leaves it automatically'
   change(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   live(rafts, 6);
   for (const id of ['a', 'b', 'd'])
-    t.same(configurationOf(at(rafts, id)), { voters: 'abd', outgoing: '', learners: '' }, id);
+    t.strictSame(configurationOf(at(rafts, id)), { voters: 'abd', outgoing: '', learners: '' }, id);
 });
 
 t.test('the next leader leaves a joint configuration of its predecessor', async (t) => {
@@ -151,8 +151,8 @@ t.test('the next leader leaves a joint configuration of its predecessor', async 
   live(rest, 40);
   const leader = rest.find((raft) => raft.role === 'leader');
   t.ok(leader !== undefined);
-  t.same(configurationOf(at(rafts, 'b')).outgoing, '');
-  t.same(configurationOf(at(rafts, 'b')).voters, 'abd');
+  t.strictSame(configurationOf(at(rafts, 'b')).outgoing, '');
+  t.strictSame(configurationOf(at(rafts, 'b')).voters, 'abd');
 });
 
 t.test('a removed leader steps down when its removal is committed, and another is elected', async (t) => {
@@ -163,7 +163,7 @@ t.test('a removed leader steps down when its removal is committed, and another i
   t.not(a.role, 'leader');
   const rest = rafts.slice(1);
   t.equal(rest.filter((raft) => raft.role === 'leader').length, 1);
-  t.same(configurationOf(at(rafts, 'b')), { voters: 'bc', outgoing: '', learners: '' });
+  t.strictSame(configurationOf(at(rafts, 'b')), { voters: 'bc', outgoing: '', learners: '' });
   live(rafts, 40);
   t.ok(
     rest.every((raft) => raft.term <= 3),
@@ -176,7 +176,7 @@ t.test('a member with a committed but unapplied configuration does not campaign'
   const [a, b] = [at(rafts, 'a'), at(rafts, 'b')];
   change(a, { type: 'remove', id: 'c' });
   live(rafts, 2);
-  t.same(configurationOf(b).voters, 'ab');
+  t.strictSame(configurationOf(b).voters, 'ab');
   const late = member('b', {
     hardState: { term: 1, votedFor: undefined, commit: 2 },
     entries: [...b.log.between(1, 2)],

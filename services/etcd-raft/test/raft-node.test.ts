@@ -201,7 +201,7 @@ t.test('all members apply the same entries in the same order, also after a resta
       () => group.hasLeader() && initial.every((id) => group.of(id).journal.lines.length === 40),
     );
   });
-  for (const id of initial) t.same(group.of(id).journal.lines, lines);
+  for (const id of initial) t.strictSame(group.of(id).journal.lines, lines);
 });
 
 t.test('a new member gets a snapshot, catches up, is promoted, and replaces another', async (t) => {
@@ -220,7 +220,7 @@ t.test('a new member gets a snapshot, catches up, is promoted, and replaces anot
     await propose(group, 2);
     await group.until(() => group.of('d').journal.lines.length === 5);
   });
-  t.same(group.of('d').journal.configuration, group.leader().node.status().configuration);
+  t.strictSame(group.of('d').journal.configuration, group.leader().node.status().configuration);
   t.equal(group.leader().node.status().configuration.voters.length, 3);
 });
 
@@ -232,7 +232,7 @@ t.test('a replacement is acknowledged after the group leaves the joint configura
     const removedId = initial.find((id) => id !== node.status().id) ?? '';
     const changes = [{ type: 'remove', id: removedId } as const, { type: 'addVoter', id: 'd' } as const];
     t.equal(await node.changeMembership(changes, Buffer.from('swap')), 'swap');
-    t.same(node.status().configuration.votersOutgoing, []);
+    t.strictSame(node.status().configuration.votersOutgoing, []);
     t.ok(node.status().configuration.voters.includes('d'));
   });
 });
@@ -287,7 +287,7 @@ t.test('an interrupted snapshot transfer resumes where it stopped', async (t) =>
     }
     await group.until(() => group.of(laggingId).journal.lines.length === 60);
   }, 300_000);
-  t.same(group.of(laggingId).journal.lines, group.leader().journal.lines);
+  t.strictSame(group.of(laggingId).journal.lines, group.leader().journal.lines);
 });
 
 t.test('snapshots of a large state are written in proportion to new data', async (t) => {
@@ -302,7 +302,7 @@ t.test('snapshots of a large state are written in proportion to new data', async
     const large = await listSnapshots();
     await propose(group, 100);
     await group.wait(1_000);
-    t.same(await listSnapshots(), large, 'a hundred small entries cause no snapshot');
+    t.strictSame(await listSnapshots(), large, 'a hundred small entries cause no snapshot');
     await propose(group, 16, 400_000);
     while ((await listSnapshots()).at(-1) === large.at(-1)) await group.wait(10);
   });

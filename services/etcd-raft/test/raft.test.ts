@@ -5,15 +5,15 @@ import { at, bytes, electedGroup, entry, exchange, live, member, settle } from '
 
 t.test('a member whose election timer expires becomes the leader (5.2)', async (t) => {
   const rafts = electedGroup();
-  t.same(
+  t.strictSame(
     rafts.map((raft) => raft.role),
     ['leader', 'follower', 'follower'],
   );
-  t.same(
+  t.strictSame(
     rafts.map((raft) => raft.term),
     [1, 1, 1],
   );
-  t.same(
+  t.strictSame(
     rafts.map((raft) => raft.leader),
     ['a', 'a', 'a'],
   );
@@ -35,19 +35,19 @@ t.test('members that hear from a leader refuse to elect another', async (t) => {
   const b = at(rafts, 'b');
   b.step({ type: 'requestVote', from: 'c', to: 'b', term: 9, lastIndex: 100, lastTerm: 8, transfer: false });
   t.equal(b.term, 1);
-  t.same(settle(b), []);
+  t.strictSame(settle(b), []);
 });
 
 t.test('voters campaign one after the other when the leader is unreachable', async (t) => {
   const rafts = electedGroup();
   const [b, c] = [at(rafts, 'b'), at(rafts, 'c')];
   for (const raft of [b, c]) raft.unreachable('a');
-  t.same([b.leader, c.leader], [undefined, undefined]);
+  t.strictSame([b.leader, c.leader], [undefined, undefined]);
   b.tick();
   c.tick();
-  t.same([b.role, c.role], ['preCandidate', 'follower']);
+  t.strictSame([b.role, c.role], ['preCandidate', 'follower']);
   exchange([b, c], ({ to }) => to !== 'a');
-  t.same([b.role, c.leader], ['leader', 'b']);
+  t.strictSame([b.role, c.leader], ['leader', 'b']);
 });
 
 t.test('a follower that wrongly finds the leader unreachable does not depose it', async (t) => {
@@ -57,7 +57,7 @@ t.test('a follower that wrongly finds the leader unreachable does not depose it'
   t.equal(b.leader, 'a', 'an unreachable follower changes nothing');
   c.unreachable('a');
   live(rafts, 3);
-  t.same([b.leader, c.leader, c.term, c.role], ['a', 'a', 1, 'follower']);
+  t.strictSame([b.leader, c.leader, c.term, c.role], ['a', 'a', 1, 'follower']);
 });
 
 t.test('a started member asks repeatedly for the leader until it finds one', async (t) => {
@@ -93,8 +93,8 @@ t.test('a member votes once per term, and replies only after the vote was writte
   const b = member('b');
   b.step({ type: 'requestVote', from: 'a', to: 'b', term: 1, lastIndex: 0, lastTerm: 0, transfer: false });
   const ready = b.takeReady(true);
-  t.same(ready.hardState, { term: 1, votedFor: 'a', commit: 0 });
-  t.same(ready.messages, []);
+  t.strictSame(ready.hardState, { term: 1, votedFor: 'a', commit: 0 });
+  t.strictSame(ready.messages, []);
   t.match(ready.messagesAfterPersist, [{ type: 'requestVoteReply', granted: true, to: 'a' }]);
   b.step({ type: 'requestVote', from: 'c', to: 'b', term: 1, lastIndex: 0, lastTerm: 0, transfer: false });
   t.match(settle(b), [{ type: 'requestVoteReply', granted: false, to: 'c' }]);
@@ -113,11 +113,11 @@ t.test('an entry is committed when a majority has it, and applied everywhere', a
   const rafts = electedGroup();
   at(rafts, 'a').append([bytes('x'), bytes('y')]);
   exchange(rafts);
-  t.same(
+  t.strictSame(
     rafts.map((raft) => raft.log.commit),
     [3, 3, 3],
   );
-  t.same(
+  t.strictSame(
     rafts.map((raft) => raft.log.applied),
     [3, 3, 3],
   );
@@ -145,9 +145,9 @@ t.test('conflicting entries are replaced by those of the leader (5.3)', async (t
   const b = member('b', { hardState, entries: current });
   const c = member('c', { hardState, entries: stale });
   live([a, b, c], 3);
-  t.same([a.role, a.term], ['leader', 3]);
+  t.strictSame([a.role, a.term], ['leader', 3]);
   const noOp = '';
-  t.same(
+  t.strictSame(
     c.log.between(1, c.log.lastIndex).map(({ term, data }) => [term, Buffer.from(data).toString()]),
     [
       [1, 'shared'],
@@ -167,7 +167,7 @@ t.test('a lost AppendEntries is sent again after the next heartbeat', async (t) 
     at(rafts, 'a').tick();
     exchange(rafts);
   }
-  t.same(
+  t.strictSame(
     rafts.map((raft) => raft.log.commit),
     [2, 2, 2],
   );
@@ -188,10 +188,10 @@ t.test('a read is served after a majority has confirmed the leader (ReadIndex)',
   const a = at(rafts, 'a');
   a.readIndex(7);
   const ready = a.takeReady(true);
-  t.same(ready.readStates, []);
+  t.strictSame(ready.readStates, []);
   for (const message of ready.messages) if (message.to === 'b') at(rafts, 'b').step(message);
   for (const message of settle(at(rafts, 'b'))) a.step(message);
-  t.same(a.takeReady(true).readStates, [{ context: 7, index: 1 }]);
+  t.strictSame(a.takeReady(true).readStates, [{ context: 7, index: 1 }]);
 });
 
 t.test('a follower requests its read index from the leader', async (t) => {
@@ -207,7 +207,7 @@ t.test('a follower requests its read index from the leader', async (t) => {
         at(rafts, message.to).step(message);
     }
   }
-  t.same(states, [{ context: 3, index: 1 }]);
+  t.strictSame(states, [{ context: 3, index: 1 }]);
 });
 
 t.test('a former leader that returns learns the new term', async (t) => {
@@ -226,7 +226,7 @@ t.test('a former leader that returns learns the new term', async (t) => {
   }
   t.equal(rafts.filter((raft) => raft.role === 'leader').length, 1);
   t.equal(a.term, b.term);
-  t.same(new Set(rafts.map((raft) => raft.log.commit)).size, 1);
+  t.strictSame(new Set(rafts.map((raft) => raft.log.commit)).size, 1);
 });
 
 t.test('leadership is transferred immediately and without losing entries (3.10)', async (t) => {
@@ -236,8 +236,8 @@ t.test('leadership is transferred immediately and without losing entries (3.10)'
   t.equal(a.transferLeadership('b'), 'ok');
   t.equal(a.append([bytes('y')]), 'transferring');
   exchange(rafts);
-  t.same([a.role, b.role, b.term], ['follower', 'leader', 2]);
-  t.same(new Set(rafts.map((raft) => raft.log.commit)).size, 1);
+  t.strictSame([a.role, b.role, b.term], ['follower', 'leader', 2]);
+  t.strictSame(new Set(rafts.map((raft) => raft.log.commit)).size, 1);
 });
 
 t.test('a transfer to an unresponsive member is abandoned after an election timeout', async (t) => {
@@ -246,7 +246,7 @@ t.test('a transfer to an unresponsive member is abandoned after an election time
   t.equal(a.transferLeadership('nobody'), 'badTransferee');
   a.transferLeadership('c');
   live([a, at(rafts, 'b')], 11);
-  t.same([a.role, a.transferee], ['leader', undefined]);
+  t.strictSame([a.role, a.transferee], ['leader', undefined]);
   t.match(a.append([bytes('y')]), { term: 1 });
 });
 
@@ -280,7 +280,7 @@ t.test('during a disk write, a follower replies to heartbeats and delays acknowl
   b.step({ ...append, entries: [entry(2, 1, 'x')] });
   b.step(heartbeat);
   const ready = b.takeReady(false);
-  t.same([ready.entries, ready.hardState, ready.messagesAfterPersist], [[], undefined, []]);
+  t.strictSame([ready.entries, ready.hardState, ready.messagesAfterPersist], [[], undefined, []]);
   t.match(ready.messages, [{ type: 'heartbeatReply', round: 9 }]);
   t.notOk(b.hasReady(false));
   t.match(b.takeReady(true), { entries: [{ index: 2 }], messagesAfterPersist: [{ type: 'appendReply' }] });
@@ -294,7 +294,7 @@ t.test('a leader serves reads without heartbeats until its lease expires', async
   nowMs += 79;
   a.readIndex(1);
   const ready = a.takeReady(true);
-  t.same([ready.readStates, ready.messages], [[{ context: 1, index: 1 }], []]);
+  t.strictSame([ready.readStates, ready.messages], [[{ context: 1, index: 1 }], []]);
   nowMs += 1;
   a.readIndex(2);
   t.match(a.takeReady(true), {
@@ -312,7 +312,7 @@ t.test('followers reply only to heartbeats whose replies are needed', async (t) 
   };
   live(rafts, 10);
   live(rafts, 100, count);
-  t.same(
+  t.strictSame(
     counts,
     { heartbeat: 200, heartbeatReply: 40 },
     'two rounds in each election timeout, for check-quorum',

@@ -32,7 +32,7 @@ t.test(
         metadata: { index: 20, term: 1, configuration },
         checksum: written.latest?.checksum,
       });
-      t.same(attempts, [['one of 20', 'two of 20']]);
+      t.strictSame(attempts, [['one of 20', 'two of 20']]);
 
       const path = loaded?.path ?? '';
       const file = await world.disk.open(path);
@@ -41,7 +41,7 @@ t.test(
       attempts.length = 0;
       const restarted = store();
       t.equal((await restarted.load(read))?.metadata.index, 10);
-      t.same(attempts, [['one of 20'], ['one of 10', 'two of 10']]);
+      t.strictSame(attempts, [['one of 20'], ['one of 10', 'two of 10']]);
       t.equal(restarted.latest?.metadata.index, 10);
       t.equal((await restarted.newest())?.metadata.index, 10);
     };

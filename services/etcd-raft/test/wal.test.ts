@@ -51,7 +51,7 @@ t.test('appended entries survive a restart; a later entry replaces those from it
     await wal.append({ hardState: { ...hardState, term: 2 }, entries: [entry(4, 2)] });
     return (await open(world)).contents;
   });
-  t.same(
+  t.strictSame(
     contents.entries.map(({ index, term }) => [index, term]),
     [
       [1, 1],
@@ -78,7 +78,7 @@ t.test('the incomplete end of a log after a crash is removed, and appending cont
       await wal.append({ entries: [entry(3, 2)] });
       return (await open(world)).contents;
     });
-    t.same(
+    t.strictSame(
       contents.entries.map(({ index, term }) => [index, term]),
       [
         [1, 1],
@@ -173,8 +173,8 @@ t.test('a vote survives the release of segments, even after a crash while starti
     await again.releaseTo(1);
     return { names: await world.disk.list('/wal'), contents: (await open(world)).contents };
   });
-  t.same(found.names, ['0000000000000002.wal']);
-  t.same(found.contents.hardState, { term: 7, votedFor: 'b', commit: 0 });
+  t.strictSame(found.names, ['0000000000000002.wal']);
+  t.strictSame(found.contents.hardState, { term: 7, votedFor: 'b', commit: 0 });
 });
 
 t.test('a log of another format is refused with instructions', async (t) => {
@@ -219,5 +219,5 @@ t.test('a log of a newer version is not reported as damaged, and stays unchanged
     return { refused, before: bytes, after: await world.disk.readFile(segment) };
   });
   t.match(refused, { name: 'NewerFormatError', message: /wal was written by a newer version .*format 3; / });
-  t.same(Buffer.from(after), before);
+  t.strictSame(Buffer.from(after), before);
 });

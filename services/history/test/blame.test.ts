@@ -42,10 +42,10 @@ async function blamed(...records: ChangeRecord[]): Promise<string[]> {
 
 t.test('an edit is blamed only if nothing has worked since, and no write is lost', async (t) => {
   const past = [write(1, 'a'), write(2, 'a', 1), write(3, 'b')];
-  t.same(await blamed(...past, write(4, 'b', 0)), ['spec.args: "a" -> "b"']);
-  t.same(await blamed(...past, write(4, 'b', 1), write(5, 'b', 0)), [], 'it worked afterwards');
-  t.same(await blamed(...past, write(5, 'c')), [], 'the state before the last edit is lost');
-  t.same(await blamed(...past, write(5, 'c', 0)), [], 'the last edit is lost');
+  t.strictSame(await blamed(...past, write(4, 'b', 0)), ['spec.args: "a" -> "b"']);
+  t.strictSame(await blamed(...past, write(4, 'b', 1), write(5, 'b', 0)), [], 'it worked afterwards');
+  t.strictSame(await blamed(...past, write(5, 'c')), [], 'the state before the last edit is lost');
+  t.strictSame(await blamed(...past, write(5, 'c', 0)), [], 'the last edit is lost');
 });
 
 t.test('texts that may contain a password are hidden as a whole', async (t) => {
@@ -57,5 +57,5 @@ t.test('texts that may contain a password are hidden as a whole', async (t) => {
     'password = x',
     'SECRET_KEY=x',
   ])
-    t.same(await blamed(write(1, 'a'), write(2, text)), ['spec.args: (not kept) -> (not kept)'], text);
+    t.strictSame(await blamed(write(1, 'a'), write(2, text)), ['spec.args: (not kept) -> (not kept)'], text);
 });

@@ -76,8 +76,8 @@ scenario("a scheduler's decision is found by its pod's uid, also after a restart
   for (const uid of ['1', '2']) a.journal.add('decisions', JSON.stringify({ uid, decision: { node: uid } }));
   await settle();
   await fixture.restart();
-  t.same(await queryHistory('decision', { uid: '2' }), { decision: { node: '2' } });
-  t.same(await queryHistory('decision', { uid: '3' }), {});
+  t.strictSame(await queryHistory('decision', { uid: '2' }), { decision: { node: '2' } });
+  t.strictSame(await queryHistory('decision', { uid: '3' }), {});
 });
 
 scenario('an object keeps its history after deletion, recreation and a restart', async (fixture) => {
@@ -91,18 +91,18 @@ scenario('an object keeps its history after deletion, recreation and a restart',
   report(b, 5, { type: 'created', uid: 'second', previous: 0 });
   await settle();
   const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', web);
-  t.same([revisionsOf(records), hasOlder], [[1, 2, 4, 5], false]);
+  t.strictSame([revisionsOf(records), hasOlder], [[1, 2, 4, 5], false]);
   t.has(await queryHistory('revisions', { ...web, limit: 1 }), {
     records: [{ uid: 'second' }],
     hasOlder: true,
   });
   const at = (revision: number) => queryHistory<ObjectAtRevision>('object', { ...web, revision });
-  t.same((await at(3)).object, { phase: 'Running', metadata: { resourceVersion: '2' } });
+  t.strictSame((await at(3)).object, { phase: 'Running', metadata: { resourceVersion: '2' } });
   t.equal((await at(4)).object, undefined);
   const between = async (from: number, to: number) =>
     (await queryHistory<DifferenceList>('differences', { from, to })).differences.map(({ type }) => type);
-  t.same(await between(1, 4), ['deleted', 'created']);
-  t.same(await between(4, 1), ['created', 'deleted']);
+  t.strictSame(await between(1, 4), ['deleted', 'created']);
+  t.strictSame(await between(4, 1), ['created', 'deleted']);
   await t.rejects(queryHistory('object', web), { code: 'invalidArgument' });
 });
 
@@ -117,12 +117,12 @@ scenario('a search finds its changes in blocks of their own, and in shared ones'
   await settle();
   const shop = { group: '', resource: 'pods', namespace: 'shop' };
   for (const query of [{ byPeople: true }, shop, { ...shop, name: 'web' }])
-    t.same(revisionsOf((await queryHistory<ChangeList>('changes', query)).changes), [2, 4]);
-  t.same(
+    t.strictSame(revisionsOf((await queryHistory<ChangeList>('changes', query)).changes), [2, 4]);
+  t.strictSame(
     revisionsOf((await queryHistory<EditList>('edits', shop)).edits.map(({ change }) => change)),
     [2, 4],
   );
-  t.same(await queryHistory('edits', { ...shop, resource: 'services' }), { edits: [] });
+  t.strictSame(await queryHistory('edits', { ...shop, resource: 'services' }), { edits: [] });
 });
 
 scenario(
@@ -137,7 +137,7 @@ scenario(
       { revision: 5, previous: 4, heartbeats: 1 },
     ]);
     t.has(await queryHistory('object', { ...web, revision: 3 }), { change: { revision: 1 }, modRevision: 3 });
-    t.same(revisionsOf((await queryHistory<ChangeList>('changes')).changes), [1]);
+    t.strictSame(revisionsOf((await queryHistory<ChangeList>('changes')).changes), [1]);
   },
 );
 
@@ -155,19 +155,25 @@ scenario('changes are filtered, paged by time and followed, also if they arrive 
   const { position } = await queryHistory<ChangeList>('changes');
   report(b, 1, { timeMs: startMs });
   await settle();
-  t.same(await find({ after: position }), [1]);
+  t.strictSame(await find({ after: position }), [1]);
   const page = await queryHistory<ChangeList>('changes', { limit: 2 });
-  t.same([revisionsOf(page.changes), page.more > 0, page.oldestMs], [[4, 5], true, Math.floor(startMs)]);
-  t.same(await find({ untilMs: (page.changes[0]?.timeMs ?? 0) - 1 }), [1, 2, 3]);
-  t.same(await find({ kind: 'Deployment' }), [3]);
-  t.same(await find({ namespace: 'default', afterRevision: 2 }), [4, 5]);
-  t.same(await find({ without: ['pods'] }), [3]);
-  t.same(revisionsOf((await queryHistory<RolloutList>('rollouts', { sinceMs: startMs })).rollouts), [3]);
-  t.same(await queryHistory('rollouts', { namespace: 'default' }), { rollouts: [] });
+  t.strictSame(
+    [revisionsOf(page.changes), page.more > 0, page.oldestMs],
+    [[4, 5], true, Math.floor(startMs)],
+  );
+  t.strictSame(await find({ untilMs: (page.changes[0]?.timeMs ?? 0) - 1 }), [1, 2, 3]);
+  t.strictSame(await find({ kind: 'Deployment' }), [3]);
+  t.strictSame(await find({ namespace: 'default', afterRevision: 2 }), [4, 5]);
+  t.strictSame(await find({ without: ['pods'] }), [3]);
+  t.strictSame(
+    revisionsOf((await queryHistory<RolloutList>('rollouts', { sinceMs: startMs })).rollouts),
+    [3],
+  );
+  t.strictSame(await queryHistory('rollouts', { namespace: 'default' }), { rollouts: [] });
   // A restored store counts from an earlier revision again.
   report(a, 2, { timeMs: clock.nowMs() + 60_000 });
   await settle();
-  t.same(await find({}), [1, 2, 3, 4, 5, 2]);
+  t.strictSame(await find({}), [1, 2, 3, 4, 5, 2]);
   await t.rejects(queryHistory('changes', { limit: 2_001 }), { code: 'invalidArgument' });
 });
 
@@ -177,7 +183,7 @@ scenario('an answer with large objects is cut', async ({ t, a, report, settle, q
     await settle();
   }
   const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', web);
-  t.same([revisionsOf(records), hasOlder], [[4, 5, 6], true]);
+  t.strictSame([revisionsOf(records), hasOlder], [[4, 5, 6], true]);
 });
 
 scenario('Events are found after they have expired', async ({ t, a, report, settle, queryHistory }) => {
@@ -196,9 +202,9 @@ scenario('Events are found after they have expired', async ({ t, a, report, sett
   await settle();
   const counts = async (query: object) =>
     (await queryHistory<EventList>('events', query)).events.map(({ event }) => event.count);
-  t.same(await counts({ uid: 'first' }), [2]);
-  t.same(await counts({ kind: 'Pod', name: 'web' }), [2, 7]);
-  t.same(await counts({ namespace: 'other' }), []);
+  t.strictSame(await counts({ uid: 'first' }), [2]);
+  t.strictSame(await counts({ kind: 'Pod', name: 'web' }), [2, 7]);
+  t.strictSame(await counts({ namespace: 'other' }), []);
 });
 
 scenario(
@@ -273,7 +279,7 @@ t.test('a reader sees the collections that it may list, and named objects that i
   };
   const secret = { ...web, resource: 'secrets' };
   const isListed = await createAccessCheck(reader, {});
-  t.same(await Promise.all([web, { ...web, namespace: 'other' }, secret].map(isListed)), [
+  t.strictSame(await Promise.all([web, { ...web, namespace: 'other' }, secret].map(isListed)), [
     true,
     false,
     false,

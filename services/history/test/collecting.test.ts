@@ -56,15 +56,15 @@ await t.test('each line is stored once, across a partition and a restart of hist
   block(true);
   write(500);
   await pass(20);
-  t.same((await queryHistory<HistoryStatus>('status')).unreached, ['scheduler-0']);
+  t.strictSame((await queryHistory<HistoryStatus>('status')).unreached, ['scheduler-0']);
   block(false);
   await pass(10);
   await run(history.running.stop());
   write(500);
   await restart();
   await pass(2);
-  t.same(await stored(), upTo(1_500));
-  t.same((await queryHistory<HistoryStatus>('status')).gaps, []);
+  t.strictSame(await stored(), upTo(1_500));
+  t.strictSame((await queryHistory<HistoryStatus>('status')).gaps, []);
 });
 
 await t.test('lines beyond the limit of a journal are counted, and spare the other lanes', async (t) => {
@@ -99,7 +99,7 @@ await t.test('a full disk is reported; incidents are still served, and storing r
   history.faults.disk = undefined;
   await pass(10);
   t.notMatch(await impact(), /disk/, 'the components have sent their records again');
-  t.same(await stored(), upTo(100));
+  t.strictSame(await stored(), upTo(100));
   t.equal((await queryHistory<HistoryStatus>('status')).problem, undefined);
 });
 
@@ -124,7 +124,7 @@ await t.test('an incident outlives its steps, and keeps its number', async (t) =
   t.ok((steps?.oldestMs ?? 0) > before.startMs, 'its steps are gone');
   const after = await queryHistory<Incident>('incident', { id: 1 });
   // The duration of its outage kept growing until the steps expired.
-  t.same(after, { ...before, state: 'unknown', effect: after.effect, freshness: after.freshness });
+  t.strictSame(after, { ...before, state: 'unknown', effect: after.effect, freshness: after.freshness });
   t.strictSame(after.effect?.timelines, before.effect?.timelines);
   await t.rejects(queryHistory('incident', { id: 2 }), {
     code: 'notFound',
@@ -167,7 +167,7 @@ for (const isClusterStop of [true, false])
       await restart();
       await pass(1);
       const { incidents } = await queryHistory<IncidentList>('incidents');
-      t.same(
+      t.strictSame(
         incidents.map(({ title }) => title),
         isClusterStop ? [] : ['scheduler-0 stopped'],
       );
@@ -187,7 +187,7 @@ await t.test("a kind's last instance blocks recovery, even if only the superviso
   step('component.ready');
   await pass(1);
   const { state, startMs, recoveredMs = 0 } = await queryHistory<Incident>('incident', { id: 1 });
-  t.same([state, Math.round((recoveredMs - startMs) / 1_000)], ['resolved', 5]);
+  t.strictSame([state, Math.round((recoveredMs - startMs) / 1_000)], ['resolved', 5]);
 });
 
 await t.test('only a fault that sends signals can be the cause of an exit', async (t) => {

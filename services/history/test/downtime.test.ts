@@ -42,7 +42,7 @@ await t.test('history-0 determines when it went down, and what else stopped mean
   await start('scheduler-0');
   await pass(10);
   const incidents = await restart();
-  t.same(
+  t.strictSame(
     incidents.map(({ title }) => title),
     ['history-0 went down', 'scheduler-0 went down', 'dns-1 went down'],
   );
@@ -59,7 +59,7 @@ for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
     await pass(30);
     for (const name of names) await start(name);
     const incidents = await restart();
-    t.same(
+    t.strictSame(
       incidents.map(({ title }) => title),
       end === 'down' ? [] : ['the whole cluster stopped unexpectedly'],
     );
@@ -68,7 +68,7 @@ for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
       t.match(steps[0]?.text, /is stopped .* or by 'docker compose stop'/, 'both send the same signals');
     }
     const { api } = await run(queryHistory<Availability>('availability'));
-    t.same(
+    t.strictSame(
       api.noWrites.map(({ fromMs, toMs = 0 }) => Math.round((toMs - fromMs) / 2_000) * 2),
       end === 'down' ? [] : [30],
     );
@@ -92,7 +92,7 @@ await t.test('an incident that was stored without an effect still opens', async 
   const head = { fromMs: startMs, toMs: startMs, summary, marks: [] };
   const data = Buffer.concat(encodeBlock(head, Buffer.from('{"steps":[],"omitted":0}')));
   await run(simulation.world('history-0').disk.writeFileAtomic('/data/incidents/7.incident', data));
-  t.same(await restart(), [summary]);
+  t.strictSame(await restart(), [summary]);
   t.match(
     incidentFile(await run(queryHistory<Incident>('incident', { id: 7 })), { all: true }),
     /Recovered after.*90 ms/,

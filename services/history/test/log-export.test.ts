@@ -50,7 +50,7 @@ t.test('a line of a pod has the attributes of the semantic conventions', (t) => 
   const origin = { node: 'node-1', ...originOf('web-1-a', { owners, labels: { tier: 'front' } }) };
   const texts = ['time=1 level=WARN msg=slow', 'the sea level: high'];
   const [logs] = resourceLogsOf(texts.map((text) => ({ origin, line: { timeMs, text, stream: 'stderr' } })));
-  t.same(
+  t.strictSame(
     Object.fromEntries(
       logs?.resource.attributes.map(({ key, value }) => [key, ...Object.values(value)]) ?? [],
     ),
@@ -137,7 +137,7 @@ t.test('lines wait on the disk for an absent receiver, also across a restart', a
   t.match(await exportWith(['bad']), '{error_type="rejected"} 1');
   response = { body: Buffer.from('{"partialSuccess":{"rejectedLogRecords":"2"}}') };
   t.match(await exportWith(['a', 'b', 'c']), '{error_type="rejected"} 2');
-  t.same(received, ['a', 'b', 'c']);
+  t.strictSame(received, ['a', 'b', 'c']);
 });
 
 t.test('the client sends its headers, and knows which failures to retry', async (t) => {
@@ -152,7 +152,7 @@ t.test('the client sends its headers, and knows which failures to retry', async 
   const post = otlpClient({ url, headers, contentType: 'application/x-protobuf', deadlineMs: 60_000, log });
   t.match(await post('x'), { isRetryable: true, retryAfterMs: 7_000 });
   t.match(await post('x'), { isRetryable: false });
-  t.same(await post('x'), { body: Buffer.from('application/x-protobuf a b x') });
+  t.strictSame(await post('x'), { body: Buffer.from('application/x-protobuf a b x') });
   await once(server.close(), 'close');
   t.match(await post('x'), { isRetryable: true });
 });

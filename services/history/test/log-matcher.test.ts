@@ -29,7 +29,7 @@ t.test('literals and regular expressions find the same lines as re2js', async (t
     \d+o? a.*b.*€ \pL\pL (?s)a.b (?m)^b \n a\z \x{1F600}. a*`.split(/\s+/);
   for (const pattern of patterns) {
     const expected = lines.filter((line) => RE2JS.compile(pattern).matcher(line).find());
-    t.same(await grep(pattern, bodyOf(lines)), expected, pattern);
+    t.strictSame(await grep(pattern, bodyOf(lines)), expected, pattern);
   }
 });
 
@@ -37,17 +37,17 @@ t.test('a pattern with more states than the table has room for finds the same li
   const lines = Array.from({ length: 200 }, () => textOf(40, ['a', 'b', 'é']));
   const expected = lines.filter((line) => /a.{11}b$/.test(line));
   t.ok(expected.length > 0);
-  t.same(await grep('a.{11}b$', bodyOf(lines)), expected);
+  t.strictSame(await grep('a.{11}b$', bodyOf(lines)), expected);
 });
 
 t.test('invalid UTF-8 counts as U+FFFD', async (t) => {
   const body = bodyOf([Uint8Array.of(0x61, 0xff, 0x62), Uint8Array.of(0x61, 0xe2), 'ab']);
-  t.same(await grep('\uFFFD', body), ['a\uFFFDb', 'a\uFFFD']);
-  t.same(await grep('a.b', body), ['a\uFFFDb']);
+  t.strictSame(await grep('\uFFFD', body), ['a\uFFFDb', 'a\uFFFD']);
+  t.strictSame(await grep('a.b', body), ['a\uFFFDb']);
 });
 
 t.test('an expensive search lets timers run within a line, and ends when it is aborted', async (t) => {
-  t.same(await grep('(a+)+$', bodyOf([`${'a'.repeat(60_000)}b`])), [], 'there is no backtracking');
+  t.strictSame(await grep('(a+)+$', bodyOf([`${'a'.repeat(60_000)}b`])), [], 'there is no backtracking');
   const abort = new AbortController();
   world.timers.setTimeout(() => abort.abort(), 0);
   const body = bodyOf([textOf(60_000, ['a', 'b'])]);

@@ -25,8 +25,8 @@ t.test("components' lines are stored with their own times, and only operators re
   t.match((await logs({ component: 'scheduler-0' })).lines, [bound]);
   t.match((await logs({ traceId })).lines, { 0: bound, length: 1 });
   t.match((await logs({ component: 'kubelet' })).lines, { 0: { component: 'node-1' }, length: 1 });
-  t.same((await logs({ of: 'pods' })).lines, []);
-  t.same((await logs({}, tlsOf('alice'))).lines, []);
+  t.strictSame((await logs({ of: 'pods' })).lines, []);
+  t.strictSame((await logs({}, tlsOf('alice'))).lines, []);
   await t.rejects(logs({ component: 'scheduler' }, tlsOf('alice')), { code: 'permissionDenied' });
 });
 
@@ -49,7 +49,7 @@ t.test('each field of a filter selects lines', async (t) => {
     [{ of: 'components' }, []],
   ];
   for (const [query, texts] of cases)
-    t.same(textsOf(await queryHistory(query)), texts, JSON.stringify(query));
+    t.strictSame(textsOf(await queryHistory(query)), texts, JSON.stringify(query));
   const line = { timeMs: startMs + 2, namespace: 'default', pod: 'web-1-a', container: 'proxy' };
   t.match((await queryHistory({ grep: '^b' })).lines, [{ node: 'node-1', stream: 'stdout', ...line }]);
 });
@@ -62,7 +62,7 @@ t.test('a search for a pod does not decode the blocks of others, even if they me
   const reads = store.parts.flatMap(({ log }) =>
     log.segments().map((segment) => log.read(segment, 0, maySelect)),
   );
-  t.same(
+  t.strictSame(
     (await run(Promise.all(reads))).flat().map(({ head }) => head.cursor?.source),
     ['uid-web'],
   );
@@ -134,7 +134,7 @@ t.test('a response is limited to 4 MiB of JSON', async (t) => {
   await write(originOf('binary'), 1, numbered(100, '\x01'.repeat(10_000)));
   const newest = await queryHistory();
   const first = await queryHistory({ after: position });
-  t.same([newest.lines.length, first.lines.length], [69, 69]);
+  t.strictSame([newest.lines.length, first.lines.length], [69, 69]);
   t.equal((await queryHistory({ before: newest.older })).lines.length, 31);
   t.equal((await queryHistory({ after: first.position })).lines.length, 31);
 });
@@ -149,7 +149,7 @@ t.test('the histogram counts all matching lines, whatever the limit is', async (
     sinceMs: startMs + 100,
     untilMs: startMs + 400,
   });
-  t.same(response.histogram, { fromMs: startMs + 100, bucketMs: 100, counts: [4, 2, 2] });
+  t.strictSame(response.histogram, { fromMs: startMs + 100, bucketMs: 100, counts: [4, 2, 2] });
 });
 
 t.test('lines, histogram and gaps have only the pods whose logs the reader may get', async (t) => {
@@ -170,14 +170,14 @@ t.test('lines, histogram and gaps have only the pods whose logs the reader may g
       (namespace === 'team' || (namespace === 'default' && name === 'mine')),
   );
   const response = await queryHistory({ buckets: 1, sinceMs: startMs }, reader);
-  t.same(textsOf(response), ['mine', 'any']);
-  t.same(response.histogram?.counts, [2]);
+  t.strictSame(textsOf(response), ['mine', 'any']);
+  t.strictSame(response.histogram?.counts, [2]);
   t.strictSame(
     response.gaps,
     ['mine', 'any'].map((source) => ({ source, lane: 'logs', count: 7, timeMs: startMs })),
   );
-  t.same(textsOf(await queryHistory({ after: position }, reader)), ['mine', 'any']);
-  t.same(textsOf(await queryHistory({ namespace: 'default', pod: 'mine' }, reader)), ['mine']);
+  t.strictSame(textsOf(await queryHistory({ after: position }, reader)), ['mine', 'any']);
+  t.strictSame(textsOf(await queryHistory({ namespace: 'default', pod: 'mine' }, reader)), ['mine']);
   await t.rejects(queryHistory({ namespace: 'default', pod: 'theirs' }, reader), {
     code: 'permissionDenied',
   });
@@ -198,14 +198,14 @@ t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier l
     await write(originOf('flood'), step * 200, flood);
     await write(originOf('busy'), step * 200, ['y'.repeat(1_000)]);
   }
-  t.same(textsOf(await queryHistory({ pod: 'quiet' })), ['quiet']);
+  t.strictSame(textsOf(await queryHistory({ pod: 'quiet' })), ['quiet']);
   t.equal((await queryHistory({ pod: 'busy' })).lines.length, 200);
   t.equal((await queryHistory({ grep: 'before the flood' })).lines.length, 1);
   const retained =
     (await queryHistory({ pod: 'flood', limit: 0, buckets: 1, sinceMs: 0 })).histogram?.counts[0] ?? 0;
   t.ok(retained > 2_000 && retained < 3_000, `the flood keeps its own part: ${retained} lines`);
   await write(originOf('flood'), 120_000, ['calm again']);
-  t.same(
+  t.strictSame(
     store.cursor('uid-flood'),
     { position: 'at 403', number: 403 },
     'the cursor is that of the last part',

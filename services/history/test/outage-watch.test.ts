@@ -90,10 +90,10 @@ async function blamed(oldPort: number, delayMs: number) {
 }
 
 t.test('a wrong port is named even if it reaches the proxies late', async (t) => {
-  t.same(await blamed(8_080, 100), [{ port: '81', isInferred: false }]);
-  t.same(await blamed(8_080, 5_000), [{ port: '81', isInferred: true }]);
-  t.same(await blamed(8_080, 120_000), [], 'the port has worked for long');
-  t.same(await blamed(82, 5_000), [], 'the old port was not declared either');
+  t.strictSame(await blamed(8_080, 100), [{ port: '81', isInferred: false }]);
+  t.strictSame(await blamed(8_080, 5_000), [{ port: '81', isInferred: true }]);
+  t.strictSame(await blamed(8_080, 120_000), [], 'the port has worked for long');
+  t.strictSame(await blamed(82, 5_000), [], 'the old port was not declared either');
 });
 
 /** Returns the number of outages that the first examination reports. It takes place `lateMs` too late. */

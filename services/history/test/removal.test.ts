@@ -57,8 +57,8 @@ await t.test('a removal leaves nothing open, and its name can be used again', as
   await pass(1);
   components.set(addressesOf('supervisor'));
   await pass(5);
-  t.same(await incidents(), ['scheduler-0 was removed: resolved']);
-  t.same((await queryHistory<HistoryStatus>('status')).unreached, []);
+  t.strictSame(await incidents(), ['scheduler-0 was removed: resolved']);
+  t.strictSame((await queryHistory<HistoryStatus>('status')).unreached, []);
   const lines = async () =>
     (await queryHistory<LogResponse>('logs', { component: 'scheduler-0' })).lines.map(
       ({ text }) => JSON.parse(text).msg,
@@ -69,15 +69,15 @@ await t.test('a removal leaves nothing open, and its name can be used again', as
   await pass(70);
   await fixture.startScheduler('second');
   await pass(10);
-  t.same(
+  t.strictSame(
     (await lines()).filter((line) => line === 'first' || line === 'second'),
     ['first', 'second'],
   );
   fixture.crashScheduler();
   await pass(5);
-  t.same(await incidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 went down: ongoing']);
+  t.strictSame(await incidents(), ['scheduler-0 was removed: resolved', 'scheduler-0 went down: ongoing']);
   const { steps } = await queryHistory<Incident>('incident', { id: 1 });
-  t.same(
+  t.strictSame(
     steps.map(({ kind }) => kind),
     ['command.given', 'component.ended', 'component.removed'],
   );
@@ -87,10 +87,10 @@ await t.test('the incident of a failed component ends when it leaves the cluster
   const { components, pass, incidents, crashScheduler } = await setUp();
   crashScheduler();
   await pass(120);
-  t.same(await incidents(), ['scheduler-0 went down: ongoing']);
+  t.strictSame(await incidents(), ['scheduler-0 went down: ongoing']);
   components.set(addressesOf('supervisor'));
   await pass(5);
-  t.same(await incidents(), ['scheduler-0 went down: resolved']);
+  t.strictSame(await incidents(), ['scheduler-0 went down: resolved']);
 });
 
 await t.test('the incident also ends if the component leaves while history-0 is down', async (t) => {
@@ -101,7 +101,7 @@ await t.test('the incident also ends if the component leaves while history-0 is 
   components.set(addressesOf('supervisor'));
   await startHistory();
   await pass(5);
-  t.same(await incidents(), ['scheduler-0 went down: resolved']);
+  t.strictSame(await incidents(), ['scheduler-0 went down: resolved']);
 });
 
 for (const isHistoryRunning of [true, false])

@@ -36,12 +36,12 @@ await t.test('the oldest blocks are removed when the log is full, and the cursor
   const { log, append, numbers } = await open();
   for (const number of range(1, 300)) await append(number);
   const retained = await numbers();
-  t.same(retained, range(retained[0] ?? 0, 300));
+  t.strictSame(retained, range(retained[0] ?? 0, 300));
   t.ok(log.status().bytes <= limits.bytesMax && log.status().bytes > 0.8 * limits.bytesMax);
-  t.same(await numbers({ newestFirst: true }), retained.toReversed());
+  t.strictSame(await numbers({ newestFirst: true }), retained.toReversed());
   await run(log.close());
   const again = await open();
-  t.same(await again.numbers(), retained);
+  t.strictSame(await again.numbers(), retained);
   t.equal(again.log.cursor('a')?.last, 300);
 });
 
@@ -53,9 +53,9 @@ await t.test('blocks are found by their time, and removed when they are too old'
     await run(world.timers.sleep(hourMs + 1_000));
     await run(log.tidy());
   }
-  t.same(await numbers(), range(8, 30));
+  t.strictSame(await numbers(), range(8, 30));
   const at = (hour: number) => simulation.startMs + (hour - 1) * hourMs;
-  t.same(await numbers({ sinceMs: at(10), untilMs: at(13) }), [10, 11, 12]);
+  t.strictSame(await numbers({ sinceMs: at(10), untilMs: at(13) }), [10, 11, 12]);
 });
 
 await t.test('after a power cut the blocks are intact, and the cursor is that of the last one', async (t) => {
@@ -67,7 +67,7 @@ await t.test('after a power cut the blocks are intact, and the cursor is that of
     const { log, append, numbers } = await open();
     const last = log.cursor('a')?.last ?? 0;
     for (const number of range(last + 1, 50)) await append(number);
-    t.same(await numbers(), range(1, 50), `seed ${seed}: the source repeats from ${last + 1}`);
+    t.strictSame(await numbers(), range(1, 50), `seed ${seed}: the source repeats from ${last + 1}`);
   }
 });
 
@@ -80,5 +80,5 @@ await t.test('a full disk refuses a block, and loses none', async (t) => {
     faults.disk = undefined;
     await append(number);
   }
-  t.same(await numbers(), range(1, 25));
+  t.strictSame(await numbers(), range(1, 25));
 });

@@ -130,7 +130,7 @@ t.test('each UDP flow is counted and recorded once', async (t) => {
     while (messages.recent().length <= at) await sleep(5);
     counter.flush();
   }
-  t.same(
+  t.strictSame(
     messages.recent().map(({ kind }) => kind),
     ['udp flow', 'udp refused', 'udp refused by a NetworkPolicy'],
   );
@@ -218,7 +218,7 @@ t.test(
     const [socket] = await once(server, 'connection');
     t.equal(String(await once(socket, 'data')), 'hi');
     const owners = new SocketOwners(world.clock);
-    t.same([await owners.podAddressAsync(ends), owners.podAddress(ends)], ['10.1.2.3', '10.1.2.3']);
+    t.strictSame([await owners.podAddressAsync(ends), owners.podAddress(ends)], ['10.1.2.3', '10.1.2.3']);
   },
 );
 

@@ -118,7 +118,7 @@ t.test('connections are distributed round robin', async (t) => {
   await proxy.settled();
   const seen: string[] = [];
   for (let index = 0; index < 9; index += 1) seen.push(await backendNameAt(port));
-  t.same(seen, ['a', 'b', 'c', 'a', 'b', 'c', 'a', 'b', 'c']);
+  t.strictSame(seen, ['a', 'b', 'c', 'a', 'b', 'c', 'a', 'b', 'c']);
 });
 
 t.test('a client with session affinity stays with its backend', async (t) => {
@@ -128,7 +128,7 @@ t.test('a client with session affinity stays with its backend', async (t) => {
   proxy.apply([listener(port, backends, 60_000)]);
   await proxy.settled();
   const first = await backendNameAt(port);
-  t.same([await backendNameAt(port), await backendNameAt(port)], [first, first]);
+  t.strictSame([await backendNameAt(port), await backendNameAt(port)], [first, first]);
   proxy.apply([
     listener(
       port,
@@ -147,7 +147,7 @@ t.test('connections skip a backend that refuses them, and try it last for a whil
   proxy.apply([listener(port, [dead, alive, { ...dead, port: 2 }])]);
   await proxy.settled();
   const seen = await Promise.all(Array.from({ length: 12 }, () => backendNameAt(port)));
-  t.same(new Set(seen), new Set(['alive']));
+  t.strictSame(new Set(seen), new Set(['alive']));
   proxy.apply([listener(port, [dead])]);
   t.equal(await backendNameAt(port), 'ECONNRESET', 'when all backends refuse, the client is reset');
 });
@@ -161,7 +161,7 @@ t.test('changed endpoints apply to new connections; existing ones continue', asy
   const old = dial(port);
   t.equal(await old.line(), 'a');
   proxy.apply([listener(port, [b])]);
-  t.same([await backendNameAt(port), await backendNameAt(port)], ['b', 'b']);
+  t.strictSame([await backendNameAt(port), await backendNameAt(port)], ['b', 'b']);
   old.socket.write('still here\n');
   t.equal(await old.line(), 'still here');
   old.socket.destroy();
@@ -178,7 +178,7 @@ t.test(
     const old = dial(port);
     t.equal(await old.line(), 'a');
     proxy.apply([]);
-    t.same(proxy.bound(), []);
+    t.strictSame(proxy.bound(), []);
     t.equal(await backendNameAt(port), 'ECONNREFUSED');
     old.socket.write('to the end\n');
     t.equal(await old.line(), 'to the end');
@@ -231,7 +231,7 @@ t.test('a NodePort that another process uses is logged once, and served when it 
   const unusedPort = await freePort();
   proxy.apply([listener(port, [a]), listener(unusedPort, [a])]);
   await proxy.settled();
-  t.same(proxy.bound(), [`${host}:${unusedPort}`], 'the other ports are served');
+  t.strictSame(proxy.bound(), [`${host}:${unusedPort}`], 'the other ports are served');
   await world.timers.sleep(600);
   const warnings = logged.filter((line) => line.includes('in use'));
   t.equal(warnings.length, 1);
@@ -262,7 +262,7 @@ t.test(
     const spec = { ...listener(port, [{ host: pod, port, name: 'pod' }]), afterBackend: true };
     proxy.apply([spec]);
     await proxy.settled();
-    t.same(proxy.bound(), []);
+    t.strictSame(proxy.bound(), []);
     const program = createServer((socket) => socket.end('pod\n'));
     t.teardown(() => program.close());
     await listen(program, pod, port);
@@ -276,5 +276,5 @@ t.test('a hostPort does not wait for a pod with a network of its own', async (t)
   const port = await freePort();
   proxy.apply([{ ...listener(port, [{ host: '192.0.2.7', port, name: 'pod' }]), afterBackend: true }]);
   await proxy.settled();
-  t.same(proxy.bound(), [`${host}:${port}`]);
+  t.strictSame(proxy.bound(), [`${host}:${port}`]);
 });

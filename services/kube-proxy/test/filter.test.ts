@@ -43,8 +43,8 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
   const next = rules([fromWeb], [...before, pod('db-1', 4), pod('web-2', 105)]);
   const [chain = ''] = [...old.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...old.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
-  t.same(old.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
-  t.same(tableChange(table, old, next), {
+  t.strictSame(old.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
+  t.strictSame(tableChange(table, old, next), {
     apply: [
       `add element ${table} ${set} { 10.244.1.105 }`,
       `add element ${table} pods { 10.244.1.4 }`,
@@ -53,7 +53,7 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
     ].join('\n'),
     cleanUp: '',
   });
-  t.same(tableChange(table, next, next), { apply: '', cleanUp: '' });
+  t.strictSame(tableChange(table, next, next), { apply: '', cleanUp: '' });
 });
 
 t.test('a changed policy gets a new chain, and the old one is deleted afterwards', async (t) => {
@@ -82,8 +82,8 @@ t.test('connections to pods of other nodes are checked only with checksOtherNode
   const isolated = (checksOtherNodes: boolean) => [
     ...(table(checksOtherNodes).sets.get('ingress')?.elements.keys() ?? []),
   ];
-  t.same([isolated(false), isolated(true)], [[], ['10.244.1.104']]);
-  t.same([...(table(true).sets.get('pods')?.elements.keys() ?? [])], ['10.244.1.3']);
+  t.strictSame([isolated(false), isolated(true)], [[], ['10.244.1.104']]);
+  t.strictSame([...(table(true).sets.get('pods')?.elements.keys() ?? [])], ['10.244.1.3']);
 });
 
 t.test('IPv6 packets between pods get the same rules', async (t) => {
@@ -152,7 +152,7 @@ t.test('policies for DNS use port 53, whichever port the servers listen on', asy
   };
   const { sets } = rules([allowDns], [pod('web-0', 3)], [slice]);
   const listed = [...sets.values()].filter(({ type }) => type.endsWith('inet_service'));
-  t.same(
+  t.strictSame(
     listed.map(({ elements }) => [...elements.keys()]),
     [['192.0.2.53 . udp . 10053']],
   );

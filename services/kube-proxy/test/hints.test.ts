@@ -77,10 +77,13 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
       ['2'],
     ],
   ];
-  for (const [title, endpoints, more, wanted] of cases) t.same(chosenOctets(endpoints, more), wanted, title);
+  for (const [title, endpoints, more, wanted] of cases)
+    t.strictSame(chosenOctets(endpoints, more), wanted, title);
 });
 
 t.test('pods of hollow nodes get no connections, because no network has their addresses', async (t) => {
   const hollow = endpoint('2', { nodeName: 'hollow-0', addresses: ['10.128.0.2'] });
-  t.same(chosenOctets([hollow, endpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]), ['3']);
+  t.strictSame(chosenOctets([hollow, endpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]), [
+    '3',
+  ]);
 });

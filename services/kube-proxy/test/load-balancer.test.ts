@@ -57,7 +57,7 @@ t.test('a published NodePort leads to the nodes that serve it, and first to thos
   t.equal(names(all?.backends), 'node-1 node-2 node-3');
   t.equal(names(all?.preferred?.backends), 'node-1 node-1 node-3');
   t.equal(names(listenerOf({ externalTrafficPolicy: 'Local' }, podsOn(2))?.backends), 'node-2');
-  t.same(listenerOf({}, podsOn())?.backends, [], 'no backends without pods');
+  t.strictSame(listenerOf({}, podsOn())?.backends, [], 'no backends without pods');
   t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_100 }] }, podsOn(1)), undefined);
   t.equal(listenerOf({ ports: [{ port: 80, nodePort: 30_081, protocol: 'UDP' }] }, podsOn(1)), undefined);
 });
@@ -71,7 +71,7 @@ t.test('nodes that are excluded or created manually get no connections', async (
   });
   const excluded = { 'node.kubernetes.io/exclude-from-external-load-balancers': '' };
   const targets = targetNodes([node('node-1'), node('node-2', excluded), node('mine')], ['node-1', 'node-2']);
-  t.same(targets, [{ name: 'node-1', host: '10.0.0.1' }]);
+  t.strictSame(targets, [{ name: 'node-1', host: '10.0.0.1' }]);
 });
 
 t.test("kube-proxy passes the load balancer's connections to its own pods, unless they refuse", async (t) => {
@@ -86,9 +86,9 @@ t.test("kube-proxy passes the load balancer's connections to its own pods, unles
   const balancer = new Balancer();
   const chooseTwice = (client: string, refused: readonly Backend[] = []) =>
     [1, 2].map(() => balancer.choose(listener, { client, nowMs: 0, refused })?.nodeName).toSorted();
-  t.same(chooseTwice('172.30.64.15'), ['node-2', 'node-2']);
-  t.same(chooseTwice('172.30.64.15', listener.preferred?.backends), ['node-1', 'node-1']);
-  t.same(chooseTwice('172.30.64.1'), ['node-1', 'node-2']);
+  t.strictSame(chooseTwice('172.30.64.15'), ['node-2', 'node-2']);
+  t.strictSame(chooseTwice('172.30.64.15', listener.preferred?.backends), ['node-1', 'node-1']);
+  t.strictSame(chooseTwice('172.30.64.1'), ['node-1', 'node-2']);
 });
 
 t.test('connections avoid nodes that accept them but do not respond to health checks', async (t) => {

@@ -110,7 +110,7 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
   await world.timers.sleep(100);
   isStopped = true;
   await Promise.all(clients);
-  t.same(failed, []);
+  t.strictSame(failed, []);
   t.ok(responseCount > 200, `${responseCount} answers`);
 });
 

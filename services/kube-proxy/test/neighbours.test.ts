@@ -97,8 +97,8 @@ t.test('a healthCheckNodePort responds like in Kubernetes', async (t) => {
     localEndpoints,
     serviceProxyHealthy: true,
   });
-  t.same(await sendRequest(2), [200, '2', body(2)]);
-  t.same(await sendRequest(0), [503, '0', body(0)]);
+  t.strictSame(await sendRequest(2), [200, '2', body(2)]);
+  t.strictSame(await sendRequest(0), [503, '0', body(0)]);
 });
 
 t.test('a healthCheckNodePort responds in both IP families', async (t) => {

@@ -84,11 +84,11 @@ t.test('the table exists as long as there are policies', async (t) => {
   t.teardown(() => filter.stop());
   const [first = '', ...more] = await apply(1);
   t.match(first, /^nft add table ip kubelab_10\.244\.1\.0\ndelete table [\s\S]* drop\n/);
-  t.same(more, []);
-  t.same(await apply(0), [], 'nothing has changed');
+  t.strictSame(more, []);
+  t.strictSame(await apply(0), [], 'nothing has changed');
   policies.pop();
-  t.same(await apply(1), ['nft add table ip kubelab_10.244.1.0\ndelete table ip kubelab_10.244.1.0']);
-  t.same(await apply(0), [], 'the table is not deleted again');
+  t.strictSame(await apply(1), ['nft add table ip kubelab_10.244.1.0\ndelete table ip kubelab_10.244.1.0']);
+  t.strictSame(await apply(0), [], 'the table is not deleted again');
 });
 
 t.test('after a failure, the whole table is written again', async (t) => {
@@ -102,5 +102,5 @@ t.test('after a failure, the whole table is written again', async (t) => {
 t.test('policies are not written on a node that cannot filter packets', async (t) => {
   const { filter, apply } = filterWith([deny], node('False'));
   t.teardown(() => filter.stop());
-  t.same(await apply(0), []);
+  t.strictSame(await apply(0), []);
 });

@@ -66,21 +66,27 @@ t.test('each address of a Service is served by endpoints of its family', async (
     { ip: '10.97.0.2', ipMode: 'VIP' },
     { ip: '10.97.0.3', ipMode: 'Proxy' },
   ];
-  t.same(routesOf([service(spec, ingress)], onBothNodes, { servesExternalIp: (ip) => ip !== '172.30.0.2' }), [
-    '10.96.0.9:80 1.1 1.2',
-    '0.0.0.0:30080 1.1 1.2',
-    '198.51.100.7:80 1.1 1.2',
-    '[fd00::9]:80 fd00::1',
-    '10.97.0.1:80 1.1 1.2',
-    '10.97.0.2:80 1.1 1.2',
-  ]);
-  t.same(routesOf([service({ clusterIP: 'None' }), service({ type: 'ExternalName' })], onBothNodes), []);
+  t.strictSame(
+    routesOf([service(spec, ingress)], onBothNodes, { servesExternalIp: (ip) => ip !== '172.30.0.2' }),
+    [
+      '10.96.0.9:80 1.1 1.2',
+      '0.0.0.0:30080 1.1 1.2',
+      '198.51.100.7:80 1.1 1.2',
+      '[fd00::9]:80 fd00::1',
+      '10.97.0.1:80 1.1 1.2',
+      '10.97.0.2:80 1.1 1.2',
+    ],
+  );
+  t.strictSame(
+    routesOf([service({ clusterIP: 'None' }), service({ type: 'ExternalName' })], onBothNodes),
+    [],
+  );
 });
 
 t.test('a node with both IP families serves NodePorts at addresses of both', async (t) => {
   const { tcp, own } = nodeHosts({ network: 'loopback', nodeIp: '10.64.1.1', nodeIpv6: 'fd00:1::1' });
   const clusterIPs = ['10.96.0.9', 'fd00:96::9'];
-  t.same(routesOf([service({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: own }), [
+  t.strictSame(routesOf([service({ clusterIPs })], onBothNodes, { nodePortHosts: tcp, ownHosts: own }), [
     '10.96.0.9:80 1.1 1.2',
     '[fd00:96::9]:80 fd00::1',
     '10.64.1.1:30080 1.1 1.2',
@@ -94,28 +100,28 @@ t.test('externalTrafficPolicy Local: clients outside use the endpoints of the no
   const balancer = service(local, [{ ip: '10.97.0.1' }]);
   const inside = { insideSources: [cidr('10.244.1.0/24')] };
   const all = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
-  t.same(routesOf([balancer], onBothNodes, inside), [
+  t.strictSame(routesOf([balancer], onBothNodes, inside), [
     '10.96.0.9:80 1.1 1.2',
     '0.0.0.0:30080 1.1',
     '10.97.0.1:80 1.1',
   ]);
-  t.same(
+  t.strictSame(
     routesOf([balancer], onBothNodes, { ...inside, client: '10.244.1.7' }),
     all,
     'local pods use all endpoints',
   );
-  t.same(
+  t.strictSame(
     routesOf([balancer], onBothNodes, { ...inside, client: '127.0.0.1' }),
     all,
     'so does the node itself',
   );
-  t.same(
+  t.strictSame(
     routesOf([balancer], onBothNodes, { ...inside, client: '10.97.0.1' })[2],
     all[2],
     'load balancer as client',
   );
   const shared = { ownHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };
-  t.same(
+  t.strictSame(
     routesOf([balancer], onBothNodes, shared),
     ['10.96.0.9:80 1.1 1.2', '127.32.0.1:30080 1.1', '127.0.0.1:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'],
     'an address that all nodes share leads to the endpoints of all nodes',
@@ -124,8 +130,8 @@ t.test('externalTrafficPolicy Local: clients outside use the endpoints of the no
 
 t.test('internalTrafficPolicy Local affects only the ClusterIP', async (t) => {
   const internal = service({ type: 'NodePort', internalTrafficPolicy: 'Local' });
-  t.same(routesOf([internal], onBothNodes), ['10.96.0.9:80 1.1', '0.0.0.0:30080 1.1 1.2']);
-  t.same(routesOf([internal], onBothNodes, { nodeName: 'node-3' }), [
+  t.strictSame(routesOf([internal], onBothNodes), ['10.96.0.9:80 1.1', '0.0.0.0:30080 1.1 1.2']);
+  t.strictSame(routesOf([internal], onBothNodes, { nodeName: 'node-3' }), [
     '10.96.0.9:80',
     '0.0.0.0:30080 1.1 1.2',
   ]);
@@ -143,16 +149,20 @@ t.test('at an address that nodes share, the node of the client determines the en
   };
   const internal = service({ internalTrafficPolicy: 'Local' });
   const routesFor = (client: string) => routesOf([internal], onBothNodes, { ...shared, client });
-  t.same(routesFor('127.64.1.7'), ['10.96.0.9:80 1.1']);
-  t.same(routesFor('127.64.2.7'), ['10.96.0.9:80 1.2']);
-  t.same(routesFor('127.64.3.7'), ['10.96.0.9:80']);
-  t.same(routesFor('127.0.0.1'), ['10.96.0.9:80 1.1 1.2'], 'a host process counts as local to every node');
+  t.strictSame(routesFor('127.64.1.7'), ['10.96.0.9:80 1.1']);
+  t.strictSame(routesFor('127.64.2.7'), ['10.96.0.9:80 1.2']);
+  t.strictSame(routesFor('127.64.3.7'), ['10.96.0.9:80']);
+  t.strictSame(
+    routesFor('127.0.0.1'),
+    ['10.96.0.9:80 1.1 1.2'],
+    'a host process counts as local to every node',
+  );
 });
 
 t.test('terminating endpoints are used if none is ready, for each traffic policy separately', async (t) => {
   const terminating = endpoint('1.1', 'node-1', { ready: false, terminating: true });
   const unready = endpoint('1.3', 'node-1', { ready: false, serving: false });
-  t.same(routesOf([service(local)], [terminating, unready, endpoint('1.2', 'node-2')]), [
+  t.strictSame(routesOf([service(local)], [terminating, unready, endpoint('1.2', 'node-2')]), [
     '10.96.0.9:80 1.2',
     '0.0.0.0:30080 1.1',
   ]);
@@ -162,7 +172,7 @@ t.test('terminating endpoints are used if none is ready, for each traffic policy
     nodeName: 'node-1',
     nodePortHosts: [],
   });
-  t.same(
+  t.strictSame(
     first?.serving?.map(({ host }) => host),
     ['1.1', '1.2'],
     'existing UDP flows may stay with terminating endpoints',
@@ -175,9 +185,9 @@ t.test('loadBalancerSourceRanges apply only to the address of the load balancer'
     [{ ip: '10.97.0.1' }],
   );
   const routesFor = (client: string) => routesOf([limited], onBothNodes, { client }).slice(1);
-  t.same(routesFor('192.0.2.1'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
-  t.same(routesFor('10.3.3.3'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
-  t.same(routesFor('192.0.2.99'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80']);
+  t.strictSame(routesFor('192.0.2.1'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
+  t.strictSame(routesFor('10.3.3.3'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2']);
+  t.strictSame(routesFor('192.0.2.99'), ['0.0.0.0:30080 1.1 1.2', '10.97.0.1:80']);
 });
 
 t.test('a health check counts the ready endpoints of the node', async (t) => {
@@ -189,9 +199,9 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
       slices: [slice([...onBothNodes, endpoint('1.3', 'node-1', { ready: false })])],
     });
   const base = { namespace: 'default', name: 'web', port: 31_000 };
-  t.same(check('node-1'), [{ ...base, localEndpoints: 1 }]);
-  t.same(check('node-3'), [{ ...base, localEndpoints: 0 }]);
-  t.same(check('node-1', [service({ ...local, externalTrafficPolicy: 'Cluster' })]), []);
+  t.strictSame(check('node-1'), [{ ...base, localEndpoints: 1 }]);
+  t.strictSame(check('node-3'), [{ ...base, localEndpoints: 0 }]);
+  t.strictSame(check('node-1', [service({ ...local, externalTrafficPolicy: 'Cluster' })]), []);
 });
 
 t.test('hostPorts lead to the pod, at all addresses of the node or at one', async (t) => {
@@ -213,7 +223,7 @@ t.test('hostPorts lead to the pod, at all addresses of the node or at one', asyn
     ],
     hosts: ['127.32.0.1', '127.0.0.1'],
   });
-  t.same(
+  t.strictSame(
     listeners.map(({ key, backends, afterBackend }) => [key, backends[0]?.port, afterBackend]),
     [
       ['127.32.0.1:8080', 80, false],

@@ -39,7 +39,7 @@ t.test('TCP and UDP on the same port, as for DNS, have separate listeners and en
     nodePortHosts: ['0.0.0.0'],
     udpNodePortHosts: ['10.1.0.1', '127.0.0.1'],
   });
-  t.same(
+  t.strictSame(
     listeners.map(({ key, protocol, backends }) => [key, protocol, backends.map(({ port }) => port)]),
     [
       ['10.96.0.10:53/UDP', 'UDP', [10053]],

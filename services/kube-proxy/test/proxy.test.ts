@@ -65,10 +65,13 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
   });
   proxy.apply([listener(backends)]);
   await proxy.settled();
-  t.same(new Set([await sendRequest(port), await sendRequest(port)]), new Set(['127.64.9.2', '127.64.9.3']));
+  t.strictSame(
+    new Set([await sendRequest(port), await sendRequest(port)]),
+    new Set(['127.64.9.2', '127.64.9.3']),
+  );
   const dead = { host: '127.64.9.9', port: 9, name: 'dead' };
   proxy.apply([listener([dead, ...backends.slice(0, 1)])]);
-  t.same([await sendRequest(port), await sendRequest(port)], ['127.64.9.2', '127.64.9.2']);
+  t.strictSame([await sendRequest(port), await sendRequest(port)], ['127.64.9.2', '127.64.9.2']);
   proxy.apply([listener([dead])]);
   t.equal(await sendRequest(port), 'ECONNRESET');
   isPermitted = false;
@@ -83,5 +86,5 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
   counter.flush();
   const lines = telemetry.journal.read('connections', 0, 10_000)?.lines ?? [];
   const sum = (field: string) => lines.reduce((total, line) => total + (JSON.parse(line)[field] ?? 0), 0);
-  t.same(['succeeded', 'failed', 'denied'].map(sum), [4, 3, 1], 'each connection counts once');
+  t.strictSame(['succeeded', 'failed', 'denied'].map(sum), [4, 3, 1], 'each connection counts once');
 });

@@ -71,7 +71,7 @@ const mark = 'meta mark set meta mark or 0x4000';
 
 t.test('an endpoint is chosen at random; masquerading applies only if replies would be lost', async (t) => {
   const pods = { '10.244.1.2': 'node-1', '10.244.2.2': 'node-2', '198.51.100.1': '' };
-  t.same(textOf(tableOf([service({})], [slice(pods)])), [
+  t.strictSame(textOf(tableOf([service({})], [slice(pods)])), [
     'service-ips: 10.96.0.7 . tcp . 80 : goto service-#1-default/web/tcp/http',
     `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: ip saddr 10.244.1.2 ${mark}`,
     `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: fib saddr type local ${mark}`,
@@ -92,7 +92,7 @@ t.test('sessionAffinity: a client keeps its endpoint until the timeout', async (
     sessionAffinity: 'ClientIP',
     sessionAffinityConfig: { clientIP: { timeoutSeconds: 60 } },
   });
-  t.same(textOf(tableOf([sticky], [slice({ '10.244.2.2': 'node-2' })])), [
+  t.strictSame(textOf(tableOf([sticky], [slice({ '10.244.2.2': 'node-2' })])), [
     'service-ips: 10.96.0.7 . tcp . 80 : goto service-#1-default/web/tcp/http',
     'affinity-#2: flags dynamic,timeout; timeout 60s;',
     `endpoint-#3-default/web/tcp/http__10.244.2.2/8080: ip saddr != @own-pods ${mark}`,
@@ -108,7 +108,7 @@ t.test(
   async (t) => {
     const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
     const nodePortService = service({ ports, type: 'NodePort' });
-    t.same(textOf(tableOf([nodePortService], [])), [
+    t.strictSame(textOf(tableOf([nodePortService], [])), [
       'no-endpoint-services: 10.96.0.7 . tcp . 80 : goto reject-chain',
       'no-endpoint-nodeports: tcp . 30080 : goto reject-chain',
     ]);
@@ -120,12 +120,12 @@ t.test(
     });
     const table = textOf(tableOf([local], [slice({ '10.244.2.2': 'node-2' })]));
     const [external = ''] = table.filter((line) => line.startsWith('service-nodeports'));
-    t.same(
+    t.strictSame(
       table.filter((line) => line.startsWith('no-endpoint')),
       ['no-endpoint-services: 10.96.0.7 . tcp . 80 : drop', 'no-endpoint-nodeports: tcp . 30080 : drop'],
     );
     t.match(external, /^service-nodeports: tcp \. 30080 : goto external-#1-/);
-    t.same(
+    t.strictSame(
       table
         .filter((line) => line.startsWith('external-'))
         .map((line) => line.replace(/^.*?: (.*) goto .*/, '$1')),
@@ -151,8 +151,8 @@ t.test('loadBalancerSourceRanges apply to the node itself, too', async (t) => {
     textOf(tableOf([balancer(ranges)], [slice({ '10.244.1.2': 'node-1' })]))
       .filter((line) => line.startsWith('firewall-#'))
       .map((line) => line.replace(/^.*?: /, ''));
-  t.same(firewall(['203.0.113.0/24']), ['ip saddr 203.0.113.0/24 return', 'drop']);
-  t.same(firewall(['192.0.2.0/24', '2001:db8::/32']), [
+  t.strictSame(firewall(['203.0.113.0/24']), ['ip saddr 203.0.113.0/24 return', 'drop']);
+  t.strictSame(firewall(['192.0.2.0/24', '2001:db8::/32']), [
     'ip saddr 192.0.2.0/24 return',
     'fib saddr type local return',
     'drop',
@@ -215,7 +215,7 @@ t.test('the rules for IPv6 are those for IPv4 with other addresses', async (t) =
     (text, [from, to]) => text.replaceAll(from, to),
     commandsFor('10.244.1.1', '10.244.1.0/24', '0.0.0.0'),
   );
-  t.same(
+  t.strictSame(
     commandsFor('fd00:1::1', 'fd00:1::/64', '::').split('\n'),
     expected.replace(/\bip ([sd]addr)/g, 'ip6 $1').split('\n'),
   );
@@ -232,8 +232,8 @@ t.test('the kernel does not translate loopback addresses', async (t) => {
     })
       .filter(isInKernel)
       .map(({ host }) => host);
-  t.same(hosts('10.64.1.2'), ['10.96.0.7', '10.64.1.1']);
-  t.same(hosts('127.0.0.1'), []);
+  t.strictSame(hosts('10.64.1.2'), ['10.96.0.7', '10.64.1.1']);
+  t.strictSame(hosts('127.0.0.1'), []);
 });
 
 t.test('text that is not an address does not get into the rules', async (t) => {
@@ -242,7 +242,7 @@ t.test('text that is not an address does not get into the rules', async (t) => {
     { status: { loadBalancer: { ingress: [{ ip: '10.97.0.1 }\nflush ruleset' }, { ip: 'pending' }] } } },
   );
   const { sets } = tableOf([balancer], [slice({ '10.244.1.2': 'node-1' })]);
-  t.same([...(sets.get('service-ips')?.elements.keys() ?? [])], ['10.96.0.7 . tcp . 80']);
+  t.strictSame([...(sets.get('service-ips')?.elements.keys() ?? [])], ['10.96.0.7 . tcp . 80']);
 });
 
 t.test('a new endpoint changes one element, and adds chains', async (t) => {
@@ -258,7 +258,7 @@ t.test('a new endpoint changes one element, and adds chains', async (t) => {
   ];
   const { apply, cleanUp } = tableChange('ip kube-proxy', old, next);
   const commands = apply.split('\n').map((line) => line.replace(/ ip kube-proxy|-[0-9a-f]{16}/g, ''));
-  t.same(
+  t.strictSame(
     commands.map((line) =>
       line.replace(/default\/web\/tcp\/http/g, 'web').replace(/^(add rule \S+).*/, '$1'),
     ),
@@ -294,7 +294,7 @@ t.test('UDP flows to removed endpoints are found', async (t) => {
     '',
   ];
   const listeners = listenersOf([dns], [slice({ '10.244.1.2': 'node-1' }, 5353, 'UDP')]);
-  t.same(staleFlows(entries.join('\n'), listeners), [
+  t.strictSame(staleFlows(entries.join('\n'), listeners), [
     { host: '10.96.0.7', port: 53, endpoint: '10.244.1.3' },
     { host: '10.96.0.7', port: 53, endpoint: '10.96.0.7' },
     { host: '192.0.2.1', port: 30_053, endpoint: '10.244.1.3' },

@@ -100,8 +100,8 @@ t.test('each UDP client keeps its backend, and gets its own responses', async (t
   const { port, serve, proxy } = await startProxy(t);
   await serve(backends);
   const [first, second] = [await connectClient(t, port), await connectClient(t, port)];
-  t.same(await Promise.all([first('1'), second('2')]), ['a:1', 'b:2']);
-  t.same(await Promise.all([first('3'), second('4')]), ['a:3', 'b:4']);
+  t.strictSame(await Promise.all([first('1'), second('2')]), ['a:1', 'b:2']);
+  t.strictSame(await Promise.all([first('3'), second('4')]), ['a:3', 'b:4']);
   t.equal(proxy.flows(), 2);
   const large = 'x'.repeat(60_000);
   t.equal(await first(large), `a:${large}`, 'a datagram may be as long as UDP allows');
@@ -131,7 +131,7 @@ t.test('a removed endpoint gets no further datagrams', async (t) => {
   t.equal(await request('1'), 'a:1');
   await serve([b]);
   t.equal(await request('2'), 'b:2');
-  t.same(a.received, ['1']);
+  t.strictSame(a.received, ['1']);
   await serve([]);
   t.equal(await request('3'), 'ECONNREFUSED', 'a Service without endpoints refuses datagrams');
   await serve([b]);
@@ -157,7 +157,7 @@ t.test('unanswered datagrams are resent to another endpoint when their endpoint 
   while (responses.length < 1) await world.timers.sleep(1);
   await serve([b]);
   while (responses.length < 2) await world.timers.sleep(10);
-  t.same(responses, ['silent:A', 'b:AAAA']);
+  t.strictSame(responses, ['silent:A', 'b:AAAA']);
 });
 
 t.test('the number of UDP flows is limited: the flow that was idle longest is closed', async (t) => {

@@ -127,5 +127,5 @@ t.test('a new pause process increments the attempt of its sandbox', async (t) =>
   const first = await inventory.saveSandbox({ ...sandbox, pause: { pid: 7, startToken: 'a' } });
   const same = await inventory.saveSandbox(first);
   const next = await inventory.saveSandbox({ ...same, pause: { pid: 7, startToken: 'b' } });
-  t.same([first.attempt, same.attempt, next.attempt], [1, 1, 2]);
+  t.strictSame([first.attempt, same.attempt, next.attempt], [1, 1, 2]);
 });

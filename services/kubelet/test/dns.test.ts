@@ -55,7 +55,7 @@ t.test('entries beyond the limits of resolvers are omitted, with a warning', asy
     cluster,
     hostResolvConf,
   );
-  t.same(dnsConfig.servers, ['10.96.0.10', '1.1.1.1', '2.2.2.2']);
+  t.strictSame(dnsConfig.servers, ['10.96.0.10', '1.1.1.1', '2.2.2.2']);
   t.ok(dnsConfig.searches.join(' ').length <= 2_048 && dnsConfig.searches.length <= 32);
   t.match(warnings, [/^Nameserver limits were exceeded/, /^Search Line limits were exceeded/]);
 });

@@ -35,11 +35,11 @@ function candidate(
 }
 
 t.test('thresholds are parsed, and invalid ones refused', async (t) => {
-  t.same(parseThresholds('memory.available<100Mi,nodefs.available<1Gi'), [
+  t.strictSame(parseThresholds('memory.available<100Mi,nodefs.available<1Gi'), [
     { signal: 'memory.available', bytes: 100 * mebi, text: '100Mi' },
     { signal: 'nodefs.available', bytes: 1024 * mebi, text: '1Gi' },
   ]);
-  t.same(parseThresholds(''), []);
+  t.strictSame(parseThresholds(''), []);
   for (const text of ['memory<1', 'memory.available', 'memory.available<10%', 'memory.available<x'])
     t.throws(() => parseThresholds(text), Error, text);
 });
@@ -53,7 +53,7 @@ t.test('eviction order: usage above the request, then priority, then the differe
     candidate('critical', 900, { priority: 2_000_000_000 }),
     candidate('static', 900, { isStatic: true }),
   ];
-  t.same(
+  t.strictSame(
     rankForMemory(all).map(({ pod }) => pod.metadata.name),
     ['far-above', 'little-above', 'important', 'within'],
   );
@@ -87,9 +87,9 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
   });
   manager.start();
   await simulation.run({ untilMs: 15_000 });
-  t.same(evicted, ['b']);
+  t.strictSame(evicted, ['b']);
   await simulation.run({ untilMs: 60_000 });
-  t.same(evicted, ['b', 'c']);
+  t.strictSame(evicted, ['b', 'c']);
   manager.stop();
 });
 

@@ -58,9 +58,9 @@ t.test('a pod with hostUsers: false is hidden from version 0.3.0, which would ru
     await inventory.loadFromDisk({ container: async () => undefined });
     return inventory.sandboxes().map(({ id }) => id);
   };
-  t.same(await loadSandboxIds(), [uid], 'the record of version 0.4.0 is read');
+  t.strictSame(await loadSandboxIds(), [uid], 'the record of version 0.4.0 is read');
   t.notOk(existsSync(`${dataDirectory}/pods/${uid}/sandbox.json`));
-  t.same(await loadSandboxIds(), [uid]);
+  t.strictSame(await loadSandboxIds(), [uid]);
   copyTo(dataDirectory, (text) =>
     text.replace('"userns":"NODE"', '"userns":"POD"').replace('127.90.1.2', '127.90.1.9'),
   );

@@ -32,8 +32,8 @@ t.test('a gRPC probe calls the health service, and closes its connection', async
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
   const probe = (service: string, ms = 10_000) => grpcProbe({ host: '127.0.0.1', port, service }, ms);
-  t.same(await probe(''), { ok: true, output: '' });
-  t.same(await probe('db'), { ok: false, output: 'service unhealthy (responded with "NOT_SERVING")' });
+  t.strictSame(await probe(''), { ok: true, output: '' });
+  t.strictSame(await probe('db'), { ok: false, output: 'service unhealthy (responded with "NOT_SERVING")' });
   t.match(await probe('unknown'), { ok: false, output: /"UNKNOWN"/ });
   t.match(await probe('cut'), { ok: false, output: /health rpc probe failed/ });
   t.match(await probe('long'), { ok: false, output: /more than 4096 bytes/ });

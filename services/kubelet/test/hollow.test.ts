@@ -123,7 +123,7 @@ t.test('the timing wheel runs due tasks in order and once, and has no timer when
   wheel.schedule(250, recordRun('a'));
   wheel.schedule(500, recordRun('cancelled')).cancel();
   await simulation.run({ untilMs: 5_000 });
-  t.same(ran, ['a@300', 'b@1000']);
+  t.strictSame(ran, ['a@300', 'b@1000']);
   const { events } = simulation;
   await simulation.run({ untilMs: 100_000 });
   t.equal(simulation.events, events, 'an empty wheel sets no timer');
@@ -347,7 +347,7 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
   const second = startFleet(2, { on: first });
   second.add('new');
   await second.pass(5_000);
-  t.same(second.pod('web')?.status, before);
+  t.strictSame(second.pod('web')?.status, before);
   t.not(second.pod('new')?.status?.podIP, before?.podIP, 'a taken address is not given again');
   await second.pass(35_000);
   t.equal(mainStatus(second.pod('ends'))?.restartCount, 0);
@@ -394,11 +394,11 @@ t.test('a bounded transport limits concurrent calls, in order, also after failur
   );
   const nextTick = () => new Promise((resolve) => setImmediate(resolve));
   await nextTick();
-  t.same(started, ['a', 'b']);
+  t.strictSame(started, ['a', 'b']);
   failing = true;
   resolvers[0]?.();
   await nextTick();
-  t.same(started, ['a', 'b', 'c']);
+  t.strictSame(started, ['a', 'b', 'c']);
   failing = false;
   for (let index = 1; index < 4; index += 1) {
     resolvers[index]?.();
@@ -406,5 +406,5 @@ t.test('a bounded transport limits concurrent calls, in order, also after failur
   }
   t.equal(await calls[0], 'failed');
   await Promise.all(calls);
-  t.same(started, ['a', 'b', 'c', 'd']);
+  t.strictSame(started, ['a', 'b', 'c', 'd']);
 });

@@ -64,8 +64,8 @@ t.test('pods without storage limits are not measured; critical pods are not evic
   manager.start();
   await simulation.run({ untilMs: 15_000 });
   manager.stop();
-  t.same(measured, ['greedy']);
-  t.same(evicted, ['greedy']);
+  t.strictSame(measured, ['greedy']);
+  t.strictSame(evicted, ['greedy']);
 });
 
 t.test('the disk usage is that of all files, at any depth', async (t) => {

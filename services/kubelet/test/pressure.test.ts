@@ -9,7 +9,7 @@ t.test("a node that is short of memory and PIDs reports the reasons of Kubernete
     use: { availableMemoryBytes: 1, processes: 100, processesMax: 100 },
     thresholds: parseThresholds('memory.available<1Mi'),
   });
-  t.same(
+  t.strictSame(
     found.map(({ status, reason }) => `${status} ${reason}`),
     ['True KubeletHasInsufficientMemory', 'False KubeletHasNoDiskPressure', 'True KubeletHasInsufficientPID'],
   );

@@ -32,7 +32,7 @@ t.test('addresses are taken from the CIDR, except those at its boundaries and th
 
 t.test('a path below a mount is mapped to its host directory', async (t) => {
   const mounts = [{ containerPath: '/srv', hostPath: '/v/a' }];
-  t.same(
+  t.strictSame(
     ['/srv', '/srv/x', '/srvx'].map((text) => hostPathOf(text, mounts)),
     ['/v/a', '/v/a/x', '/srvx'],
   );

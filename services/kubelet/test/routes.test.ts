@@ -45,7 +45,7 @@ t.test('a refused or lost route is set again; a node has routes only to other no
   routes.start();
   await eventually('the route is set', () => commands.length >= 3);
   await world.timers.sleep(100);
-  t.same(commands, Array(3).fill('route replace 10.244.2.0/24 via 10.0.0.2'));
+  t.strictSame(commands, Array(3).fill('route replace 10.244.2.0/24 via 10.0.0.2'));
   table = '';
   await eventually('the route is set again', () => commands.length > 3);
   t.equal(commands[3], commands[0]);

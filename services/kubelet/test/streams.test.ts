@@ -118,7 +118,7 @@ t.test('exec runs in the container, with its environment', async (t) => {
     execRequest('box', ['sh', '-c', 'echo $COLOUR $POD_IP; echo bad >&2; exit 7']),
   );
   await failing.served;
-  t.same(failing.caller.sent[0]?.head, { code: 101 });
+  t.strictSame(failing.caller.sent[0]?.head, { code: 101 });
   t.match(failing.caller.receivedText(channels.stdout), /^green 127\.64\.77\.\d+\n$/);
   t.equal(failing.caller.receivedText(channels.stderr), 'bad\n');
   t.match(JSON.parse(failing.caller.receivedText(channels.error)), {
@@ -321,14 +321,14 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
 
 t.test('names in a tar archive are those in the container', (t) => {
   const mounts = [{ containerPath: '/data', hostPath: '/node/v.1/x' }];
-  t.same(execArgv(['tar', 'cf', '-', '/data/a'], mounts), [
+  t.strictSame(execArgv(['tar', 'cf', '-', '/data/a'], mounts), [
     'tar',
     'cf',
     '-',
     '/node/v.1/x/a',
     '--transform=flags=r;s|^/\\?node/v\\.1/x|data|',
   ]);
-  t.same(execArgv(['tar', 'xf', '-', '-C', '/data'], mounts), ['tar', 'xf', '-', '-C', '/node/v.1/x']);
-  t.same(execArgv(['echo', 'c', '/other'], mounts), ['echo', 'c', '/other']);
+  t.strictSame(execArgv(['tar', 'xf', '-', '-C', '/data'], mounts), ['tar', 'xf', '-', '-C', '/node/v.1/x']);
+  t.strictSame(execArgv(['echo', 'c', '/other'], mounts), ['echo', 'c', '/other']);
   t.end();
 });

@@ -102,7 +102,11 @@ t.test('the usage of pods and of the node is computed from two samples', async (
   t.has(node.values, { cpu: 1, memory: 370, received: 200, restarts: 2, pods: 3 });
   t.has(node.values, { cpuUnrequested: 2.5, memoryUnrequested: 3_000, cpuUnused: 3, memoryUnused: 3_630 });
   const first = ratesOf({ ...input, before: undefined }).node.values;
-  t.same([first.cpu, first.received, first.restarts], [undefined, undefined, 0], 'no spike after a start');
+  t.strictSame(
+    [first.cpu, first.received, first.restarts],
+    [undefined, undefined, 0],
+    'no spike after a start',
+  );
 });
 
 t.test('the workload of a pod is its Deployment, or else its controller', async (t) => {
@@ -111,7 +115,7 @@ t.test('the workload of a pod is its Deployment, or else its controller', async 
     const metadata = { name: 'pod', labels: { 'pod-template-hash': '5d7' }, ownerReferences };
     return workloadOf({ ...shellPod('pod', ''), metadata });
   };
-  t.same(
+  t.strictSame(
     [
       workloadFor('ReplicaSet', 'web-5d7'),
       workloadFor('ReplicaSet', 'bare'),
@@ -171,15 +175,18 @@ t.test('cgroup and network counters are parsed with the right units', async (t) 
     rssBytes: 4_096,
     cacheBytes: 8_192,
   });
-  t.same([details.usageBytes, details.maxUsageBytes], [12_288, undefined]);
+  t.strictSame([details.usageBytes, details.maxUsageBytes], [12_288, undefined]);
   const lines = ['    lo: 9 9 0 0 0 0 0 0 9 9 0 0 0 0 0 0', '  sit0: 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0'];
-  t.same(parseInterfaces([...lines, '  eth0:12345678  2 3 4 0 0 0 0   5 6 7 8 0 0 0 0', ''].join('\n')), [
-    {
-      name: 'eth0',
-      received: { bytes: 12_345_678, packets: 2, errors: 3, dropped: 4 },
-      sent: { bytes: 5, packets: 6, errors: 7, dropped: 8 },
-    },
-  ]);
+  t.strictSame(
+    parseInterfaces([...lines, '  eth0:12345678  2 3 4 0 0 0 0   5 6 7 8 0 0 0 0', ''].join('\n')),
+    [
+      {
+        name: 'eth0',
+        received: { bytes: 12_345_678, packets: 2, errors: 3, dropped: 4 },
+        sent: { bytes: 5, packets: 6, errors: 7, dropped: 8 },
+      },
+    ],
+  );
 });
 
 t.test("labels have only the escapes of Prometheus' format", async (t) => {

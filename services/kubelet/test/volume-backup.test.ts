@@ -48,21 +48,21 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   const root = t.testdir({ a: { volumes: { v: {} } }, b: { volumes: { v: { later: 'x' } } }, c: {} });
   writeSampleTree(`${root}/a/${volume}`);
   const { entries, gaps } = await read(`${root}/a`);
-  t.same(gaps, []);
+  t.strictSame(gaps, []);
   const target = foldersIn(`${root}/b`);
   t.equal(await target.stage(volume, Readable.from([entries])), 0);
-  t.same(fs.readdirSync(`${root}/b/${volume}`), ['later'], 'staging changes nothing');
+  t.strictSame(fs.readdirSync(`${root}/b/${volume}`), ['later'], 'staging changes nothing');
   await target.install(volume);
-  t.same(fs.readdirSync(`${root}/b/volumes`), ['v']);
+  t.strictSame(fs.readdirSync(`${root}/b/volumes`), ['v']);
   execFileSync('tar', ['-xpf', '-', '--numeric-owner', '-C', `${root}/c`], { input: entries });
   const content = (copy: string) => fs.readFileSync(`${root}/${copy}/${volume}/second name`);
   for (const copy of ['b', 'c']) {
-    t.same(listing(`${root}/${copy}/${volume}`), listing(`${root}/a/${volume}`));
+    t.strictSame(listing(`${root}/${copy}/${volume}`), listing(`${root}/a/${volume}`));
     t.ok(content(copy).equals(content('a')));
   }
   await t.rejects(target.install(volume), { code: 'ENOENT' }, 'nothing is staged');
   t.ok(fs.existsSync(`${root}/b/${volume}/second name`));
-  t.same(await read(`${root}/unused`), { entries: Buffer.of(), gaps: [] });
+  t.strictSame(await read(`${root}/unused`), { entries: Buffer.of(), gaps: [] });
   t.match((await read(`${root}/unused`, undefined, root)).gaps, [/outside the cluster's directories/]);
   execFileSync('rm', ['-rf', `${root}/a`, `${root}/b`, `${root}/c`]);
 });
@@ -103,7 +103,7 @@ t.test(
     for (let seed = 1; seed <= Number(process.env.KUBELAB_BACKUP_SEEDS ?? 3); seed += 1) {
       writeRandomTree(`${root}/a/${volume}`, seed);
       const { entries, gaps } = await read(`${root}/a`);
-      t.same(
+      t.strictSame(
         [gaps, entries.length < 4 * 2 ** 20],
         [[], true],
         `seed ${seed} is whole, and has no holes stored`,
@@ -116,7 +116,7 @@ t.test(
       await foldersIn(`${root}/b`).install(volume);
       execFileSync('tar', ['-xpf', '-', '-C', root], { input: entries });
       for (const copy of [`${root}/b/${volume}`, `${root}/${volume}`]) {
-        t.same(listing(copy), listing(`${root}/a/${volume}`));
+        t.strictSame(listing(copy), listing(`${root}/a/${volume}`));
         execFileSync('diff', ['-r', '--no-dereference', copy, `${root}/a/${volume}`]);
       }
       fs.rmSync(root, { recursive: true });
@@ -142,7 +142,7 @@ t.test('files that change during a backup are reported, and the rest can be rest
     t.match(gaps, [gap]);
     await foldersIn(root).stage(volume, Readable.from([entries]));
     await t.rejects(foldersIn(root).stage(volume, Readable.from([entries.subarray(0, 700)])));
-    t.same(fs.readdirSync(`${root}/volumes`), ['v'], 'a failure leaves nothing staged');
+    t.strictSame(fs.readdirSync(`${root}/volumes`), ['v'], 'a failure leaves nothing staged');
   }
 });
 
@@ -177,7 +177,7 @@ t.test('no entry leaves its volume', async (t) => {
   await foldersIn(root).stage(volume, Readable.from([...twice, entry(`${volume}/out/new`, 'file')]));
   t.ok(fs.lstatSync(`${root}/volumes/.staged-v/f`).isFile(), 'a later entry replaces a link');
   await t.rejects(foldersIn(root).stage('volumes/..', Readable.from([top])), /names no volume/);
-  t.same(listing(`${root}/outside`), before);
+  t.strictSame(listing(`${root}/outside`), before);
 });
 
 t.test('only administrators may access volume data', async (t) => {

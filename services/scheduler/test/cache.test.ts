@@ -18,16 +18,16 @@ t.test('an assumed pod uses its resources until it is observed, forgotten or exp
   t.equal(used(), 0);
 
   cache.assume(info('x', withRequests('1')), 'a');
-  t.same(cache.expire(1e9), [], 'a pod does not expire while its binding is in progress');
+  t.strictSame(cache.expire(1e9), [], 'a pod does not expire while its binding is in progress');
   cache.finishBinding(info('x'), 0);
-  t.same(cache.expire(29_999), []);
+  t.strictSame(cache.expire(29_999), []);
   t.equal(cache.expire(30_000).length, 1);
   t.equal(used(), 0);
 
   cache.assume(info('x', withRequests('1')), 'a');
   cache.finishBinding(info('x'), 0);
   cache.putPod(info('x', { on: 'a', ...withRequests('1') }), 'a');
-  t.same(cache.expire(1e9), [], 'an observed pod does not expire');
+  t.strictSame(cache.expire(1e9), [], 'an observed pod does not expire');
   cache.forget(info('x'));
   t.equal(used(), 1_000, 'an observed pod is not forgotten');
   cache.removePod('default/x');
@@ -46,7 +46,7 @@ t.test('a binding that fails late does not affect a later pod of the same name',
   cache.forget(first);
   cache.finishBinding(first, 0);
   t.equal(cache.node('a')?.milliCpu, 2_000);
-  t.same(cache.expire(1e9), []);
+  t.strictSame(cache.expire(1e9), []);
 });
 
 t.test('a pod counts on its observed node, not on the assumed one', async (t) => {
@@ -54,7 +54,7 @@ t.test('a pod counts on its observed node, not on the assumed one', async (t) =>
   for (const name of ['a', 'b']) cache.putNode(node(name));
   cache.assume(info('x', withRequests('1')), 'a');
   cache.putPod(info('x', { on: 'b', ...withRequests('1') }), 'b');
-  t.same([cache.node('a')?.milliCpu, cache.node('b')?.milliCpu], [0, 1_000]);
+  t.strictSame([cache.node('a')?.milliCpu, cache.node('b')?.milliCpu], [0, 1_000]);
 });
 
 t.test('pods of a node that is added later count from then on', async (t) => {
@@ -95,7 +95,7 @@ t.test('the order of nodes alternates between zones', async (t) => {
   ] as const)
     cache.putNode(node(name, { labels: { [zone]: zoneName } }));
   snapshot.update(cache);
-  t.same(
+  t.strictSame(
     snapshot.nodes.map(({ name }) => name),
     ['a1', 'b1', 'c1', 'a2', 'a3'],
   );
@@ -119,15 +119,15 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
   };
   put('a1', 'a');
   put('b1', 'b');
-  t.same(counts(), { a: 0, b: 0 });
+  t.strictSame(counts(), { a: 0, b: 0 });
   cache.putPod(info('x', { on: 'a1' }), 'a1');
-  t.same(counts(), { a: 1, b: 0 });
+  t.strictSame(counts(), { a: 1, b: 0 });
   put('a1', 'c');
-  t.same(counts(), { b: 0, c: 1 });
+  t.strictSame(counts(), { b: 0, c: 1 });
   put('b1', 'b', { unschedulable: true });
-  t.same(counts(), { c: 1 });
+  t.strictSame(counts(), { c: 1 });
   cache.removeNode('a1');
-  t.same(counts(), {});
+  t.strictSame(counts(), {});
 });
 
 t.test('counts that missed too many changes are computed again, with the same result', async (t) => {
@@ -184,12 +184,12 @@ t.test(
     snapshot.update(cache);
     const antiAffinityDomains = () =>
       [...snapshot.terms.held.requiredAnti.values()].map(({ domains }) => [...domains]);
-    t.same(antiAffinityDomains(), [[['a', 2]]]);
+    t.strictSame(antiAffinityDomains(), [[['a', 2]]]);
     cache.putNode(node('a', { labels: { [zone]: 'b' } }));
     snapshot.update(cache);
-    t.same(antiAffinityDomains(), [[['b', 2]]]);
+    t.strictSame(antiAffinityDomains(), [[['b', 2]]]);
     for (const name of ['x', 'y']) cache.removePod(`default/${name}`);
     snapshot.update(cache);
-    t.same(antiAffinityDomains(), []);
+    t.strictSame(antiAffinityDomains(), []);
   },
 );

@@ -16,9 +16,9 @@ t.test('the default profile runs all plugins in the order of Kubernetes', async 
   const names = Object.fromEntries(
     Object.entries(plugins).map(([point, all]) => [point, all.map(({ name }) => name)]),
   );
-  t.same(names.preEnqueue, ['SchedulingGates', 'DynamicResources', 'DefaultPreemption']);
-  t.same(names.queueSort, ['PrioritySort']);
-  t.same(names.filter, [
+  t.strictSame(names.preEnqueue, ['SchedulingGates', 'DynamicResources', 'DefaultPreemption']);
+  t.strictSame(names.queueSort, ['PrioritySort']);
+  t.strictSame(names.filter, [
     'NodeUnschedulable',
     'NodeName',
     'TaintToleration',
@@ -34,7 +34,7 @@ t.test('the default profile runs all plugins in the order of Kubernetes', async 
     'DynamicResources',
     'NodeDeclaredFeatures',
   ]);
-  t.same(names.score, [
+  t.strictSame(names.score, [
     'TaintToleration',
     'NodeAffinity',
     'NodeResourcesFit',
@@ -43,7 +43,7 @@ t.test('the default profile runs all plugins in the order of Kubernetes', async 
     'NodeResourcesBalancedAllocation',
     'ImageLocality',
   ]);
-  t.same(
+  t.strictSame(
     [names.postFilter, names.bind, names.reserve],
     [['DynamicResources', 'DefaultPreemption'], ['DefaultBinder'], ['VolumeBinding', 'DynamicResources']],
   );
@@ -58,19 +58,19 @@ t.test('plugins can be disabled and weighted at one extension point or at all of
     }
   }`);
   t.notOk(plugins.filter.some(({ name }) => name === 'InterPodAffinity' || name === 'NodePorts'));
-  t.same(
+  t.strictSame(
     plugins.score.map(({ name }) => name),
     ['NodeResourcesFit'],
   );
-  t.same([weights.get('NodeResourcesFit'), weights.get('NodeAffinity')], [5, 7]);
+  t.strictSame([weights.get('NodeResourcesFit'), weights.get('NodeAffinity')], [5, 7]);
 });
 
 t.test('several profiles, sampling and backoff', async (t) => {
   const configuration = parseConfiguration(
     `${head}percentageOfNodesToScore: 30\npodInitialBackoffSeconds: 2\npodMaxBackoffSeconds: 20\nprofiles: [{}, { schedulerName: packer, percentageOfNodesToScore: 50 }]`,
   );
-  t.same([configuration.backoffInitialMs, configuration.backoffMaxMs], [2_000, 20_000]);
-  t.same(
+  t.strictSame([configuration.backoffInitialMs, configuration.backoffMaxMs], [2_000, 20_000]);
+  t.strictSame(
     configuration.profiles.map(({ schedulerName, percentageOfNodesToScore }) => [
       schedulerName,
       percentageOfNodesToScore,

@@ -262,6 +262,6 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, wanted, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.same(scoresOf(cluster({ nodes, ...shape }).decide(wanted), 'InterPodAffinity'), want),
+    t.strictSame(scoresOf(cluster({ nodes, ...shape }).decide(wanted), 'InterPodAffinity'), want),
   );
 }

@@ -260,7 +260,10 @@ for (const {
     if (decision.kind !== 'unfit') return;
     t.equal(decision.nominatedNode === '' ? undefined : decision.nominatedNode, expectedNode);
     await new Promise((resolve) => setImmediate(resolve));
-    t.same(testCluster.preempted.sort(), victims.map((name) => `${name} for high on ${expectedNode}`).sort());
+    t.strictSame(
+      testCluster.preempted.sort(),
+      victims.map((name) => `${name} for high on ${expectedNode}`).sort(),
+    );
     if (message !== undefined) t.equal(decision.message, message);
   });
 }
@@ -277,7 +280,7 @@ t.test('while its victims terminate, a pod preempts no others', async (t) => {
   t.match(decision, {
     message: /preemption: not eligible due to a terminating pod on the nominated node\.$/,
   });
-  t.same(preempted, []);
+  t.strictSame(preempted, []);
 });
 
 t.test('resources for a nominated pod are not given to pods with a lower priority', async (t) => {
@@ -298,7 +301,7 @@ t.test('resources for a nominated pod are not given to pods with a lower priorit
 t.test('a what-if request does not preempt pods', async (t) => {
   const { decide, preempted } = cluster({ nodes: [a], pods: [lowPriorityPod('x', 'a')] });
   t.match(decide(highPriorityPod(), { dryRun: true }), { kind: 'unfit', nominatedNode: undefined });
-  t.same(preempted, []);
+  t.strictSame(preempted, []);
 });
 
 t.test('a scheduling cycle that simulated preemption leaves the counts unchanged', async (t) => {

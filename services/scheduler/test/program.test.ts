@@ -15,11 +15,11 @@ t.test('kube-scheduler gets a copy of its configuration that names the kubeconfi
     await world.disk.makeDirectory('/etc');
     await world.disk.writeFileAtomic('/etc/mine.yaml', 'clientConnection: { qps: 5 }');
     await world.disk.writeFileAtomic('/etc/cluster.yaml', 'profiles: []');
-    t.same((await withConfigCopy(world, program('--v=2'), '')).args, ['--v=2']);
+    t.strictSame((await withConfigCopy(world, program('--v=2'), '')).args, ['--v=2']);
     const [copy, kubeconfig] = ['--config=/own/configuration.json', '/own/kubeconfig'];
-    t.same(await copyOf([], '/etc/cluster.yaml'), [[copy], { kubeconfig }]);
+    t.strictSame(await copyOf([], '/etc/cluster.yaml'), [[copy], { kubeconfig }]);
     for (const args of [['--config', '/etc/mine.yaml'], ['--config=/etc/mine.yaml']])
-      t.same(await copyOf([...args, '--v=2'], '/etc/cluster.yaml'), [
+      t.strictSame(await copyOf([...args, '--v=2'], '/etc/cluster.yaml'), [
         ['--v=2', copy],
         { qps: 5, kubeconfig },
       ]);

@@ -49,7 +49,7 @@ t.test('pods are sorted by priority, then by age', async (t) => {
   add(pod('b', { priority: 10 }));
   add(pod('c', { priority: 10 }));
   const names = [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name);
-  t.same(names, ['b', 'c', 'a']);
+  t.strictSame(names, ['b', 'c', 'a']);
   t.equal(queue.tryTake(), undefined);
 });
 
@@ -59,7 +59,7 @@ t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
   let nowMs = 0;
   for (const backoffMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
     refuse();
-    t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
+    t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
     await advanceTo(nowMs + backoffMs - 1);
     t.equal(queue.sizes.active, 0, `not before ${backoffMs} ms`);
     nowMs += backoffMs;
@@ -73,12 +73,12 @@ t.test('after an event, a pod waits for the rest of its backoff, if there is any
   add(pod('p'));
   rejectNext('NodeResourcesFit');
   queue.event(podDeleted);
-  t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
+  t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
   await advanceTo(1_000);
   rejectNext('NodeResourcesFit');
   await advanceTo(5_000);
   queue.event(podDeleted);
-  t.same(queue.sizes, { active: 1, backoff: 0, unschedulable: 0, gated: 0 });
+  t.strictSame(queue.sizes, { active: 1, backoff: 0, unschedulable: 0, gated: 0 });
 });
 
 t.test('a backoff ends early if no pod is active, except after an error', async (t) => {
@@ -89,7 +89,7 @@ t.test('a backoff ends early if no pod is active, except after an error', async 
   rejectNext('NodeResourcesFit');
   queue.event(podDeleted);
   add(pod('new'));
-  t.same(
+  t.strictSame(
     [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name),
     ['new', 'refused', undefined],
   );
@@ -112,7 +112,7 @@ t.test('events that arrive while a pod is being scheduled are not missed', async
   if (queued === undefined) throw new Error('nothing to take');
   queue.event(podDeleted);
   queue.unschedulable(queued, queued.info, new Set(['NodeResourcesFit']));
-  t.same(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
+  t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
 });
 
 t.test('a pod that is deleted while it is scheduled is not added again', async (t) => {
@@ -122,7 +122,7 @@ t.test('a pod that is deleted while it is scheduled is not added again', async (
   if (queued === undefined) throw new Error('nothing to take');
   queue.remove('default/p');
   queue.unschedulable(queued, queued.info, new Set());
-  t.same(queue.sizes, { active: 0, backoff: 0, unschedulable: 0, gated: 0 });
+  t.strictSame(queue.sizes, { active: 0, backoff: 0, unschedulable: 0, gated: 0 });
 });
 
 t.test('finishing the attempt for a deleted pod does not affect a later pod of that name', async (t) => {
@@ -137,14 +137,14 @@ t.test('finishing the attempt for a deleted pod does not affect a later pod of t
   queue.done(first.info);
   queue.unschedulable(first, first.info, new Set());
   queue.unschedulable(second, second.info, new Set(['NodeResourcesFit']));
-  t.same(queue.sizes, { active: 0, backoff: 0, unschedulable: 1, gated: 0 });
+  t.strictSame(queue.sizes, { active: 0, backoff: 0, unschedulable: 1, gated: 0 });
 });
 
 t.test('a pod is scheduled after its last gate was removed', async (t) => {
   const { queue, add, gated } = setUp();
   const before = pod('p', { schedulingGates: [{ name: 'g' }] });
   add(before);
-  t.same(gated, ['default/p']);
+  t.strictSame(gated, ['default/p']);
   t.equal(queue.tryTake(), undefined);
   queue.event(podDeleted);
   t.equal(queue.tryTake(), undefined);
@@ -428,5 +428,5 @@ t.test('the heap returns the smallest item, equal ones in order, and can remove 
   t.equal(heap.remove('e'), 0);
   heap.put('a', 0);
   t.equal(heap.remove('nobody'), undefined);
-  t.same([heap.take(), heap.take(), heap.take(), heap.take(), heap.take()], [0, 1, 1, 2, undefined]);
+  t.strictSame([heap.take(), heap.take(), heap.take(), heap.take(), heap.take()], [0, 1, 1, 2, undefined]);
 });

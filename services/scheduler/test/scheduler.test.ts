@@ -56,7 +56,7 @@ t.test('pods are spread over nodes, with an event for each', async (t) => {
   for (const name of ['a', 'b']) api.put('nodes', node(name));
   for (const name of ['p', 'q']) put(pod(name, withRequests('1', '1Gi')));
   await run(1_000);
-  t.same([nodeOf('p'), nodeOf('q')].sort(), ['a', 'b']);
+  t.strictSame([nodeOf('p'), nodeOf('q')].sort(), ['a', 'b']);
   t.match(
     api.events.find(({ name }) => name === 'p'),
     { reason: 'Scheduled', message: `Successfully assigned default/p to ${nodeOf('p')}` },
@@ -97,7 +97,7 @@ t.test('a burst of pods never exceeds the capacity of a node, although the watch
     const nodeName = on(name);
     if (nodeName !== undefined) used.set(nodeName, (used.get(nodeName) ?? 0) + 1);
   }
-  t.same([...used.values()], [4, 4, 4]);
+  t.strictSame([...used.values()], [4, 4, 4]);
 });
 
 t.test('a refused binding releases the reserved resources, and is tried again', async (t) => {
@@ -228,8 +228,8 @@ t.test('pods that arrive together get different devices, also after a failed wri
   api.refuse = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
   for (const name of names) put(pod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
   await advance(5_000);
-  t.same(names.map(on), [undefined, 'a', 'a']);
-  t.same(
+  t.strictSame(names.map(on), [undefined, 'a', 'a']);
+  t.strictSame(
     JSON.stringify(api.list('resourceclaims'))
       .match(/(?<="device":")\w/g)
       ?.sort(),
@@ -280,7 +280,7 @@ t.test('decisions are stored; a what-if request changes nothing', async (t) => {
   t.match(scheduler.whatIf(pod('q', withRequests('1'))), { outcome: 'scheduled', node: 'a' });
   await advance(500);
   t.equal(api.writes.length, before);
-  t.same(scheduler.decisions('default/q'), []);
+  t.strictSame(scheduler.decisions('default/q'), []);
 });
 
 t.test('the decision that placed a pod goes to the journal, and not into the pod', async (t) => {
@@ -323,7 +323,7 @@ t.test('the annotation of an earlier release still explains its pod', async (t) 
   t.match(scheduler.decisions('default/p'), [
     { node: 'a', scores: [{ plugins: [{ score: 100, weight: 3 }] }] },
   ]);
-  t.same(scheduler.decisions('default/none'), []);
+  t.strictSame(scheduler.decisions('default/none'), []);
   for (const text of [
     undefined,
     '',
@@ -379,7 +379,7 @@ t.test('a pod waits until its ResourceClaim exists and is allocated, then follow
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   put(pod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));
   await advance(1_000);
-  t.same([nodeOf('p'), condition('p')], [undefined, undefined]);
+  t.strictSame([nodeOf('p'), condition('p')], [undefined, undefined]);
   const claim = {
     apiVersion: 'resource.k8s.io/v1',
     kind: 'ResourceClaim',

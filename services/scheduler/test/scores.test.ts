@@ -198,7 +198,7 @@ const cases: readonly Case[] = [
 
 for (const { title, plugin, wanted, want, ...shape } of cases) {
   t.test(`${plugin}: ${title}`, async (t) => {
-    t.same(scoresOf(cluster(shape).decide(wanted), plugin), want);
+    t.strictSame(scoresOf(cluster(shape).decide(wanted), plugin), want);
   });
 }
 
@@ -213,7 +213,7 @@ t.test('weights are those of Kubernetes', async (t) => {
     balanced,
     'ImageLocality',
   ];
-  t.same(
+  t.strictSame(
     names.map((name) => weights.get(name)),
     [3, 2, 1, 2, 2, 1, 1],
   );

@@ -290,6 +290,6 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
 
 for (const { title, wanted, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.same(scoresOf(cluster({ nodes, ...shape }).decide(wanted), 'PodTopologySpread'), want),
+    t.strictSame(scoresOf(cluster({ nodes, ...shape }).decide(wanted), 'PodTopologySpread'), want),
   );
 }

@@ -300,5 +300,5 @@ t.test('a pod is bound after its PVCs', async (t) => {
   const info = createPodInfo(podWithPvcs('data'));
   plugin?.reserve?.(info, nodeInfo);
   t.equal(await plugin?.preBind?.(info, 'a'), undefined);
-  t.same(selections, ['data on a']);
+  t.strictSame(selections, ['data on a']);
 });

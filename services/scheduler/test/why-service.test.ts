@@ -71,7 +71,7 @@ t.test('decisions are found by name; a what-if pod gets defaults', async (t) => 
   t.match(await query('debug.decisions', { pod: 'default/other' }), { pod: null });
   const { schedulerName, ...spec } = pod('q').spec ?? { containers: [] };
   t.match(await query('debug.whatIf', { pod: { ...pod('q'), spec } }), { pod: 'q' });
-  t.same(requests, [`q by ${schedulerName}`]);
+  t.strictSame(requests, [`q by ${schedulerName}`]);
 });
 
 t.test('invalid requests are refused with a reason', async (t) => {

@@ -18,6 +18,6 @@ t.test('a map that its manager omits stays if another manager has applied fields
     });
     return applyIntent(context, { ...live, free: { a: 1, b: 1 } }, empty).free;
   };
-  t.same(remainingFields('Apply'), { b: 1 });
+  t.strictSame(remainingFields('Apply'), { b: 1 });
   t.equal(remainingFields('Update'), undefined);
 });

@@ -70,7 +70,7 @@ function run(t: Test, row: Row): void {
   const { managedFields = [], ...metadata } = live.metadata;
   for (const [field, value] of Object.entries(becomes ?? {})) {
     const found: unknown = field === 'metadata' ? metadata : live[field];
-    t.same(JSON.parse(JSON.stringify(found ?? null)), JSON.parse(JSON.stringify(value ?? null)), field);
+    t.strictSame(JSON.parse(JSON.stringify(found ?? null)), JSON.parse(JSON.stringify(value ?? null)), field);
   }
   if (owners === undefined) return;
   const found = managedFields.map(({ manager, operation, subresource, fieldsV1 }) => {

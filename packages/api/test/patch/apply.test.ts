@@ -22,7 +22,7 @@ t.test('an entry names the fields that were applied, in the form of FieldsV1', a
     },
   };
   const object = apply(podKind, 'm', undefined, body);
-  t.same(object.metadata.managedFields, [
+  t.strictSame(object.metadata.managedFields, [
     {
       manager: 'm',
       operation: 'Apply',
@@ -57,17 +57,17 @@ t.test('an entry names the fields that were applied, in the form of FieldsV1', a
 t.test('two managers that apply the same value share the field without a conflict', async (t) => {
   const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
   const second = apply(configMapKind, 'two', first, config({ a: '1' }));
-  t.same(second.data, { a: '1', b: '2' });
-  t.same(fieldsOf(second, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
-  t.same(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
+  t.strictSame(second.data, { a: '1', b: '2' });
+  t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
+  t.strictSame(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
   const third = apply(configMapKind, 'one', second, config({ b: '2' }));
-  t.same(third.data, { a: '1', b: '2' }, 'a field that another manager still owns stays');
+  t.strictSame(third.data, { a: '1', b: '2' }, 'a field that another manager still owns stays');
 });
 
 t.test('a field that its only manager leaves out is removed', async (t) => {
   const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }, { labels: { x: 'y' } }));
   const second = apply(configMapKind, 'one', first, config({ a: '1' }));
-  t.same(second.data, { a: '1' });
+  t.strictSame(second.data, { a: '1' });
   t.notOk('x' in (second.metadata.labels ?? {}));
 });
 
@@ -83,7 +83,7 @@ t.test('a struct that its only manager omits is removed with its defaults', asyn
   const probe = { httpGet: { ...port, scheme: 'HTTP' }, periodSeconds: 10 };
   const { metadata } = applied;
   const live = { ...podOf({ readinessProbe: probe }), metadata };
-  t.same(apply(podKind, 'a', live, podOf({})).spec, podOf({}).spec);
+  t.strictSame(apply(podKind, 'a', live, podOf({})).spec, podOf({}).spec);
   const shared = update(podKind, 'b', live, podOf({ readinessProbe: { ...probe, periodSeconds: 5 } }));
   t.match(apply(podKind, 'a', shared, podOf({})).spec, {
     containers: [{ readinessProbe: { periodSeconds: 5 } }],
@@ -96,7 +96,7 @@ t.test('changing the field of another manager is a conflict that names manager a
     apply(deploymentKind, 'two', first, deployment({ replicas: 2 })),
   );
   t.equal(message, 'Apply failed with 1 conflict: conflict with "one": .spec.replicas');
-  t.same(causes, [
+  t.strictSame(causes, [
     { reason: 'FieldManagerConflict', message: 'conflict with "one"', field: '.spec.replicas' },
   ]);
 });
@@ -124,7 +124,7 @@ const clientSide = (data: Record<string, string>) =>
 
 t.test('fields of client-side apply do not conflict on the server side', async (t) => {
   const applied = apply(configMapKind, 'kubectl', clientSide({ a: '1', b: '1' }), config({ a: '2', b: '1' }));
-  t.same(applied.data, { a: '2', b: '1' });
+  t.strictSame(applied.data, { a: '2', b: '1' });
   const written: unknown = JSON.parse(applied.metadata.annotations?.[annotation] ?? '');
   t.match(written, { data: { a: '2', b: '1' } }, 'the last-applied annotation is updated');
   t.throws(
@@ -150,26 +150,26 @@ t.test('a change by others since the last client-side apply is a conflict', asyn
 t.test('force takes over fields, and other managers lose them', async (t) => {
   const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2' }));
   const second = apply(configMapKind, 'two', first, config({ a: '9' }), { force: true });
-  t.same(second.data, { a: '9', b: '2' });
-  t.same(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });
-  t.same(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
+  t.strictSame(second.data, { a: '9', b: '2' });
+  t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });
+  t.strictSame(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
 });
 
 t.test('an update owns the fields that it changes, and disowns those that it removes', async (t) => {
   const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2', c: '3' }));
   const second = update(configMapKind, 'kubectl-edit', first, config({ a: '9', b: '2' }), 1);
-  t.same(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });
-  t.same(fieldsOf(second, 'kubectl-edit'), { 'f:data': { 'f:a': {} } });
-  t.same(managers(second), ['one Apply', 'kubectl-edit Update']);
+  t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });
+  t.strictSame(fieldsOf(second, 'kubectl-edit'), { 'f:data': { 'f:a': {} } });
+  t.strictSame(managers(second), ['one Apply', 'kubectl-edit Update']);
 });
 
 t.test('each item of a map list belongs to the manager that applied it', async (t) => {
   const first = apply(deploymentKind, 'one', undefined, deployment(containers({ name: 'a', image: 'a' })));
   const both = apply(deploymentKind, 'two', first, deployment(containers({ name: 'b', image: 'b' })));
   const names = (object: KubeObject) => JSON.stringify(object.spec).match(/"name":"\w"/g);
-  t.same(names(both), ['"name":"a"', '"name":"b"']);
+  t.strictSame(names(both), ['"name":"a"', '"name":"b"']);
   const afterRemoval = apply(deploymentKind, 'one', both, deployment({ template: { spec: {} } }));
-  t.same(names(afterRemoval), ['"name":"b"']);
+  t.strictSame(names(afterRemoval), ['"name":"b"']);
 });
 
 t.test('an item that its first owner abandons keeps only the fields of its other owner', async (t) => {
@@ -209,8 +209,8 @@ t.test('each value of a set belongs to the manager that applied it', async (t) =
   const body = (...finalizers: string[]) => config({}, { finalizers });
   const first = apply(configMapKind, 'one', undefined, body('a/a'));
   const second = apply(configMapKind, 'two', first, body('b/b'));
-  t.same(second.metadata.finalizers, ['a/a', 'b/b']);
-  t.same(apply(configMapKind, 'one', second, body()).metadata.finalizers, ['b/b']);
+  t.strictSame(second.metadata.finalizers, ['a/a', 'b/b']);
+  t.strictSame(apply(configMapKind, 'one', second, body()).metadata.finalizers, ['b/b']);
 });
 
 t.test('a duplicate key in an applied list is refused', async (t) => {
@@ -237,7 +237,7 @@ t.test('a duplicate key in an applied list is refused', async (t) => {
 t.test('applying the same object again changes nothing, not even its time', async (t) => {
   const body = config({ a: '1' });
   const first = apply(configMapKind, 'one', undefined, body);
-  t.same(apply(configMapKind, 'one', first, body, { minutes: 5 }), first);
+  t.strictSame(apply(configMapKind, 'one', first, body, { minutes: 5 }), first);
   const changed = apply(configMapKind, 'one', first, config({ a: '2' }), { minutes: 5 });
   t.equal(changed.metadata.managedFields?.[0]?.time, '2026-01-01T12:05:00Z');
 });

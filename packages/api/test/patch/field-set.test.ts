@@ -54,7 +54,7 @@ t.test('operations on field sets give the same results as on sets of paths', asy
       difference: members(difference(a, b)),
       intersection: members(intersection(a, b)),
     };
-    if (JSON.stringify(found) !== JSON.stringify(wanted)) t.same(found, wanted, `seed ${seed}`);
+    if (JSON.stringify(found) !== JSON.stringify(wanted)) t.strictSame(found, wanted, `seed ${seed}`);
   }
 });
 
@@ -76,14 +76,14 @@ t.test('differences between two objects are listed by item and field', async (t)
   const before = pod({ name: 'a', image: '1', args: ['x'] }, { name: 'b', image: '1' });
   const after = pod({ name: 'b', image: '2' }, { name: 'a', image: '1', args: ['x', 'y'] }, { name: 'c' });
   const { changed, removed } = compareObjects(podKind.schema, before, after);
-  t.same(names(paths(changed).map((path) => [pathText(path)])), [
+  t.strictSame(names(paths(changed).map((path) => [pathText(path)])), [
     '.spec.containers[name="a"].args',
     '.spec.containers[name="b"].image',
     '.spec.containers[name="c"]',
     '.spec.containers[name="c"].name',
   ]);
-  t.same(paths(removed), []);
-  t.same(
+  t.strictSame(paths(removed), []);
+  t.strictSame(
     names(
       paths(compareObjects(podKind.schema, before, pod({ name: 'a', image: '1' })).removed).map((p) => [
         pathText(p),

@@ -27,12 +27,12 @@ t.test('fields without a manager belong to before-first-apply', async (t) => {
     /conflict with "before-first-apply" using v1: \.data\.a$/,
   );
   const same = apply(configMapKind, 'one', live, config({ a: '1' }));
-  t.same(managers(same), ['one Apply', 'before-first-apply Update']);
+  t.strictSame(managers(same), ['one Apply', 'before-first-apply Update']);
 });
 
 t.test('identity fields and those of the server have no manager', async (t) => {
   const metadata = { namespace: 'n', uid: 'u', resourceVersion: '1', generation: 1 };
-  t.same(fieldsOf(update(configMapKind, 'm', undefined, config({ a: '1' }, metadata)), 'm'), {
+  t.strictSame(fieldsOf(update(configMapKind, 'm', undefined, config({ a: '1' }, metadata)), 'm'), {
     'f:data': { '.': {}, 'f:a': {} },
   });
 });
@@ -42,7 +42,7 @@ t.test('each subresource has a separate managedFields entry', async (t) => {
   const next = structuredClone(first);
   next.status = { replicas: 1 };
   trackUpdate(contextOf(deploymentKind, 'm', 1, 'status'), { ...first, status: {} }, next);
-  t.same(
+  t.strictSame(
     next.metadata.managedFields?.map((entry) => [entry.subresource, entry.fieldsV1]),
     [
       [undefined, { 'f:spec': { 'f:replicas': {} } }],
@@ -81,7 +81,7 @@ t.test('invalid managedFields from a client do not break the next apply', async 
   ];
   const { object: live } = decodeObject(configMapKind, config({ a: '1' }, { managedFields: invalidEntries }));
   t.match(catchConflict(() => apply(configMapKind, 'one', live, config({ a: '2' }))).message, /\.data\.a$/);
-  t.same(apply(configMapKind, 'one', live, config({ a: '2' }), { force: true }).data, { a: '2' });
+  t.strictSame(apply(configMapKind, 'one', live, config({ a: '2' }), { force: true }).data, { a: '2' });
 });
 
 t.test('a client may send managedFields itself if they are complete', async (t) => {
@@ -93,8 +93,8 @@ t.test('a client may send managedFields itself if they are complete', async (t) 
     trackUpdate(contextOf(configMapKind, 'kubectl', 1), live, next);
     return managers(next);
   };
-  t.same(rewrite([entry]), ['kubectl Apply']);
-  t.same(
+  t.strictSame(rewrite([entry]), ['kubectl Apply']);
+  t.strictSame(
     rewrite([{ manager: 'kubectl' }]),
     ['kubectl-client-side-apply Update'],
     'an incomplete entry is ignored',
@@ -118,7 +118,7 @@ t.test(
     // kubectl does this to take over fields from before server-side apply.
     for (const entry of created.metadata.managedFields ?? []) entry.operation = 'Apply';
     const { spec, metadata } = apply(deploymentKind, 'kubectl', created, body, { minutes: 1 });
-    t.same([spec, metadata.labels], [created.spec, created.metadata.labels]);
+    t.strictSame([spec, metadata.labels], [created.spec, created.metadata.labels]);
   },
 );
 
@@ -157,8 +157,8 @@ t.test('merging large objects that shrink, or cause conflicts, takes linear time
   const map = applyIntent({ ...contextOf(configMapKind, 'a'), force }, undefined, mapWith(2 * count));
   const before = process.cpuUsage();
   const shrunk = applyIntent({ ...contextOf(podKind, 'a'), force }, pod, podWith(1, 'x'));
-  t.same(shrunk.spec, podWith(1, 'x').spec);
-  t.same(applyIntent({ ...contextOf(configMapKind, 'a'), force }, map, mapWith(1)).data, { k0: '' });
+  t.strictSame(shrunk.spec, podWith(1, 'x').spec);
+  t.strictSame(applyIntent({ ...contextOf(configMapKind, 'a'), force }, map, mapWith(1)).data, { k0: '' });
   const { causes } = catchConflict(() =>
     applyIntent({ ...contextOf(podKind, 'b'), force }, pod, podWith(count, 'y')),
   );
@@ -182,8 +182,12 @@ t.test('a change also takes fields from managers that wrote another version', as
     update(v2, 'newer', undefined, { metadata, spec: { scaleTargetRef, maxReplicas: 3, metrics } }),
   );
   const spec = (percent: number) => ({ metadata, spec: { targetCPUUtilizationPercentage: percent } });
-  t.same(catchConflict(() => apply(v1, 'older', live, spec(50))).causes, [], 'the same value is no conflict');
-  t.same(catchConflict(() => apply(v1, 'older', live, spec(60))).causes, [
+  t.strictSame(
+    catchConflict(() => apply(v1, 'older', live, spec(50))).causes,
+    [],
+    'the same value is no conflict',
+  );
+  t.strictSame(catchConflict(() => apply(v1, 'older', live, spec(60))).causes, [
     {
       reason: 'FieldManagerConflict',
       message: 'conflict with "newer" using autoscaling/v2',

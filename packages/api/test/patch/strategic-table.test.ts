@@ -63,21 +63,21 @@ for (const [kind, path, key] of mergedLists) {
     const item = (value: unknown, more: object = {}) => ({ [key]: value, ...more });
     const patch = (target: object, by: object) => strategicMergePatch(schemaOf(kind), target, by);
     const target = nestAt(path, [item(one, { x: 1, y: 1 }), item(two)]);
-    t.same(
+    t.strictSame(
       patch(target, nestAt(path, [item(one, { y: 2 })])),
       nestAt(path, [item(one, { x: 1, y: 2 }), item(two)]),
       'an item is merged',
     );
-    t.same(
+    t.strictSame(
       patch(target, nestAt(path, [item(three)])),
       nestAt(path, [item(three), item(one, { x: 1, y: 1 }), item(two)]),
     );
-    t.same(
+    t.strictSame(
       patch(target, nestAt(path, [item(one, { $patch: 'delete' })])),
       nestAt(path, [item(two)]),
       'deleted',
     );
-    t.same(
+    t.strictSame(
       patch(target, nestAt(path, [{ $patch: 'replace' }, item(three)])),
       nestAt(path, [item(three)]),
       'replaced',
@@ -119,8 +119,8 @@ for (const [kind, path] of replacedLists) {
   t.test(`${kind} ${path} is replaced`, async (t) => {
     const patch = (target: object, by: object) => strategicMergePatch(schemaOf(kind), target, by);
     const target = nestAt(path, [{ name: 'a', x: 1 }]);
-    t.same(patch(target, nestAt(path, [{ name: 'b' }])), nestAt(path, [{ name: 'b' }]));
-    t.same(patch(target, nestAt(path, [])), nestAt(path, []));
+    t.strictSame(patch(target, nestAt(path, [{ name: 'b' }])), nestAt(path, [{ name: 'b' }]));
+    t.strictSame(patch(target, nestAt(path, [])), nestAt(path, []));
   });
 }
 

@@ -14,11 +14,11 @@ t.test('objects and maps are merged, null removes, and the original stays unchan
   const target = { metadata: { labels: { a: '1', b: '2' } }, spec: { nodeName: 'n' } };
   const before = structuredClone(target);
   const patch = { metadata: { labels: { a: null, c: '3' } }, spec: { nodeName: null } };
-  t.same(strategicMergePatch(podKind.schema, target, patch), {
+  t.strictSame(strategicMergePatch(podKind.schema, target, patch), {
     metadata: { labels: { b: '2', c: '3' } },
     spec: {},
   });
-  t.same(target, before);
+  t.strictSame(target, before);
 });
 
 t.test('a list of objects is merged by its key', async (t) => {
@@ -28,7 +28,7 @@ t.test('a list of objects is merged by its key', async (t) => {
       { name: 'b', image: 'b:1' },
     ],
   };
-  t.same(patchPodSpec(spec, { containers: [{ name: 'b', image: 'b:2', tty: true }] }), {
+  t.strictSame(patchPodSpec(spec, { containers: [{ name: 'b', image: 'b:2', tty: true }] }), {
     containers: [
       { name: 'a', image: 'a:1' },
       { name: 'b', image: 'b:2', tty: true },
@@ -38,17 +38,17 @@ t.test('a list of objects is merged by its key', async (t) => {
 
 t.test('a patch adds items at the beginning of a list by default, as in Kubernetes', async (t) => {
   const spec = { containers: named('a', 'b') };
-  t.same(patchPodSpec(spec, { containers: named('x') }), { containers: named('x', 'a', 'b') });
-  t.same(patchPodSpec(spec, { containers: named('b', 'x') }), { containers: named('a', 'b', 'x') });
+  t.strictSame(patchPodSpec(spec, { containers: named('x') }), { containers: named('x', 'a', 'b') });
+  t.strictSame(patchPodSpec(spec, { containers: named('b', 'x') }), { containers: named('a', 'b', 'x') });
 });
 
 t.test('key fields of nested lists: containerPort for containers, port for Services', async (t) => {
   const spec = { containers: [{ name: 'a', ports: [{ containerPort: 80, name: 'w' }] }] };
   const patch = { containers: [{ name: 'a', ports: [{ containerPort: 80, hostPort: 8080 }] }] };
-  t.same(patchPodSpec(spec, patch), {
+  t.strictSame(patchPodSpec(spec, patch), {
     containers: [{ name: 'a', ports: [{ containerPort: 80, name: 'w', hostPort: 8080 }] }],
   });
-  t.same(
+  t.strictSame(
     strategicMergePatch(
       serviceKind.schema,
       { spec: { ports: [{ port: 80, name: 'a' }] } },
@@ -60,19 +60,22 @@ t.test('key fields of nested lists: containerPort for containers, port for Servi
 
 t.test('an atomic list is replaced', async (t) => {
   const spec = { containers: [{ name: 'a', args: ['1', '2'] }], tolerations: [{ key: 'a' }] };
-  t.same(patchPodSpec(spec, { containers: [{ name: 'a', args: ['3'] }], tolerations: [{ key: 'b' }] }), {
-    containers: [{ name: 'a', args: ['3'] }],
-    tolerations: [{ key: 'b' }],
-  });
+  t.strictSame(
+    patchPodSpec(spec, { containers: [{ name: 'a', args: ['3'] }], tolerations: [{ key: 'b' }] }),
+    {
+      containers: [{ name: 'a', args: ['3'] }],
+      tolerations: [{ key: 'b' }],
+    },
+  );
 });
 
 t.test('a list of strings with a merge strategy is merged as a set', async (t) => {
   const target = { metadata: { finalizers: ['a', 'b'] } };
   const finalizers = (patch: object) =>
     strategicMergePatch(podKind.schema, target, { metadata: patch }).metadata;
-  t.same(finalizers({ finalizers: ['b', 'c'] }), { finalizers: ['a', 'b', 'c'] });
-  t.same(finalizers({ '$deleteFromPrimitiveList/finalizers': ['a', 'z'] }), { finalizers: ['b'] });
-  t.same(finalizers({ '$setElementOrder/finalizers': ['b', 'a'] }), { finalizers: ['b', 'a'] });
+  t.strictSame(finalizers({ finalizers: ['b', 'c'] }), { finalizers: ['a', 'b', 'c'] });
+  t.strictSame(finalizers({ '$deleteFromPrimitiveList/finalizers': ['a', 'z'] }), { finalizers: ['b'] });
+  t.strictSame(finalizers({ '$setElementOrder/finalizers': ['b', 'a'] }), { finalizers: ['b', 'a'] });
 });
 
 t.test('$patch: delete removes an item or empties an object', async (t) => {
@@ -84,7 +87,7 @@ t.test('$patch: delete removes an item or empties an object', async (t) => {
     ],
     securityContext: { $patch: 'delete' },
   };
-  t.same(patchPodSpec(spec, patch), { containers: named('b'), securityContext: {} });
+  t.strictSame(patchPodSpec(spec, patch), { containers: named('b'), securityContext: {} });
 });
 
 t.test('$patch: replace replaces an object or a whole list', async (t) => {
@@ -93,8 +96,8 @@ t.test('$patch: replace replaces an object or a whole list', async (t) => {
     containers: [{ $patch: 'replace' }, { name: 'c' }, { name: 'a', $patch: 'delete' }],
     securityContext: { $patch: 'replace', runAsGroup: 2 },
   };
-  t.same(patchPodSpec(spec, patch), { containers: named('c'), securityContext: { runAsGroup: 2 } });
-  t.same(patchPodSpec(spec, { containers: [{ $patch: 'replace' }] }), {
+  t.strictSame(patchPodSpec(spec, patch), { containers: named('c'), securityContext: { runAsGroup: 2 } });
+  t.strictSame(patchPodSpec(spec, { containers: [{ $patch: 'replace' }] }), {
     containers: [],
     securityContext: { runAsUser: 1 },
   });
@@ -120,17 +123,17 @@ t.test('an unknown $patch is refused at any place', async (t) => {
 t.test('$setElementOrder sorts the listed items; other items keep their relative position', async (t) => {
   const spec = { containers: named('a', 'b', 'c') };
   const order = (...names: string[]) => ({ '$setElementOrder/containers': named(...names) });
-  t.same(patchPodSpec(spec, order('c', 'b', 'a')), { containers: named('c', 'b', 'a') });
-  t.same(patchPodSpec(spec, order('c', 'a')), { containers: named('b', 'c', 'a') });
-  t.same(patchPodSpec(spec, { ...order('a', 'x', 'c'), containers: named('x') }), {
+  t.strictSame(patchPodSpec(spec, order('c', 'b', 'a')), { containers: named('c', 'b', 'a') });
+  t.strictSame(patchPodSpec(spec, order('c', 'a')), { containers: named('b', 'c', 'a') });
+  t.strictSame(patchPodSpec(spec, { ...order('a', 'x', 'c'), containers: named('x') }), {
     containers: named('a', 'x', 'b', 'c'),
   });
-  t.same(
+  t.strictSame(
     patchPodSpec(spec, { ...order('x', 'c'), containers: named('x') }),
     { containers: named('x', 'a', 'b', 'c') },
     'a new item comes before the items that the order does not list',
   );
-  t.same(
+  t.strictSame(
     patchPodSpec(spec, { ...order('b', 'c'), containers: [{ name: 'a', $patch: 'delete' }] }),
     { containers: named('b', 'c') },
     'the patch that kubectl apply sends to remove a container',
@@ -153,12 +156,12 @@ t.test('a patch that does not fit its own $setElementOrder is refused', async (t
 t.test('$retainKeys removes the fields that it does not name', async (t) => {
   const target = { spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1 } } } };
   const patch = { spec: { strategy: { $retainKeys: ['type'], type: 'Recreate' } } };
-  t.same(strategicMergePatch(deploymentKind.schema, target, patch), {
+  t.strictSame(strategicMergePatch(deploymentKind.schema, target, patch), {
     spec: { strategy: { type: 'Recreate' } },
   });
   const volumes = [{ name: 'v', emptyDir: {} }];
   const change = [{ name: 'v', $retainKeys: ['name', 'hostPath'], hostPath: { path: '/x' } }];
-  t.same(patchPodSpec({ volumes }, { volumes: change }), {
+  t.strictSame(patchPodSpec({ volumes }, { volumes: change }), {
     volumes: [{ name: 'v', hostPath: { path: '/x' } }],
   });
 });
@@ -170,7 +173,7 @@ t.test('directives of a patch are not stored in new objects', async (t) => {
     ],
     volumes: [{ name: 'v', $retainKeys: ['name', 'emptyDir'], emptyDir: { medium: null } }],
   };
-  t.same(patchPodSpec({}, patch), {
+  t.strictSame(patchPodSpec({}, patch), {
     containers: [{ name: 'a', ports: [{ containerPort: 1 }] }],
     volumes: [{ name: 'v', emptyDir: {} }],
   });
@@ -205,10 +208,10 @@ t.test('for an invalid value, the error names the problem', async (t) => {
 });
 
 t.test('an object in a patch replaces a list, and a list replaces an object', async (t) => {
-  t.same(patchPodSpec({ containers: named('a') }, { containers: { name: 'a' } }), {
+  t.strictSame(patchPodSpec({ containers: named('a') }, { containers: { name: 'a' } }), {
     containers: { name: 'a' },
   });
-  t.same(patchPodSpec({ securityContext: { runAsUser: 1 } }, { securityContext: [] }), {
+  t.strictSame(patchPodSpec({ securityContext: { runAsUser: 1 } }, { securityContext: [] }), {
     securityContext: [],
   });
 });
@@ -231,7 +234,7 @@ t.test('fields may have names of JavaScript methods', async (t) => {
       ],
     },
   };
-  t.same(strategicMergePatch(podKind.schema, { metadata: { finalizers: [] } }, patch), {
+  t.strictSame(strategicMergePatch(podKind.schema, { metadata: { finalizers: [] } }, patch), {
     metadata: { finalizers: [{ a: 1, b: methodNames }] },
   });
 });
@@ -248,7 +251,7 @@ t.test('long lists take linear time', async (t) => {
   const before = process.cpuUsage();
   const patched = strategicMergePatch(podKind.schema, target, { spec: { containers: [container] } });
   const { user, system } = process.cpuUsage(before);
-  t.same(patched, { spec: { containers: [{ name: 'c', env: env('y').reverse() }] } });
+  t.strictSame(patched, { spec: { containers: [{ name: 'c', env: env('y').reverse() }] } });
   t.ok(user + system < 2_000_000, `${user + system} µs`);
 });
 

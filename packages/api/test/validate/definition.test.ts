@@ -177,7 +177,7 @@ t.test('an established CRD keeps its scope, its kind and its stored versions', a
     status: { conditions: [{ type: 'Established', status: 'True' }], storedVersions: ['v1'] },
   };
   const changed = { ...crdWith({ scope: 'Cluster', names: { ...names, kind: 'Y' } }), status: old.status };
-  t.same(validationErrors(changed, old), [
+  t.strictSame(validationErrors(changed, old), [
     'spec.scope: Invalid value: "Cluster": field is immutable',
     'spec.names.kind: Invalid value: "Y": field is immutable',
   ]);
@@ -349,7 +349,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
 t.test('schemas must be structural', async (t) => {
   for (const [schema, wanted] of schemas) {
     const crd = crdWith({}, { schema: { openAPIV3Schema: object({ spec: schema }) } });
-    t.same(validationErrors(crd), wanted, JSON.stringify(schema));
+    t.strictSame(validationErrors(crd), wanted, JSON.stringify(schema));
   }
   const roots: readonly (readonly [Schema, readonly string[]])[] = [
     [{ type: 'string' }, [`${root}.type: Invalid value: "string": must be object at the root`]],
@@ -368,7 +368,7 @@ t.test('schemas must be structural', async (t) => {
     [{ ...object({}), nullable: true }, [`${root}.nullable: Forbidden: nullable cannot be true at the root`]],
   ];
   for (const [schema, wanted] of roots)
-    t.same(
+    t.strictSame(
       validationErrors(crdWith({}, { schema: { openAPIV3Schema: schema } })),
       wanted,
       JSON.stringify(schema),
@@ -380,7 +380,7 @@ t.test('errors name the version if the schemas of the versions differ', async (t
     version('v1', { storage: true }),
     version('v2', { schema: { openAPIV3Schema: object({ spec: {} }) } }),
   ];
-  t.same(validationErrors(crdWith({ versions })), [
+  t.strictSame(validationErrors(crdWith({ versions })), [
     'spec.versions[1].schema.openAPIV3Schema.properties[spec].type: Required value: must not be empty for specified object fields',
   ]);
 });
@@ -394,7 +394,7 @@ t.test('the long URL of a webhook is not repeated for each of its errors', async
 
 t.test('fields in anyOf at the root must also be described outside of it', async (t) => {
   const openAPIV3Schema = object({ a: text }, { anyOf: [{ properties: { b: { minLength: 1 } } }] });
-  t.same(validationErrors(crdWith({}, { schema: { openAPIV3Schema } })), [
+  t.strictSame(validationErrors(crdWith({}, { schema: { openAPIV3Schema } })), [
     `${root}.properties[b]: Required value: because it is defined in ${root}.anyOf[0].properties[b]`,
   ]);
 });

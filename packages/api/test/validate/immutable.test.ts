@@ -166,6 +166,6 @@ t.test('immutable fields', async (t) => {
       { metadata: { name: 'x' }, ...after },
       { metadata: { name: 'x' }, ...before },
     );
-    t.same(found.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(after).slice(0, 100)}`);
+    t.strictSame(found.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(after).slice(0, 100)}`);
   }
 });

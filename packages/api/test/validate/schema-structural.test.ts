@@ -157,7 +157,7 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
 t.test("values are validated with Kubernetes' error messages", async (t) => {
   for (const [schema, value, wanted] of values) {
     const found = schemaValueErrors(object({ x: schema }), { x: value });
-    t.same(
+    t.strictSame(
       found.map(({ field, message }) => `${field}: ${message}`),
       wanted,
       `${JSON.stringify(schema)} ${JSON.stringify(value)?.slice(0, 60)}`,
@@ -196,9 +196,9 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
       ],
     },
   };
-  t.same(schemaValueErrors(schema, updated, old), []);
+  t.strictSame(schemaValueErrors(schema, updated, old), []);
   const worse = { spec: { a: 'y', b: 2, items: [{ name: 'q', v: 2 }] } };
-  t.same(
+  t.strictSame(
     schemaValueErrors(schema, worse, old).map(({ field }) => field),
     ['spec.a', 'spec.items[0].v'],
   );
@@ -295,8 +295,8 @@ const prunings: readonly (readonly [
 t.test('unknown fields are pruned', async (t) => {
   for (const [schema, value, pruned, paths] of prunings) {
     const object = deepClone(value);
-    t.same(prune(schema, object, true), paths, JSON.stringify(value));
-    t.same(object, pruned);
+    t.strictSame(prune(schema, object, true), paths, JSON.stringify(value));
+    t.strictSame(object, pruned);
   }
 });
 
@@ -332,14 +332,14 @@ t.test('defaults are set', async (t) => {
   for (const [schema, value, filled] of defaults) {
     const object = deepClone(value);
     applySchemaDefaults(schema, object);
-    t.same(object, filled, JSON.stringify([schema, value]));
+    t.strictSame(object, filled, JSON.stringify([schema, value]));
   }
   const schema = object({ a: { ...preserveUnknown, default: { x: [1] } } });
   const [first, other] = [{}, {}];
   applySchemaDefaults(schema, first);
   applySchemaDefaults(schema, other);
   Object.assign(propertiesOf(first).a as object, { x: 2 });
-  t.same(other, { a: { x: [1] } }, 'objects do not share a default value');
+  t.strictSame(other, { a: { x: [1] } }, 'objects do not share a default value');
 });
 
 const named = (name: string, more: object = {}) => ({ name, ...more });
@@ -375,7 +375,7 @@ t.test('items of sets and map lists are unique', async (t) => {
     ],
   ];
   for (const [schema, value, wanted] of cases)
-    t.same(
+    t.strictSame(
       listTypeErrors(object({ x: schema }), { x: value }, '').map(
         ({ field, message }) => `${field}: ${message}`,
       ),
@@ -386,8 +386,8 @@ t.test('items of sets and map lists are unique', async (t) => {
 t.test('embedded objects must have a kind and an apiVersion', async (t) => {
   const schema = object({ one: embedded, many: list(embedded) });
   const complete = { apiVersion: 'v1', kind: 'Pod' };
-  t.same(embeddedErrors(schema, { one: complete, many: [complete] }, ''), []);
-  t.same(
+  t.strictSame(embeddedErrors(schema, { one: complete, many: [complete] }, ''), []);
+  t.strictSame(
     embeddedErrors(schema, { one: { kind: 'Pod' }, many: [{}] }, '').map(
       ({ field, message }) => `${field}: ${message}`,
     ),

@@ -19,19 +19,19 @@ const deploymentErrors = (spec: object, template: object = {}) =>
   findings(deploymentKind, workload(spec, template));
 
 t.test('a typical Deployment is valid', async (t) => {
-  t.same(deploymentErrors({}), []);
-  t.same(findings(replicaSetKind, workload({})), []);
+  t.strictSame(deploymentErrors({}), []);
+  t.strictSame(findings(replicaSetKind, workload({})), []);
 });
 
 t.test('the selector of a workload must match its template, and is immutable', async (t) => {
-  t.same(deploymentErrors({ selector: undefined }), [
+  t.strictSame(deploymentErrors({ selector: undefined }), [
     'spec.selector: Required value',
     'spec.template.metadata.labels: Invalid value: {"app":"x"}: `selector` does not match template `labels`',
   ]);
-  t.same(deploymentErrors({ selector: {} }), [
+  t.strictSame(deploymentErrors({ selector: {} }), [
     'spec.selector: Invalid value: {}: empty selector is invalid for deployment',
   ]);
-  t.same(deploymentErrors({ selector: { matchLabels: { app: 'y' } } }), [
+  t.strictSame(deploymentErrors({ selector: { matchLabels: { app: 'y' } } }), [
     'spec.template.metadata.labels: Invalid value: {"app":"x"}: `selector` does not match template `labels`',
   ]);
   const changed = workload({ selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } });
@@ -47,16 +47,16 @@ t.test('expressions of a selector are validated', async (t) => {
       (text) => !text.endsWith('invalid label selector'),
     );
   const at = 'spec.selector.matchExpressions[0]';
-  t.same(expressionErrors({ key: 'app', operator: 'Like' }), [
+  t.strictSame(expressionErrors({ key: 'app', operator: 'Like' }), [
     `${at}.operator: Invalid value: "Like": not a valid selector operator`,
   ]);
-  t.same(expressionErrors({ key: 'app', operator: 'Gt', values: ['1'] }), [
+  t.strictSame(expressionErrors({ key: 'app', operator: 'Gt', values: ['1'] }), [
     `${at}.operator: Invalid value: "Gt": not a valid selector operator`,
   ]);
-  t.same(expressionErrors({ key: 'app', operator: 'In' }), [
+  t.strictSame(expressionErrors({ key: 'app', operator: 'In' }), [
     `${at}.values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
   ]);
-  t.same(expressionErrors({ key: 'app', operator: 'Exists', values: ['x'] }), [
+  t.strictSame(expressionErrors({ key: 'app', operator: 'Exists', values: ['x'] }), [
     `${at}.values: Forbidden: may not be specified when \`operator\` is 'Exists' or 'DoesNotExist'`,
   ]);
   t.match(expressionErrors({ operator: 'Exists' }), [
@@ -66,14 +66,17 @@ t.test('expressions of a selector are validated', async (t) => {
 });
 
 t.test('pods of a workload must restart always; errors have their path in the template', async (t) => {
-  t.same(deploymentErrors({}, { spec: { restartPolicy: 'Never', containers: [container, container] } }), [
-    'spec.template.spec.containers[1].name: Duplicate value: "c"',
-    'spec.template.spec.restartPolicy: Unsupported value: "Never": supported values: "Always"',
-  ]);
+  t.strictSame(
+    deploymentErrors({}, { spec: { restartPolicy: 'Never', containers: [container, container] } }),
+    [
+      'spec.template.spec.containers[1].name: Duplicate value: "c"',
+      'spec.template.spec.restartPolicy: Unsupported value: "Never": supported values: "Always"',
+    ],
+  );
 });
 
 t.test('ranges of the numbers in a Deployment', async (t) => {
-  t.same(deploymentErrors({ replicas: -1, minReadySeconds: 600, revisionHistoryLimit: -1 }), [
+  t.strictSame(deploymentErrors({ replicas: -1, minReadySeconds: 600, revisionHistoryLimit: -1 }), [
     'spec.replicas: Invalid value: -1: must be greater than or equal to 0',
     'spec.revisionHistoryLimit: Invalid value: -1: must be greater than or equal to 0',
     'spec.progressDeadlineSeconds: Invalid value: 600: must be greater than minReadySeconds',
@@ -86,20 +89,20 @@ t.test('validation of maxSurge and maxUnavailable', async (t) => {
       text.replace('spec.strategy.rollingUpdate.', '').replace(/ \(e\.g\..*/, ''),
     );
   const percentText = "a valid percent string must be a numeric string followed by an ending '%'";
-  t.same(rollingUpdateErrors({ maxSurge: 0, maxUnavailable: '0%' }), [
+  t.strictSame(rollingUpdateErrors({ maxSurge: 0, maxUnavailable: '0%' }), [
     'maxUnavailable: Invalid value: "0%": may not be 0 when `maxSurge` is 0',
   ]);
-  t.same(rollingUpdateErrors({ maxSurge: '200%', maxUnavailable: '101%' }), [
+  t.strictSame(rollingUpdateErrors({ maxSurge: '200%', maxUnavailable: '101%' }), [
     'maxUnavailable: Invalid value: "101%": must not be greater than 100%',
   ]);
-  t.same(rollingUpdateErrors({ maxSurge: '10', maxUnavailable: -1 }), [
+  t.strictSame(rollingUpdateErrors({ maxSurge: '10', maxUnavailable: -1 }), [
     'maxUnavailable: Invalid value: -1: must be greater than or equal to 0',
     `maxSurge: Invalid value: "10": ${percentText}`,
   ]);
-  t.same(deploymentErrors({ strategy: { type: 'Recreate', rollingUpdate: { maxSurge: 1 } } }), [
+  t.strictSame(deploymentErrors({ strategy: { type: 'Recreate', rollingUpdate: { maxSurge: 1 } } }), [
     "spec.strategy.rollingUpdate: Forbidden: may not be specified when strategy `type` is 'Recreate'",
   ]);
-  t.same(deploymentErrors({ strategy: { type: 'Blue' } }), [
+  t.strictSame(deploymentErrors({ strategy: { type: 'Blue' } }), [
     'spec.strategy: Unsupported value: {"Type":"Blue","RollingUpdate":null}: supported values: "Recreate", "RollingUpdate"',
   ]);
 });

@@ -31,18 +31,22 @@ const shorten = (text: string) => text.replace(/ (must )?(consist|be an empty st
 
 t.test('validation of object names by kind', async (t) => {
   const name = (kind: KindInfo, text: string) => findings(kind, { metadata: { name: text } }).map(shorten);
-  t.same(findings(configMapKind, {}), ['metadata.name: Required value: name or generateName is required']);
-  t.same(name(configMapKind, 'a.b'), []);
-  t.same(name(configMapKind, 'A'), ['metadata.name: Invalid value: "A": a lowercase RFC 1123 subdomain']);
-  t.same(name(configMapKind, 'a'.repeat(254)), [
+  t.strictSame(findings(configMapKind, {}), [
+    'metadata.name: Required value: name or generateName is required',
+  ]);
+  t.strictSame(name(configMapKind, 'a.b'), []);
+  t.strictSame(name(configMapKind, 'A'), [
+    'metadata.name: Invalid value: "A": a lowercase RFC 1123 subdomain',
+  ]);
+  t.strictSame(name(configMapKind, 'a'.repeat(254)), [
     `metadata.name: Invalid value: "${'a'.repeat(254)}": must be no more than 253 characters`,
   ]);
-  t.same(name(namespaceKind, 'a.b'), ['metadata.name: Invalid value: "a.b": must not contain dots']);
-  t.same(name(roleKind, 'system:node%a/b'), [
+  t.strictSame(name(namespaceKind, 'a.b'), ['metadata.name: Invalid value: "a.b": must not contain dots']);
+  t.strictSame(name(roleKind, 'system:node%a/b'), [
     'metadata.name: Invalid value: "system:node%a/b": may not contain \'/\'',
     'metadata.name: Invalid value: "system:node%a/b": may not contain \'%\'',
   ]);
-  t.same(name(roleKind, '..'), ['metadata.name: Invalid value: "..": may not be \'..\'']);
+  t.strictSame(name(roleKind, '..'), ['metadata.name: Invalid value: "..": may not be \'..\'']);
   t.match(findings(serviceKind, { metadata: { name: '1a' }, spec: { ports: [{ port: 1 }] } }), [
     /^metadata.name: Invalid value: "1a": a DNS-1035 label must consist/,
   ]);
@@ -51,41 +55,44 @@ t.test('validation of object names by kind', async (t) => {
 t.test('validation of labels and annotations', async (t) => {
   const metadata = (more: object) =>
     findings(configMapKind, { metadata: { name: 'x', ...more } }).map(shorten);
-  t.same(
+  t.strictSame(
     metadata({ labels: { 'example.com/a': 'B_1', b: '' }, annotations: { 'A.b/C': 'anything: goes' } }),
     [],
   );
-  t.same(metadata({ labels: { '': 'a' } }), [
+  t.strictSame(metadata({ labels: { '': 'a' } }), [
     'metadata.labels: Invalid value: "": name part must be non-empty',
     'metadata.labels: Invalid value: "": name part',
   ]);
-  t.same(metadata({ labels: { '/a': '', 'A/a': '' } }), [
+  t.strictSame(metadata({ labels: { '/a': '', 'A/a': '' } }), [
     'metadata.labels: Invalid value: "/a": prefix part must be non-empty',
     'metadata.labels: Invalid value: "A/a": prefix part a lowercase RFC 1123 subdomain',
   ]);
-  t.same(metadata({ labels: { [`${'a'.repeat(64)}`]: 'x'.repeat(64) } }), [
+  t.strictSame(metadata({ labels: { [`${'a'.repeat(64)}`]: 'x'.repeat(64) } }), [
     `metadata.labels: Invalid value: "${'a'.repeat(64)}": name part must be no more than 63 characters`,
     `metadata.labels: Invalid value: "${'x'.repeat(64)}": must be no more than 63 characters`,
   ]);
-  t.same(metadata({ labels: { a: '-' } }), ['metadata.labels: Invalid value: "-": a valid label']);
-  t.same(metadata({ annotations: { a: 'x'.repeat(262_144) } }), [
+  t.strictSame(metadata({ labels: { a: '-' } }), ['metadata.labels: Invalid value: "-": a valid label']);
+  t.strictSame(metadata({ annotations: { a: 'x'.repeat(262_144) } }), [
     'metadata.annotations: Too long: may not be more than 262144 bytes',
   ]);
 });
 
 t.test('owner references must be complete', async (t) => {
-  t.same(findings(configMapKind, { metadata: { name: 'x', ownerReferences: [{ kind: 'Pod', name: '' }] } }), [
-    'metadata.ownerReferences.apiVersion: Invalid value: "": version must not be empty',
-    'metadata.ownerReferences.name: Invalid value: "": must not be empty',
-    'metadata.ownerReferences.uid: Invalid value: "": must not be empty',
-  ]);
+  t.strictSame(
+    findings(configMapKind, { metadata: { name: 'x', ownerReferences: [{ kind: 'Pod', name: '' }] } }),
+    [
+      'metadata.ownerReferences.apiVersion: Invalid value: "": version must not be empty',
+      'metadata.ownerReferences.name: Invalid value: "": must not be empty',
+      'metadata.ownerReferences.uid: Invalid value: "": must not be empty',
+    ],
+  );
 });
 
 const effects = 'supported values: "NoSchedule", "PreferNoSchedule", "NoExecute"';
 
 t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', async (t) => {
-  t.same(errorsOf(nodeKind, { spec: { taints: [{ key: 'a', value: 'b', effect: 'NoExecute' }] } }), []);
-  t.same(
+  t.strictSame(errorsOf(nodeKind, { spec: { taints: [{ key: 'a', value: 'b', effect: 'NoExecute' }] } }), []);
+  t.strictSame(
     errorsOf(nodeKind, {
       spec: {
         taints: [
@@ -103,14 +110,14 @@ t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', asy
     ],
   );
   const taint = { key: 'a', effect: 'NoSchedule' };
-  t.same(errorsOf(nodeKind, { spec: { taints: [taint, { ...taint, effect: 'NoExecute' }, taint] } }), [
+  t.strictSame(errorsOf(nodeKind, { spec: { taints: [taint, { ...taint, effect: 'NoExecute' }, taint] } }), [
     'metadata.taints[2]: Duplicate value: {"Key":"a","Value":"","Effect":"NoSchedule","TimeAdded":null}: taints must be unique by key and effect pair',
   ]);
-  t.same(errorsOf(nodeKind, { spec: { podCIDRs: ['10.0.0.0/33'] } }), [
+  t.strictSame(errorsOf(nodeKind, { spec: { podCIDRs: ['10.0.0.0/33'] } }), [
     'spec.podCIDRs[0]: Invalid value: "10.0.0.0/33": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
   ]);
   const address = { type: 'InternalIP', address: '127.32.0.1' };
-  t.same(
+  t.strictSame(
     errorsOf(
       nodeKind,
       { status: { addresses: [address, address], capacity: { cpu: '-1' }, allocatable: {} } },
@@ -126,22 +133,27 @@ t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', asy
 
 t.test("a node's podCIDRs and providerID can be set only once", async (t) => {
   const spec = { podCIDR: '10.0.1.0/24', podCIDRs: ['10.0.1.0/24'], providerID: 'a' };
-  t.same(errorsOf(nodeKind, { spec }, {}), []);
-  t.same(errorsOf(nodeKind, { spec: { ...spec, unschedulable: true } }, { spec }), []);
-  t.same(errorsOf(nodeKind, { spec: { podCIDRs: ['10.0.2.0/24'], providerID: 'b' } }, { spec }), [
+  t.strictSame(errorsOf(nodeKind, { spec }, {}), []);
+  t.strictSame(errorsOf(nodeKind, { spec: { ...spec, unschedulable: true } }, { spec }), []);
+  t.strictSame(errorsOf(nodeKind, { spec: { podCIDRs: ['10.0.2.0/24'], providerID: 'b' } }, { spec }), [
     'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid',
     'spec.providerID: Forbidden: node updates may not change providerID except from "" to valid',
   ]);
   const changed = 'spec.podCIDRs: Forbidden: node updates may not change podCIDR except from "" to valid';
-  t.same(errorsOf(nodeKind, { spec: { ...spec, podCIDR: '10.0.2.0/24' } }, { spec }), [changed]);
-  t.same(errorsOf(nodeKind, { spec: { podCIDR: '10.0.2.0/24' } }, { spec: { podCIDR: '10.0.1.0/24' } }), [
-    changed,
-  ]);
-  t.same(errorsOf(nodeKind, { spec: { podCIDR: '10.0.1.0' } }), [
+  t.strictSame(errorsOf(nodeKind, { spec: { ...spec, podCIDR: '10.0.2.0/24' } }, { spec }), [changed]);
+  t.strictSame(
+    errorsOf(nodeKind, { spec: { podCIDR: '10.0.2.0/24' } }, { spec: { podCIDR: '10.0.1.0/24' } }),
+    [changed],
+  );
+  t.strictSame(errorsOf(nodeKind, { spec: { podCIDR: '10.0.1.0' } }), [
     'spec.podCIDRs[0]: Invalid value: "10.0.1.0": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
   ]);
   const stored = { spec: { podCIDR: '10.0.1.0' } };
-  t.same(errorsOf(nodeKind, { ...stored, status: {} }, stored), [], 'an invalid stored podCIDR may stay');
+  t.strictSame(
+    errorsOf(nodeKind, { ...stored, status: {} }, stored),
+    [],
+    'an invalid stored podCIDR may stay',
+  );
 });
 
 t.test("the addresses in a Service's status", async (t) => {
@@ -156,11 +168,11 @@ t.test("the addresses in a Service's status", async (t) => {
     return errorsOf(serviceKind, service(ingress), service(old), 'status').map(shorten);
   };
   const field = 'status.loadBalancer.ingress';
-  t.same(
+  t.strictSame(
     ingressErrors([{ ip: '127.0.0.9', ipMode: 'VIP' }, { ip: 'fd00::1' }, { hostname: 'a.example' }]),
     [],
   );
-  t.same(
+  t.strictSame(
     ingressErrors([{ ip: 'x', ipMode: 'Other' }, { hostname: '10.0.0.1', ipMode: 'VIP' }, { hostname: 'A' }]),
     [
       `${field}[0].ip: Invalid value: "x": must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)`,
@@ -170,19 +182,23 @@ t.test("the addresses in a Service's status", async (t) => {
       `${field}[2].hostname: Invalid value: "A": a lowercase RFC 1123 subdomain`,
     ],
   );
-  t.same(ingressErrors([{ ip: '127.0.0.9' }], { type: 'ClusterIP' }), [
+  t.strictSame(ingressErrors([{ ip: '127.0.0.9' }], { type: 'ClusterIP' }), [
     `${field}: Forbidden: may only be used when \`spec.type\` is 'LoadBalancer'`,
   ]);
-  t.same(ingressErrors([{ ip: 'x' }], { old: [{ ip: 'x' }] }), [], 'an invalid stored address may stay');
+  t.strictSame(
+    ingressErrors([{ ip: 'x' }], { old: [{ ip: 'x' }] }),
+    [],
+    'an invalid stored address may stay',
+  );
 });
 
 t.test("validation of a Lease's duration and transitions", async (t) => {
-  t.same(errorsOf(leaseKind, {}), []);
-  t.same(
+  t.strictSame(errorsOf(leaseKind, {}), []);
+  t.strictSame(
     errorsOf(leaseKind, { spec: { leaseDurationSeconds: 1, leaseTransitions: 0, holderIdentity: 'x' } }),
     [],
   );
-  t.same(errorsOf(leaseKind, { spec: { leaseDurationSeconds: 0, leaseTransitions: -1 } }), [
+  t.strictSame(errorsOf(leaseKind, { spec: { leaseDurationSeconds: 0, leaseTransitions: -1 } }), [
     'spec.leaseDurationSeconds: Invalid value: 0: must be greater than 0',
     'spec.leaseTransitions: Invalid value: -1: must be greater than or equal to 0',
   ]);
@@ -194,15 +210,15 @@ const dnsText = /^(.*): a lowercase RFC 1123 (label|subdomain) .*$/;
 t.test('subsets of endpoints', async (t) => {
   const subsets = (...list: object[]) =>
     errorsOf(endpointsKind, { subsets: list }).map((text) => text.replace(dnsText, '$1'));
-  t.same(subsets({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }), []);
-  t.same(subsets({ ports: [{ port: 80 }] }), [
+  t.strictSame(subsets({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }), []);
+  t.strictSame(subsets({ ports: [{ port: 80 }] }), [
     'subsets[0]: Required value: must specify `addresses` or `notReadyAddresses`',
   ]);
-  t.same(subsets({ addresses: [{ ip: '01.2.3.4' }], notReadyAddresses: [{ ip: '1:2' }] }), [
+  t.strictSame(subsets({ addresses: [{ ip: '01.2.3.4' }], notReadyAddresses: [{ ip: '1:2' }] }), [
     `subsets[0].notReadyAddresses[0].ip: Invalid value: "1:2": ${ipText}`,
     'subsets[0].notReadyAddresses[0].ip: Invalid value: "1:2": must be a valid IP address',
   ]);
-  t.same(
+  t.strictSame(
     subsets({ addresses: ['0.0.0.0', '169.254.1.1', '224.0.0.1', 'FE80::1', '::'].map((ip) => ({ ip })) }),
     [
       'subsets[0].addresses[0].ip: Invalid value: "0.0.0.0": may not be unspecified (0.0.0.0)',
@@ -212,7 +228,7 @@ t.test('subsets of endpoints', async (t) => {
       'subsets[0].addresses[4].ip: Invalid value: "::": may not be unspecified (::)',
     ],
   );
-  t.same(subsets({ addresses: [{ ip: '10.0.0.1', hostname: 'A', nodeName: 'B' }] }), [
+  t.strictSame(subsets({ addresses: [{ ip: '10.0.0.1', hostname: 'A', nodeName: 'B' }] }), [
     'subsets[0].addresses[0].hostname: Invalid value: "A"',
     'subsets[0].addresses[0].nodeName: Invalid value: "B"',
   ]);
@@ -220,7 +236,7 @@ t.test('subsets of endpoints', async (t) => {
     { port: 0, name: 'a' },
     { port: 80, protocol: 'ICMP' },
   ];
-  t.same(subsets({ addresses: [{ ip: '10.0.0.1' }], ports }), [
+  t.strictSame(subsets({ addresses: [{ ip: '10.0.0.1' }], ports }), [
     'subsets[0].ports[0].port: Invalid value: 0: must be between 1 and 65535, inclusive',
     'subsets[0].ports[1].name: Required value',
     'subsets[0].ports[1].protocol: Unsupported value: "ICMP": supported values: "SCTP", "TCP", "UDP"',
@@ -237,60 +253,65 @@ t.test(
         old && { addressType: 'IPv4', endpoints: [], ...old },
       ).map((text) => text.replace(dnsText, '$1'));
     const endpoints = (...addresses: string[]) => [{ addresses }];
-    t.same(slice({ endpoints: endpoints('127.64.0.1'), ports: [{ name: '', port: 80 }, { name: 'b' }] }), []);
-    t.same(slice({ addressType: undefined }), ['addressType: Required value']);
-    t.same(slice({ addressType: 'IPX' }), [
+    t.strictSame(
+      slice({ endpoints: endpoints('127.64.0.1'), ports: [{ name: '', port: 80 }, { name: 'b' }] }),
+      [],
+    );
+    t.strictSame(slice({ addressType: undefined }), ['addressType: Required value']);
+    t.strictSame(slice({ addressType: 'IPX' }), [
       'addressType: Unsupported value: "IPX": supported values: "FQDN", "IPv4", "IPv6"',
     ]);
-    t.same(slice({ endpoints: [{ addresses: [], nodeName: 'N', hostname: 'a.b' }] }), [
+    t.strictSame(slice({ endpoints: [{ addresses: [], nodeName: 'N', hostname: 'a.b' }] }), [
       'endpoints[0].addresses: Required value: must contain at least 1 address',
       'endpoints[0].nodeName: Invalid value: "N"',
       'endpoints[0].hostname: Invalid value: "a.b": must not contain dots',
     ]);
-    t.same(slice({ endpoints: endpoints('fd00::1', '0.0.0.0') }), [
+    t.strictSame(slice({ endpoints: endpoints('fd00::1', '0.0.0.0') }), [
       'endpoints[0].addresses: Invalid value: "fd00::1": must be an IPv4 address',
       'endpoints[0].addresses[1]: Invalid value: "0.0.0.0": may not be unspecified (0.0.0.0)',
     ]);
-    t.same(slice({ addressType: 'IPv6', endpoints: endpoints('fd00::1', '10.0.0.1') }), [
+    t.strictSame(slice({ addressType: 'IPv6', endpoints: endpoints('fd00::1', '10.0.0.1') }), [
       'endpoints[0].addresses: Invalid value: "10.0.0.1": must be an IPv6 address',
     ]);
-    t.same(slice({ addressType: 'FQDN', endpoints: endpoints('a.example', 'A_') }), [
+    t.strictSame(slice({ addressType: 'FQDN', endpoints: endpoints('a.example', 'A_') }), [
       'endpoints[0].addresses[1]: Invalid value: "A_"',
     ]);
-    t.same(slice({ endpoints: Array.from({ length: 1001 }, () => ({ addresses: [] })) }), [
+    t.strictSame(slice({ endpoints: Array.from({ length: 1001 }, () => ({ addresses: [] })) }), [
       'endpoints: Too many: 1001: must have at most 1000 items',
     ]);
-    t.same(slice({ endpoints: endpoints(...Array.from({ length: 101 }, () => '10.0.0.1')) }), [
+    t.strictSame(slice({ endpoints: endpoints(...Array.from({ length: 101 }, () => '10.0.0.1')) }), [
       'endpoints[0].addresses: Too many: 101: must have at most 100 items',
     ]);
-    t.same(slice({ ports: [{ port: 1 }, { port: 70000, protocol: 'x' }, { name: 'A' }] }), [
+    t.strictSame(slice({ ports: [{ port: 1 }, { port: 70000, protocol: 'x' }, { name: 'A' }] }), [
       'ports[1].name: Duplicate value: ""',
 
       'ports[1].protocol: Unsupported value: "x": supported values: "SCTP", "TCP", "UDP"',
       'ports[2].name: Invalid value: "A"',
     ]);
-    t.same(slice({ addressType: 'IPv6' }, {}), ['addressType: Invalid value: "IPv6": field is immutable']);
+    t.strictSame(slice({ addressType: 'IPv6' }, {}), [
+      'addressType: Invalid value: "IPv6": field is immutable',
+    ]);
   },
 );
 
 t.test('role rules must name verbs and resources', async (t) => {
   const rule = { apiGroups: [''], resources: ['pods'], verbs: ['get'] };
   const urls = { nonResourceURLs: ['/healthz'], verbs: ['get'] };
-  t.same(errorsOf(roleKind, { rules: [rule] }), []);
-  t.same(errorsOf(clusterRoleKind, { rules: [rule, urls] }), []);
-  t.same(errorsOf(roleKind, { rules: [rule, { verbs: [] }] }), [
+  t.strictSame(errorsOf(roleKind, { rules: [rule] }), []);
+  t.strictSame(errorsOf(clusterRoleKind, { rules: [rule, urls] }), []);
+  t.strictSame(errorsOf(roleKind, { rules: [rule, { verbs: [] }] }), [
     'rules[1].verbs: Required value: verbs must contain at least one value',
     'rules[1].apiGroups: Required value: resource rules must supply at least one api group',
     'rules[1].resources: Required value: resource rules must supply at least one resource',
   ]);
   const errorPrefix = 'rules[0].nonResourceURLs: Invalid value: ["/healthz"]';
-  t.same(errorsOf(roleKind, { rules: [urls] }), [
+  t.strictSame(errorsOf(roleKind, { rules: [urls] }), [
     `${errorPrefix}: namespaced rules cannot apply to non-resource URLs`,
   ]);
-  t.same(errorsOf(clusterRoleKind, { rules: [{ ...rule, ...urls }] }), [
+  t.strictSame(errorsOf(clusterRoleKind, { rules: [{ ...rule, ...urls }] }), [
     `${errorPrefix}: rules cannot apply to both regular resources and non-resource URLs`,
   ]);
-  t.same(errorsOf(clusterRoleKind, { aggregationRule: {} }), [
+  t.strictSame(errorsOf(clusterRoleKind, { aggregationRule: {} }), [
     'aggregationRule.clusterRoleSelectors: Required value: at least one clusterRoleSelector required if aggregationRule is non-nil',
   ]);
 });
@@ -300,27 +321,27 @@ t.test('a RoleBinding grants a role to subjects, and cannot change its role', as
   const binding = (kind: KindInfo, subjects: object[], more: object = {}) =>
     errorsOf(kind, { roleRef, subjects, ...more }).map(shorten);
   const account = { kind: 'ServiceAccount', name: 's' };
-  t.same(
+  t.strictSame(
     binding(roleBindingKind, [account, { kind: 'User', name: 'any@one' }, { kind: 'Group', name: 'g' }]),
     [],
   );
-  t.same(binding(clusterRoleBindingKind, [account]), ['subjects[0].namespace: Required value']);
-  t.same(binding(clusterRoleBindingKind, [{ ...account, namespace: 'n' }]), []);
-  t.same(binding(roleBindingKind, [{ kind: 'Robot' }, { ...account, name: 'S', apiGroup: 'x' }]), [
+  t.strictSame(binding(clusterRoleBindingKind, [account]), ['subjects[0].namespace: Required value']);
+  t.strictSame(binding(clusterRoleBindingKind, [{ ...account, namespace: 'n' }]), []);
+  t.strictSame(binding(roleBindingKind, [{ kind: 'Robot' }, { ...account, name: 'S', apiGroup: 'x' }]), [
     'subjects[0].name: Required value',
     'subjects[0].kind: Unsupported value: "Robot": supported values: "ServiceAccount", "User", "Group"',
     'subjects[1].name: Invalid value: "S": a lowercase RFC 1123 subdomain',
     'subjects[1].apiGroup: Unsupported value: "x": supported values: ""',
   ]);
-  t.same(binding(roleBindingKind, [{ kind: 'User', name: 'u', apiGroup: 'x' }]), [
+  t.strictSame(binding(roleBindingKind, [{ kind: 'User', name: 'u', apiGroup: 'x' }]), [
     'subjects[0].apiGroup: Unsupported value: "x": supported values: "rbac.authorization.k8s.io"',
   ]);
-  t.same(binding(roleBindingKind, [], { roleRef: { kind: 'Pod', apiGroup: 'x' } }), [
+  t.strictSame(binding(roleBindingKind, [], { roleRef: { kind: 'Pod', apiGroup: 'x' } }), [
     'roleRef.apiGroup: Unsupported value: "x": supported values: "rbac.authorization.k8s.io"',
     'roleRef.kind: Unsupported value: "Pod": supported values: "Role", "ClusterRole"',
     'roleRef.name: Required value',
   ]);
-  t.same(binding(clusterRoleBindingKind, [], { roleRef: { kind: 'Role', name: 'a/b' } }), [
+  t.strictSame(binding(clusterRoleBindingKind, [], { roleRef: { kind: 'Role', name: 'a/b' } }), [
     'roleRef.kind: Unsupported value: "Role": supported values: "ClusterRole"',
     'roleRef.name: Invalid value: "a/b": may not contain \'/\'',
   ]);
@@ -332,10 +353,10 @@ t.test('a RoleBinding grants a role to subjects, and cannot change its role', as
 t.test('ports of a Service need different names', async (t) => {
   const service = (spec: object, old?: object) =>
     errorsOf(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsText, '$1'));
-  t.same(service({ ports: [{ port: 80, targetPort: 'web' }] }), []);
-  t.same(service({}), ['spec.ports: Required value']);
-  t.same(service({ clusterIP: 'None' }), [], 'a headless Service needs no ports');
-  t.same(service({ ports: [{ name: 'a', port: 1 }, { port: 2 }, { name: 'a', port: 3 }] }), [
+  t.strictSame(service({ ports: [{ port: 80, targetPort: 'web' }] }), []);
+  t.strictSame(service({}), ['spec.ports: Required value']);
+  t.strictSame(service({ clusterIP: 'None' }), [], 'a headless Service needs no ports');
+  t.strictSame(service({ ports: [{ name: 'a', port: 1 }, { port: 2 }, { name: 'a', port: 3 }] }), [
     'spec.ports[1].name: Required value',
     'spec.ports[2].name: Duplicate value: "a"',
   ]);
@@ -344,10 +365,10 @@ t.test('ports of a Service need different names', async (t) => {
     { name: 'b', port: 1, protocol: 'UDP' },
     { name: 'c', port: 1 },
   ];
-  t.same(service({ ports: twice }), [
+  t.strictSame(service({ ports: twice }), [
     'spec.ports[2]: Duplicate value: {"Name":"","Protocol":"TCP","AppProtocol":null,"Port":1,"TargetPort":0,"NodePort":0}',
   ]);
-  t.same(service({ ports: [{}, { name: 'B', port: 70000, targetPort: '-', protocol: 'x' }] }), [
+  t.strictSame(service({ ports: [{}, { name: 'B', port: 70000, targetPort: '-', protocol: 'x' }] }), [
     'spec.ports[0].name: Required value',
     'spec.ports[0].port: Invalid value: 0: must be between 1 and 65535, inclusive',
     'spec.ports[0].targetPort: Invalid value: 0: must be between 1 and 65535, inclusive',
@@ -357,27 +378,29 @@ t.test('ports of a Service need different names', async (t) => {
     'spec.ports[1].targetPort: Invalid value: "-": must contain at least one letter (a-z)',
     'spec.ports[1].targetPort: Invalid value: "-": must not begin or end with a hyphen',
   ]);
-  t.same(service({ type: 'Magic', sessionAffinity: 'Always', ports: [{ port: 1 }] }), [
+  t.strictSame(service({ type: 'Magic', sessionAffinity: 'Always', ports: [{ port: 1 }] }), [
     'spec.sessionAffinity: Unsupported value: "Always": supported values: "ClientIP", "None"',
     'spec.type: Unsupported value: "Magic": supported values: "ClusterIP", "ExternalName", "LoadBalancer", "NodePort"',
   ]);
-  t.same(service({ type: 'ExternalName' }), ['spec.externalName: Required value']);
-  t.same(service({ type: 'ExternalName', externalName: 'A' }), ['spec.externalName: Invalid value: "A"']);
+  t.strictSame(service({ type: 'ExternalName' }), ['spec.externalName: Required value']);
+  t.strictSame(service({ type: 'ExternalName', externalName: 'A' }), [
+    'spec.externalName: Invalid value: "A"',
+  ]);
   const retained = { type: 'ExternalName', externalName: 'a.b', ipFamilies: ['IPv4'] };
-  t.same(
+  t.strictSame(
     service(retained, retained),
     [],
     'an ExternalName Service may keep the ipFamilies of an earlier release',
   );
   const given = { ports: [{ port: 1 }], clusterIP: '10.96.0.9', clusterIPs: ['10.96.0.9'] };
-  t.same(service({ ...given, clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8'] }, given), [
+  t.strictSame(service({ ...given, clusterIP: '10.96.0.8', clusterIPs: ['10.96.0.8'] }, given), [
     'spec.clusterIPs[0]: Invalid value: ["10.96.0.8"]: may not change once set',
   ]);
 });
 
 t.test('keys and sizes of ConfigMaps and Secrets', async (t) => {
-  t.same(errorsOf(configMapKind, { data: { 'a.b-C_1': 'x' }, binaryData: { b: 'eA==' } }), []);
-  t.same(
+  t.strictSame(errorsOf(configMapKind, { data: { 'a.b-C_1': 'x' }, binaryData: { b: 'eA==' } }), []);
+  t.strictSame(
     errorsOf(configMapKind, { data: { 'a b': '', '..': '', '..a': '', c: '' }, binaryData: { c: '' } }).map(
       shorten,
     ),
@@ -388,13 +411,15 @@ t.test('keys and sizes of ConfigMaps and Secrets', async (t) => {
       'data[c]: Invalid value: "c": duplicate of key present in binaryData',
     ],
   );
-  t.same(errorsOf(configMapKind, { data: { a: 'ü'.repeat(2 ** 19) } }), [], 'a million bytes');
-  t.same(errorsOf(configMapKind, { data: { a: `x${'ü'.repeat(2 ** 19)}` } }), [
+  t.strictSame(errorsOf(configMapKind, { data: { a: 'ü'.repeat(2 ** 19) } }), [], 'a million bytes');
+  t.strictSame(errorsOf(configMapKind, { data: { a: `x${'ü'.repeat(2 ** 19)}` } }), [
     '[]: Too long: may not be more than 1048576 bytes',
   ]);
   const bytes = (count: number) => ({ data: { a: Buffer.alloc(count).toString('base64') } });
-  t.same(errorsOf(secretKind, bytes(2 ** 20)), [], 'the limit applies to the decoded bytes');
-  t.same(errorsOf(secretKind, bytes(2 ** 20 + 1)), ['data: Too long: may not be more than 1048576 bytes']);
+  t.strictSame(errorsOf(secretKind, bytes(2 ** 20)), [], 'the limit applies to the decoded bytes');
+  t.strictSame(errorsOf(secretKind, bytes(2 ** 20 + 1)), [
+    'data: Too long: may not be more than 1048576 bytes',
+  ]);
 });
 
 t.test('a Secret has the keys that its type requires', async (t) => {
@@ -410,9 +435,9 @@ t.test('a Secret has the keys that its type requires', async (t) => {
     ],
     ['example.com/own', []],
   ];
-  for (const [type, wanted] of rows) t.same(errorsOf(secretKind, { type }), wanted, type);
-  t.same(errorsOf(secretKind, { type: 'kubernetes.io/basic-auth', stringData: { password: 'x' } }), []);
-  t.same(errorsOf(secretKind, { type: 'a' }, { type: 'b' }), [
+  for (const [type, wanted] of rows) t.strictSame(errorsOf(secretKind, { type }), wanted, type);
+  t.strictSame(errorsOf(secretKind, { type: 'kubernetes.io/basic-auth', stringData: { password: 'x' } }), []);
+  t.strictSame(errorsOf(secretKind, { type: 'a' }, { type: 'b' }), [
     'type: Invalid value: "a": field is immutable',
   ]);
 });
@@ -421,10 +446,12 @@ t.test('immutable ConfigMaps and Secrets keep their data', async (t) => {
   const frozen = { immutable: true, data: { a: 'eA==' } };
   const text = 'Forbidden: field is immutable when `immutable` is set';
   for (const kind of [configMapKind, secretKind]) {
-    t.same(errorsOf(kind, frozen, frozen), []);
-    t.same(errorsOf(kind, { data: { a: 'eQ==' } }, frozen), [`immutable: ${text}`, `data: ${text}`]);
+    t.strictSame(errorsOf(kind, frozen, frozen), []);
+    t.strictSame(errorsOf(kind, { data: { a: 'eQ==' } }, frozen), [`immutable: ${text}`, `data: ${text}`]);
   }
-  t.same(errorsOf(configMapKind, { ...frozen, binaryData: { b: 'eA==' } }, frozen), [`binaryData: ${text}`]);
+  t.strictSame(errorsOf(configMapKind, { ...frozen, binaryData: { b: 'eA==' } }, frozen), [
+    `binaryData: ${text}`,
+  ]);
 });
 
 t.test('the response for an invalid object contains all errors, as text and as causes', async (t) => {

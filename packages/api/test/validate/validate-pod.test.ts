@@ -188,7 +188,7 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
 
 for (const [what, container, wanted] of containerRows) {
   t.test(`container: ${what}`, async (t) => {
-    t.same(
+    t.strictSame(
       containerErrors(container),
       wanted.map((text) => `spec.containers[0].${text}`),
     );
@@ -196,7 +196,7 @@ for (const [what, container, wanted] of containerRows) {
 }
 
 t.test('a typical pod is valid', async (t) => {
-  t.same(podErrors({}), []);
+  t.strictSame(podErrors({}), []);
   const volumes = [
     { name: 'a', emptyDir: {} },
     { name: 'b', hostPath: { path: '/x' } },
@@ -209,45 +209,45 @@ t.test('a typical pod is valid', async (t) => {
     { name: 'i', image: 'i' },
     { name: 'side', image: 'i', restartPolicy: 'Always', startupProbe: { tcpSocket: { port: 1 } } },
   ];
-  t.same(podErrors({ volumes, initContainers }, { volumeMounts: mounts }), []);
+  t.strictSame(podErrors({ volumes, initContainers }, { volumeMounts: mounts }), []);
 });
 
 t.test('a pod needs containers', async (t) => {
-  t.same(findings(podKind, { metadata: { name: 'p' } }), ['spec.containers: Required value']);
-  t.same(findings(podKind, { metadata: { name: 'p' }, spec: {} }), ['spec.containers: Required value']);
+  t.strictSame(findings(podKind, { metadata: { name: 'p' } }), ['spec.containers: Required value']);
+  t.strictSame(findings(podKind, { metadata: { name: 'p' }, spec: {} }), ['spec.containers: Required value']);
 });
 
 t.test('for a duplicate container name, the error has the position of the second one', async (t) => {
   const pod = (initContainers: object[], containers: object[]) => podErrors({ initContainers, containers });
-  t.same(pod([], named('a', 'b', 'a', 'a')), [
+  t.strictSame(pod([], named('a', 'b', 'a', 'a')), [
     'spec.containers[2].name: Duplicate value: "a"',
     'spec.containers[3].name: Duplicate value: "a"',
   ]);
-  t.same(pod(named('x', 'b'), named('a', 'b')), ['spec.initContainers[1].name: Duplicate value: "b"']);
-  t.same(pod(named('x', 'x'), named('a')), ['spec.initContainers[1].name: Duplicate value: "x"']);
+  t.strictSame(pod(named('x', 'b'), named('a', 'b')), ['spec.initContainers[1].name: Duplicate value: "b"']);
+  t.strictSame(pod(named('x', 'x'), named('a')), ['spec.initContainers[1].name: Duplicate value: "x"']);
 });
 
 t.test('an init container has no probes or hooks, unless it is a sidecar', async (t) => {
   const livenessProbe = { tcpSocket: { port: 1 } };
   const lifecycle = { preStop: { sleep: { seconds: 1 } } };
-  t.same(podErrors({ initContainers: [{ name: 'i', image: 'i', livenessProbe, lifecycle }] }), [
+  t.strictSame(podErrors({ initContainers: [{ name: 'i', image: 'i', livenessProbe, lifecycle }] }), [
     'spec.initContainers[0].lifecycle: Forbidden: may not be set for init containers without restartPolicy=Always',
     'spec.initContainers[0].livenessProbe: Forbidden: may not be set for init containers without restartPolicy=Always',
   ]);
 });
 
 t.test('volumes have unique names and one source each', async (t) => {
-  t.same(podErrors({ volumes: [{ name: 'a' }, { name: 'b' }, { name: 'a' }] }), [
+  t.strictSame(podErrors({ volumes: [{ name: 'a' }, { name: 'b' }, { name: 'a' }] }), [
     'spec.volumes[2].name: Duplicate value: "a"',
   ]);
-  t.same(podErrors({ volumes: [{ emptyDir: {} }, { name: 'B_' }] }), [
+  t.strictSame(podErrors({ volumes: [{ emptyDir: {} }, { name: 'B_' }] }), [
     'spec.volumes[0].name: Required value',
     `spec.volumes[1].name: Invalid value: "B_": ${labelText}`,
   ]);
-  t.same(podErrors({ volumes: [{ name: 'a', emptyDir: {}, secret: { secretName: 's' } }] }), [
+  t.strictSame(podErrors({ volumes: [{ name: 'a', emptyDir: {}, secret: { secretName: 's' } }] }), [
     'spec.volumes[0].secret: Forbidden: may not specify more than 1 volume type',
   ]);
-  t.same(
+  t.strictSame(
     podErrors({
       volumes: [
         { name: 'a', secret: {} },
@@ -264,7 +264,7 @@ t.test('volumes have unique names and one source each', async (t) => {
 });
 
 t.test('ranges of the fields in a pod', async (t) => {
-  t.same(
+  t.strictSame(
     podErrors({
       restartPolicy: 'Sometimes',
       dnsPolicy: 'None of them',
@@ -311,7 +311,7 @@ t.test('validation of tolerations', async (t) => {
     ],
   ];
   for (const [toleration, wanted] of rows)
-    t.same(
+    t.strictSame(
       podErrors({ tolerations: [toleration] }),
       wanted.map((text) => `spec.tolerations[0].${text.replaceAll('\\"', '"')}`),
       JSON.stringify(toleration),
@@ -327,19 +327,19 @@ t.test('tolerations of a pod can be added, and their seconds changed, but not re
   const b = { key: 'b', operator: 'Exists' };
   const tolerationError =
     'spec.tolerations: Forbidden: existing toleration can not be modified except its tolerationSeconds';
-  t.same(updateErrors({ tolerations: [a] }, { tolerations: [b, { ...a, tolerationSeconds: 9 }] }), []);
-  t.same(updateErrors({ tolerations: [{ ...a, tolerationSeconds: 9 }] }, { tolerations: [a] }), []);
-  t.same(updateErrors({}, { tolerations: [a] }), []);
-  t.same(updateErrors({ tolerations: [a, b] }, { tolerations: [a] }), [tolerationError]);
-  t.same(updateErrors({ tolerations: [a] }, {}), [tolerationError]);
-  t.same(updateErrors({ tolerations: [a] }, { tolerations: [{ ...a, effect: 'NoSchedule' }] }), [
+  t.strictSame(updateErrors({ tolerations: [a] }, { tolerations: [b, { ...a, tolerationSeconds: 9 }] }), []);
+  t.strictSame(updateErrors({ tolerations: [{ ...a, tolerationSeconds: 9 }] }, { tolerations: [a] }), []);
+  t.strictSame(updateErrors({}, { tolerations: [a] }), []);
+  t.strictSame(updateErrors({ tolerations: [a, b] }, { tolerations: [a] }), [tolerationError]);
+  t.strictSame(updateErrors({ tolerations: [a] }, {}), [tolerationError]);
+  t.strictSame(updateErrors({ tolerations: [a] }, { tolerations: [{ ...a, effect: 'NoSchedule' }] }), [
     tolerationError,
   ]);
 });
 
 t.test('only images, a shorter deadline and removed gates can change in a pod', async (t) => {
-  t.same(updateErrors({ containers: named('a') }, { containers: [{ name: 'a', image: 'j' }] }), []);
-  t.same(
+  t.strictSame(updateErrors({ containers: named('a') }, { containers: [{ name: 'a', image: 'j' }] }), []);
+  t.strictSame(
     updateErrors({ containers: named('a') }, { containers: [{ name: 'a', image: 'i:1' }] }),
     [immutableError],
     'the new tag changes the default imagePullPolicy, which is immutable',
@@ -347,27 +347,27 @@ t.test('only images, a shorter deadline and removed gates can change in a pod', 
   const alwaysPulling = (image: string) => ({
     containers: [{ name: 'a', image, imagePullPolicy: 'Always' }],
   });
-  t.same(updateErrors(alwaysPulling('i'), alwaysPulling('j')), []);
-  t.same(updateErrors({}, { nodeName: 'n' }), [immutableError]);
-  t.same(updateErrors({}, { terminationGracePeriodSeconds: 1 }), [immutableError]);
+  t.strictSame(updateErrors(alwaysPulling('i'), alwaysPulling('j')), []);
+  t.strictSame(updateErrors({}, { nodeName: 'n' }), [immutableError]);
+  t.strictSame(updateErrors({}, { terminationGracePeriodSeconds: 1 }), [immutableError]);
   const deadline = (seconds?: number) => (seconds === undefined ? {} : { activeDeadlineSeconds: seconds });
-  t.same(updateErrors(deadline(), deadline(9)), []);
-  t.same(updateErrors(deadline(9), deadline(8)), []);
-  t.same(updateErrors(deadline(8), deadline(9)), [
+  t.strictSame(updateErrors(deadline(), deadline(9)), []);
+  t.strictSame(updateErrors(deadline(9), deadline(8)), []);
+  t.strictSame(updateErrors(deadline(8), deadline(9)), [
     'spec.activeDeadlineSeconds: Invalid value: 9: must be less than or equal to previous value',
   ]);
-  t.same(updateErrors(deadline(8), deadline()), [
+  t.strictSame(updateErrors(deadline(8), deadline()), [
     'spec.activeDeadlineSeconds: Invalid value: null: must not update from a positive integer to nil value',
   ]);
   const gates = (...names: string[]) => ({ schedulingGates: names.map((name) => ({ name })) });
-  t.same(updateErrors(gates('a', 'b'), gates('b')), []);
-  t.same(updateErrors(gates('a'), gates('a', 'b')), [
+  t.strictSame(updateErrors(gates('a', 'b'), gates('b')), []);
+  t.strictSame(updateErrors(gates('a'), gates('a', 'b')), [
     "spec.schedulingGates[1].name: Forbidden: only deletion is allowed, but found new scheduling gate 'b'",
   ]);
 });
 
 t.test('containers of a pod cannot be added or removed', async (t) => {
-  t.same(updateErrors({}, { containers: named('c', 'd'), initContainers: named('i') }), [
+  t.strictSame(updateErrors({}, { containers: named('c', 'd'), initContainers: named('i') }), [
     'spec.containers: Forbidden: pod updates may not add or remove containers',
   ]);
 });
@@ -383,7 +383,7 @@ t.test('long lists take linear time', async (t) => {
     { volumeMounts: list((at) => ({ name: 'v', mountPath: `/${at}` })) },
   );
   const before = process.cpuUsage();
-  t.same(findings(podKind, pod, pod), []);
+  t.strictSame(findings(podKind, pod, pod), []);
   const { user, system } = process.cpuUsage(before);
   t.ok(user + system < 5_000_000, `${user + system} µs`);
 });

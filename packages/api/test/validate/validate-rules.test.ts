@@ -496,6 +496,6 @@ const kindOf = (name: string) => {
 t.test('objects of each kind get the expected validation errors', async (t) => {
   for (const [name, body, expectedErrors] of cases) {
     const found = findings(kindOf(name), { metadata: { name: 'x' }, ...body });
-    t.same(found.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(body).slice(0, 100)}`);
+    t.strictSame(found.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(body).slice(0, 100)}`);
   }
 });

@@ -153,5 +153,5 @@ for (const [name, resource, before, after, ...expectedErrors] of rows)
     const found = findings(kind, after, before, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
       (text, at) => text.slice(0, expectedErrors[at]?.length),
     );
-    t.same(found, expectedErrors);
+    t.strictSame(found, expectedErrors);
   });

@@ -99,10 +99,10 @@ const rows: readonly (readonly [kind: string, body: object, warnings: readonly s
 
 t.test('accepted values with warnings', async (t) => {
   for (const [kind, body, wanted] of rows)
-    t.same(warningsOf(kind, body), wanted, `${kind} ${JSON.stringify(body)}`);
+    t.strictSame(warningsOf(kind, body), wanted, `${kind} ${JSON.stringify(body)}`);
 });
 
 t.test('an update of a pod does not repeat its warnings', async (t) => {
   const old = podWith({ nodeSelector: { 'beta.kubernetes.io/os': 'linux' } });
-  t.same(warningsOf('pods', old, old), []);
+  t.strictSame(warningsOf('pods', old, old), []);
 });

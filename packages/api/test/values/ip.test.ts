@@ -50,7 +50,7 @@ t.test('addresses and subnets are located within a CIDR', async (t) => {
   t.equal(indexInCidr(outer, { version: 4, bits: 0x0a60_0102n }), 258);
   t.equal(indexInCidr(outer, { version: 4, bits: 0x0a61_0000n }), undefined);
   t.equal(indexInCidr(ipv6, { version: 4, bits: 0x0a60_0102n }), undefined);
-  t.same(
+  t.strictSame(
     [containsCidr(outer, inner), containsCidr(inner, outer), containsCidr(outer, outer)],
     [true, false, true],
   );
@@ -59,11 +59,11 @@ t.test('addresses and subnets are located within a CIDR', async (t) => {
 });
 
 t.test('legacy IP address formats are converted to the standard form', async (t) => {
-  t.same(['010.0.00.1', '::ffff:10.0.0.1', 'FD00:0::01', 'a b'].map(standardIp), [
+  t.strictSame(['010.0.00.1', '::ffff:10.0.0.1', 'FD00:0::01', 'a b'].map(standardIp), [
     '10.0.0.1',
     '10.0.0.1',
     'fd00::1',
     'a b',
   ]);
-  t.same(['010.0.0.0/08', '::ffff:10.0.0.0/104'].map(standardCidr), ['10.0.0.0/8', '10.0.0.0/8']);
+  t.strictSame(['010.0.0.0/08', '::ffff:10.0.0.0/104'].map(standardCidr), ['10.0.0.0/8', '10.0.0.0/8']);
 });

@@ -19,7 +19,7 @@ t.test('validation of CronJob schedules', async (t) => {
     '@yearly',
     '@every 1h30m',
   ])
-    t.same(scheduleErrors(schedule), [], schedule);
+    t.strictSame(scheduleErrors(schedule), [], schedule);
   const cases = [
     ['x * * * *', 'failed to parse int from x: strconv.Atoi: parsing "x": invalid syntax'],
     ['* 24 * * *', 'end of range (24) above maximum (23): 24'],
@@ -31,5 +31,5 @@ t.test('validation of CronJob schedules', async (t) => {
     ['1-2-3 * * * *', 'too many hyphens: 1-2-3'],
     ['@never', 'unrecognized descriptor: @never'],
   ] as const;
-  for (const [schedule, text] of cases) t.same(scheduleErrors(schedule), [text]);
+  for (const [schedule, text] of cases) t.strictSame(scheduleErrors(schedule), [text]);
 });

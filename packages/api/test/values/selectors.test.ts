@@ -131,7 +131,7 @@ t.test('a field selector compares the text of a field; an absent field is an emp
 });
 
 t.test('separators in a field selector can be escaped', async (t) => {
-  t.same(parseFieldSelector('a=x\\,y\\=z,,b!=1'), [
+  t.strictSame(parseFieldSelector('a=x\\,y\\=z,,b!=1'), [
     { field: 'a', equal: true, value: 'x,y=z' },
     { field: 'b', equal: false, value: '1' },
   ]);
@@ -167,7 +167,11 @@ t.test('field selectors support the fields of the kind', async (t) => {
 
 t.test('the error for a duplicate key has its path', async (t) => {
   const text = '{"a":1,"b":{"c":[{"d":1,"d":2},{"e":"\\"d\\":"}]},"a":{"a":3},"x":["b","b"]}';
-  t.same(duplicateFields(text), ['b.c[0].d', 'a']);
-  t.same(duplicateFields('{"a":{"x":1},"b":{"x":1}}'), []);
-  t.same(duplicateFields('{"a" : 1, "\\u0061"\n: 2}'), ['a'], 'escapes and spaces do not hide a duplicate');
+  t.strictSame(duplicateFields(text), ['b.c[0].d', 'a']);
+  t.strictSame(duplicateFields('{"a":{"x":1},"b":{"x":1}}'), []);
+  t.strictSame(
+    duplicateFields('{"a" : 1, "\\u0061"\n: 2}'),
+    ['a'],
+    'escapes and spaces do not hide a duplicate',
+  );
 });

@@ -102,7 +102,7 @@ t.test('admission', async (t) => {
       secrets: [{ name: 's' }],
     });
     const created = await call('POST', pods(), { body: pod('pulls', { serviceAccountName: 'puller' }) });
-    t.same(created.at('spec.imagePullSecrets'), [{ name: 'key' }]);
+    t.strictSame(created.at('spec.imagePullSecrets'), [{ name: 'key' }]);
     const [{ name = '' } = {}] = created.at('spec.volumes') as { name?: string }[];
     t.match(name, /^kube-api-access-[a-z0-9]{5}$/);
     t.match(created.at('spec.volumes.0.projected.sources.0'), { serviceAccountToken: { path: 'token' } });
@@ -156,7 +156,7 @@ t.test('admission', async (t) => {
   t.test('admission applies StorageClasses, IngressClasses and RuntimeClasses', async (t) => {
     const storage = '/apis/storage.k8s.io/v1/storageclasses';
     const first = await call('GET', `${storage}/standard`);
-    t.same(first.at('metadata.annotations'), {
+    t.strictSame(first.at('metadata.annotations'), {
       'storageclass.kubernetes.io/is-default-class': 'true',
     });
     t.equal(first.at('provisioner'), 'kubelab.dev/local', 'a new cluster has a default class');
@@ -174,7 +174,7 @@ t.test('admission', async (t) => {
       return response.at('spec.storageClassName') === 'std';
     });
     const claim = await create(claims, { metadata: { name: 'data' }, spec });
-    t.same(claim.at('metadata.finalizers'), ['kubernetes.io/pvc-protection']);
+    t.strictSame(claim.at('metadata.finalizers'), ['kubernetes.io/pvc-protection']);
     const body = { spec: { resources: { requests: { storage: '2Gi' } } } };
     t.match(
       codeAndMessage(await call('PATCH', `${claims}/data`, { body, headers: merge })),

@@ -157,7 +157,7 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
     }
   };
   visit(tests, []);
-  t.same(
+  t.strictSame(
     failed.filter((name) => !formatTests.test(name)),
     [],
   );

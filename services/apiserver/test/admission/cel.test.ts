@@ -335,14 +335,14 @@ t.test('rules for items of keyed lists can use oldSelf, others cannot', async (t
     properties: { l: { type: 'array', items: item, ...more } },
   });
   const compiled = compileRules(list(byName), 'schema');
-  t.same(compiled.errors, []);
+  t.strictSame(compiled.errors, []);
   const old = {
     l: [
       { name: 'a', v: 1 },
       { name: 'b', v: 2 },
     ],
   };
-  t.same(
+  t.strictSame(
     compiled.validate(
       {
         l: [
@@ -409,30 +409,34 @@ t.test('rules that could take too long are refused', async (t) => {
       'x-kubernetes-validations': [{ rule }],
     };
     const { errors, costErrors } = compileRules({ type: 'object', properties: { spec } }, 'schema');
-    t.same(errors, []);
+    t.strictSame(errors, []);
     return costErrors.map(({ field, message }) => `${field}: ${message}`);
   };
   const advice =
     '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
   const nested = 'self.l.all(x, self.l.all(y, x == y))';
-  t.same(costs({ items: text }, nested), [
+  t.strictSame(costs({ items: text }, nested), [
     `${rulePath}.rule: Forbidden: estimated rule cost exceeds budget by factor of more than 100x ${advice}`,
     `${rulePath}.rule: Forbidden: contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema`,
     `schema: Forbidden: x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema exceeds budget by factor of more than 100x ${advice}`,
   ]);
-  t.same(costs({ items: { ...text, maxLength: 10 }, maxItems: 100 }, nested), []);
+  t.strictSame(costs({ items: { ...text, maxLength: 10 }, maxItems: 100 }, nested), []);
   const either = { items: { 'x-kubernetes-int-or-string': true }, maxItems: 10 };
-  t.same(costs(either, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
+  t.strictSame(costs(either, "self.l.all(x, type(x) == string ? x == '100%' : x == 1)"), []);
   for (const parse of ['quantity', 'ip', 'cidr'])
-    t.same(costs({ items: text, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`), [], parse);
-  t.same(
+    t.strictSame(
+      costs({ items: text, maxItems: 2 }, `${parse}(self.l[0]) == ${parse}(self.l[1])`),
+      [],
+      parse,
+    );
+  t.strictSame(
     costs({ items: integer }, 'self.l.all(x, x > 0)'),
     [],
     'a simple loop over a list without maxItems is accepted',
   );
   // Istio's ServiceEntry has such a rule. Kubernetes assumes that the elements of a computed list are short.
   const computed = '(has(self.l) ? self.l : []).exists(x, x.contains("/"))';
-  t.same(costs({ items: { ...text, maxLength: 64 }, maxItems: 256 }, computed), []);
+  t.strictSame(costs({ items: { ...text, maxLength: 64 }, maxItems: 256 }, computed), []);
   t.match(costs({ items: text, maxItems: 256 }, 'self.l.exists(x, x.contains("/"))'), [/exceeds budget/]);
   const item: Schema = { ...text, maxLength: 100 };
   t.match(costs({ items: item, maxItems: 1000 }, nested), [/ exceeds budget by factor of [\d.]+x /]);

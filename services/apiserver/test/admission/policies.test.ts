@@ -152,10 +152,10 @@ t.test('the expressions of a policy share a cost limit', async (t) => {
     'variables of conditions': { variables, validations, matchConditions: uses.slice(0, 10) },
   };
   for (const [name, spec] of Object.entries(cases)) {
-    t.same(evaluatePolicy(policy(spec), celBindings(object)), [{ reason: 'Invalid', message }], name);
-    t.same(evaluatePolicy(policy({ ...spec, failurePolicy: 'Ignore' }), celBindings(object)), [], name);
+    t.strictSame(evaluatePolicy(policy(spec), celBindings(object)), [{ reason: 'Invalid', message }], name);
+    t.strictSame(evaluatePolicy(policy({ ...spec, failurePolicy: 'Ignore' }), celBindings(object)), [], name);
   }
-  t.same(
+  t.strictSame(
     evaluatePolicy(policy({ validations: [{ expression }] }), celBindings(object)),
     [],
     'a single expression stays within the limit',
@@ -178,7 +178,7 @@ t.test('a variable is evaluated once, even if it is null or fails', async (t) =>
   t.throws(() => policyExpressions.evaluate('variables.bad', names, budget), {
     message: 'composited variable "bad" fails to evaluate: bad',
   });
-  t.same(evaluations, ['none', 'bad']);
+  t.strictSame(evaluations, ['none', 'bad']);
 });
 
 t.test('expressions are type-checked against the schemas of the matched kinds', async (t) => {

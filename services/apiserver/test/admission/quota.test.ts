@@ -169,5 +169,5 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   );
   const items = (await first.call('GET', podsPath)).at('items');
   t.equal(Array.isArray(items) ? items.length : 0, 20);
-  t.same(await used(first, 'q'), { pods: '20' });
+  t.strictSame(await used(first, 'q'), { pods: '20' });
 });

@@ -63,7 +63,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
   let opened = 0;
   server.on('connection', () => (opened += 1));
   t.match(await callWebhook(target('/check?timeout=5s'), '{"b":2}'), { code: 200, text: '{"a":1}' });
-  t.same(seen, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
+  t.strictSame(seen, [{ path: '/check?timeout=5s', host: 'hook.default.svc', body: '{"b":2}' }]);
   for (const path of ['/a', '/b']) await callWebhook(target(path), '{}');
   t.equal(opened, 1, 'the connection is reused');
   await callWebhook(target('/', { endpointsVersion: '2' }), '{}');
@@ -156,7 +156,7 @@ t.test('the apiserver calls webhooks that run in a separate process', async (t) 
   });
   const good = await createConfigMap('good', {});
   t.equal(good.code, 201, String(good.at('message')));
-  t.same(good.at('metadata.annotations'), { 'hooks.example.com/seen': 'yes' });
+  t.strictSame(good.at('metadata.annotations'), { 'hooks.example.com/seen': 'yes' });
   child.kill('SIGKILL');
   await eventually('nobody answers', async () => {
     const response = await createConfigMap('good', {});

@@ -45,7 +45,7 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
     hooks.calls.length = 0;
     hooks.answers.set('/connects', () => ({ allowed: true }));
     t.equal((await call('GET', path, { query })).code, 404, 'allowed, but there is no such target');
-    t.same(hooks.paths(), ['/connects'], 'connect options have no labels to select by');
+    t.strictSame(hooks.paths(), ['/connects'], 'connect options have no labels to select by');
     const { request } = hooks.calls[0] ?? {};
     t.strictSame(request?.object, options);
     t.match(request, {
@@ -168,7 +168,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     hooks.calls.length = 0;
     const response = await call(method, path, { body });
     t.ok(response.code < 300, `${path}: ${failed(response)}`);
-    t.same(hooks.paths(), ['/changes', '/sees'], `${path}: each webhook is asked once`);
+    t.strictSame(hooks.paths(), ['/changes', '/sees'], `${path}: each webhook is asked once`);
     t.match(hooks.calls[1]?.request, request, path);
   }
   t.equal((await call('GET', `${deployments}/web`)).at('spec.replicas'), 4);

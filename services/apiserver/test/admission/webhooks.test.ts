@@ -122,26 +122,26 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
     t.equal(response.code, 201, failed(response));
     return hooks.paths().sort();
   };
-  t.same(await calledWebhooks('outside', {}), ['/creates', '/everything']);
-  t.same(await calledWebhooks('inside', {}), ['/creates', '/everything', '/team']);
-  t.same(await calledWebhooks('outside', { data: { a: '1', b: '2' } }), [
+  t.strictSame(await calledWebhooks('outside', {}), ['/creates', '/everything']);
+  t.strictSame(await calledWebhooks('inside', {}), ['/creates', '/everything', '/team']);
+  t.strictSame(await calledWebhooks('outside', { data: { a: '1', b: '2' } }), [
     '/condition',
     '/creates',
     '/everything',
   ]);
   hooks.calls.length = 0;
   await call('POST', maps, { body: { metadata: { name: 'seen', labels: { look: 'yes' } } } });
-  t.same(hooks.paths().sort(), ['/creates', '/everything', '/labelled']);
+  t.strictSame(hooks.paths().sort(), ['/creates', '/everything', '/labelled']);
   hooks.calls.length = 0;
   await call('PATCH', `${maps}/seen`, {
     body: { metadata: { labels: { look: null } } },
     headers: { 'content-type': 'application/merge-patch+json' },
   });
-  t.same(hooks.paths().sort(), ['/everything', '/labelled'], 'the old labels match too');
+  t.strictSame(hooks.paths().sort(), ['/everything', '/labelled'], 'the old labels match too');
   hooks.calls.length = 0;
   const nothing = { body: { metadata: { name: 'other' }, webhooks: [] } };
   t.equal((await call('POST', validating, nothing)).code, 201);
-  t.same(hooks.paths(), [], 'webhook configurations are exempt');
+  t.strictSame(hooks.paths(), [], 'webhook configurations are exempt');
 });
 
 t.test('failurePolicy applies if a match condition fails', async (t) => {
@@ -157,7 +157,7 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
     failed(await createConfigMap('b')),
     `403 configmaps "b" is forbidden: expression 'object.metadata.name == "b" && object.none' resulted in error: no such key: none`,
   );
-  t.same(hooks.paths(), []);
+  t.strictSame(hooks.paths(), []);
 });
 
 t.test('failurePolicy applies if a webhook does not respond', async (t) => {
@@ -231,7 +231,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
     body: { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
   t.equal(created.code, 201, failed(created));
-  t.same(hooks.paths(), ['/first', '/second', '/first'], 'the first webhook is called again');
+  t.strictSame(hooks.paths(), ['/first', '/second', '/first'], 'the first webhook is called again');
   t.match(hooks.calls[1]?.request, { object: { metadata: { labels: { first: 'yes' } } } });
   t.not(created.at('metadata.name'), 'web', 'a new object can be renamed');
   t.match(created.at('spec.containers.1'), {

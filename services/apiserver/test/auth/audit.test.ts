@@ -96,9 +96,9 @@ t.test('a full log is rotated, and only its own old backups are deleted', async 
       .map((name) => readFileSync(`${folder}/${name}`, 'utf8'));
   await Promise.all([log.write('a\n'), log.write('b\n')]);
   await log.write('c\n');
-  t.same(contents(), ['a\nb\n', 'notes', 'c\n']);
+  t.strictSame(contents(), ['a\nb\n', 'notes', 'c\n']);
   for (const line of ['long line\n', 'd\n']) await log.write(line);
   rmSync(`${folder}/audit.log`);
   await log.write('e\n');
-  t.same(contents(), ['c\n', 'long line\n', 'notes', 'e\n']);
+  t.strictSame(contents(), ['c\n', 'long line\n', 'notes', 'e\n']);
 });

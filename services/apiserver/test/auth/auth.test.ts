@@ -294,7 +294,7 @@ t.test('authorization', async (t) => {
         ['cn=admins,ou=groups', 'b'],
       ],
     ] as const)
-      t.same(
+      t.strictSame(
         (await impersonate({ 'impersonate-user': 'ann', 'impersonate-group': [given].flat() })).at(
           'status.userInfo',
         ),
@@ -302,7 +302,7 @@ t.test('authorization', async (t) => {
       );
     const account = { 'impersonate-user': 'system:serviceaccount:default:robot' };
     const robotGroups = ['system:serviceaccounts', 'system:serviceaccounts:default', 'system:authenticated'];
-    t.same((await impersonate(account)).at('status.userInfo.groups'), robotGroups);
+    t.strictSame((await impersonate(account)).at('status.userInfo.groups'), robotGroups);
     const more = { 'impersonate-uid': '7', 'impersonate-extra-acme.com%2Fteam': 'x' };
     t.match((await impersonate({ 'impersonate-user': 'ann', ...more })).at('status.userInfo'), {
       uid: '7',
@@ -356,7 +356,7 @@ t.test('authorization', async (t) => {
     t.equal((await authorize(user('somebody'))).at('status.allowed'), false);
     t.equal((await authorize(user('chief', 'system:masters'))).at('status.allowed'), true);
     const nodes = { verb: 'list', resource: 'nodes' };
-    t.same((await authorize(user('system:kube-scheduler'), nodes)).at('status'), {
+    t.strictSame((await authorize(user('system:kube-scheduler'), nodes)).at('status'), {
       allowed: true,
       reason:
         'RBAC: allowed by ClusterRoleBinding "system:kube-scheduler" of ClusterRole "system:kube-scheduler" to User "system:kube-scheduler"',
@@ -385,9 +385,9 @@ t.test('a rule may be covered by several other rules together', async (t) => {
     ...(resourceNames === undefined ? {} : { resourceNames }),
   });
   const held = [rule([''], ['pods'], ['get', 'list']), rule(['apps'], ['*'], ['*'], ['web'])];
-  t.same(uncovered(held, [rule([''], ['pods'], ['list', 'get'])]), []);
+  t.strictSame(uncovered(held, [rule([''], ['pods'], ['list', 'get'])]), []);
   t.equal(uncovered(held, [rule([''], ['pods'], ['*'])]).length, 1);
-  t.same(uncovered(held, [rule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
+  t.strictSame(uncovered(held, [rule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
   t.equal(uncovered(held, [rule(['apps'], ['deployments'], ['delete'])]).length, 1);
   t.equal(uncovered([], [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }]).length, 1);
 });

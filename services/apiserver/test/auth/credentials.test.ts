@@ -50,12 +50,12 @@ t.test('a static token file authenticates users, and its errors do not reveal to
   const staticTokens = readStaticTokens(text);
   const server = await readyServer(undefined, undefined, { ...defaultTokenConfig(), staticTokens });
   t.teardown(() => server.stop());
-  t.same((await whoami(server, 'secret-1')).at('status.userInfo'), {
+  t.strictSame((await whoami(server, 'secret-1')).at('status.userInfo'), {
     username: 'ann',
     uid: '7',
     groups: ['devs', 'ops', 'system:authenticated'],
   });
-  t.same((await whoami(server, 'secret-2')).at('status.userInfo.groups'), ['system:authenticated']);
+  t.strictSame((await whoami(server, 'secret-2')).at('status.userInfo.groups'), ['system:authenticated']);
   t.equal((await whoami(server, 'secret-3')).code, 401);
   t.notMatch(JSON.stringify([...staticTokens]), /secret-1/, 'tokens are not stored in plain text');
   t.throws(() => readStaticTokens('a,b,1\nc,d,2,"devs,ops\n'), { message: 'line 2: a quote is not closed' });
@@ -128,7 +128,7 @@ t.test('certificates are tried first, then tokens, then the anonymous user', asy
   ];
   for (const [given, expected] of table) {
     const credentials = { certificate: undefined, authorization: '', ...given };
-    t.same(await authenticate(tokens, credentials), expected, JSON.stringify(given));
+    t.strictSame(await authenticate(tokens, credentials), expected, JSON.stringify(given));
   }
   const protocols = `v4.channel.k8s.io, base64url.bearer.authorization.k8s.io.${Buffer.from('good').toString('base64url')}`;
   t.equal(

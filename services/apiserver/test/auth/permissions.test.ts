@@ -309,9 +309,9 @@ t.test('no component is cluster-admin, or in such a group', (t) => {
       (role.rules ?? []).some((rule) => rule.verbs.includes('*') && rule.resources?.includes('*')),
     )
     .map((role) => role.metadata.name);
-  t.same(wildcardRoles, ['cluster-admin']);
+  t.strictSame(wildcardRoles, ['cluster-admin']);
   const bound = bootstrapBindings({}).filter((binding) => wildcardRoles.includes(binding.roleRef.name));
-  t.same(
+  t.strictSame(
     bound.flatMap((binding) => binding.subjects?.map((subject) => subject.name)),
     ['system:masters'],
   );
@@ -325,7 +325,7 @@ t.test('default bindings bind default roles, and aggregated roles start with the
     const role = bootstrapRoles({}).find((candidate) => candidate.metadata.name === name);
     if (role === undefined) throw new Error(`no role ${name}`);
     t.ok((role.rules ?? []).length > 10, name);
-    t.same(role.rules, aggregatedRules(role, bootstrapRoles({})), name);
+    t.strictSame(role.rules, aggregatedRules(role, bootstrapRoles({})), name);
   }
   t.end();
 });

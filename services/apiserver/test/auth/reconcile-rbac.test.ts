@@ -27,32 +27,35 @@ const binding = (name: string, users: readonly string[], annotations: Record<str
   }) satisfies ClusterRoleBinding;
 
 t.test('a line of a role table is parsed into a rule', (t) => {
-  t.same(parseRule('read | - | pods pods/log'), {
+  t.strictSame(parseRule('read | - | pods pods/log'), {
     apiGroups: [''],
     resources: ['pods', 'pods/log'],
     verbs: ['get', 'list', 'watch'],
   });
-  t.same(parseRule('get update | coordination.k8s.io | leases | me'), {
+  t.strictSame(parseRule('get update | coordination.k8s.io | leases | me'), {
     apiGroups: ['coordination.k8s.io'],
     resources: ['leases'],
     resourceNames: ['me'],
     verbs: ['get', 'update'],
   });
-  t.same(parseRule('get | /version /api/*'), { nonResourceURLs: ['/api/*', '/version'], verbs: ['get'] });
+  t.strictSame(parseRule('get | /version /api/*'), {
+    nonResourceURLs: ['/api/*', '/version'],
+    verbs: ['get'],
+  });
   t.end();
 });
 
 t.test('missing rules are added, additional ones kept, and protected roles not changed', (t) => {
   const wanted = role(['read | - | pods', 'get | - | nodes']);
   const partial = role(['get | - | pods', 'get | - | secrets']);
-  t.same(reconciledRole(partial, wanted).rules, [
+  t.strictSame(reconciledRole(partial, wanted).rules, [
     ...(role(['get | - | pods', 'get | - | secrets', 'read | - | pods', 'get | - | nodes']).rules ?? []),
   ]);
   const wider = role(['* | - | *']);
   t.equal(reconciledRole(wider, wanted), wider, 'a wider rule covers the wanted rules');
   const guarded = role([], { [autoupdate]: 'false' });
   t.equal(reconciledRole(guarded, wanted), guarded);
-  t.same(
+  t.strictSame(
     reconciledBinding(binding('view', ['ann']), binding('view', ['bob']))?.subjects?.map(({ name }) => name),
     ['ann', 'bob'],
   );
@@ -70,7 +73,7 @@ t.test('permissions that an earlier release granted are revoked, and no others',
   const old = role(['create get update | a | b', 'get | - | secrets']);
   const wanted = role(['create | a | b']);
   const withdrawn = ['create get update | a | b'].map(parseRule);
-  t.same(
+  t.strictSame(
     reconciledRole(old, wanted, withdrawn).rules,
     ['get | - | secrets', 'create | a | b'].map(parseRule),
   );
@@ -91,7 +94,7 @@ t.test('permissions that an earlier release granted are revoked, and no others',
   const ann = { ...chaos, name: 'ann' };
   t.equal((await bind({ metadata: { name: 'admin', labels }, subjects: [chaos, ann] })).code, 201);
   const third = await readyServer(store, 'apiserver-2');
-  t.same((await get('admin')).at('subjects'), [ann]);
+  t.strictSame((await get('admin')).at('subjects'), [ann]);
   for (const server of [third, second, first]) await server.stop();
 });
 
@@ -122,8 +125,8 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
   const get = async (path: string) => second.call('GET', `${rbac}/${path}`);
   const wanted =
     bootstrapRoles({}).find(({ metadata }) => metadata.name === 'system:node-proxier')?.rules ?? [];
-  t.same((await get('clusterroles/system:node-proxier')).at('rules'), [extra, ...wanted]);
-  t.same((await get('clusterroles/system:kube-dns')).at('rules') ?? [], []);
+  t.strictSame((await get('clusterroles/system:node-proxier')).at('rules'), [extra, ...wanted]);
+  t.strictSame((await get('clusterroles/system:kube-dns')).at('rules') ?? [], []);
   t.equal((await get('clusterrolebindings/system:discovery')).code, 200);
   t.match((await get('clusterrolebindings/system:basic-user')).at('subjects'), [
     { name: 'ann' },

@@ -58,11 +58,11 @@ t.test('tokens of service accounts', async (t) => {
       return [response.code, response.at('message')];
     };
     const invalid = 'TokenRequest.authentication.k8s.io "" is invalid: spec.expirationSeconds: Invalid value';
-    t.same(await refused({ expirationSeconds: 599 }), [
+    t.strictSame(await refused({ expirationSeconds: 599 }), [
       422,
       `${invalid}: 599: may not specify a duration less than 10 minutes`,
     ]);
-    t.same(await refused({ expirationSeconds: 2 ** 32 + 1 }), [
+    t.strictSame(await refused({ expirationSeconds: 2 ** 32 + 1 }), [
       422,
       `${invalid}: 4294967297: may not specify a duration larger than 2^32 seconds`,
     ]);
@@ -71,13 +71,13 @@ t.test('tokens of service accounts', async (t) => {
     const boundTo = (kind: string, name: string, more: object = {}) => ({
       boundObjectRef: { apiVersion: 'v1', kind, name, ...more },
     });
-    t.same(await refused(boundTo('Pod', 'absent')), [404, 'pods "absent" not found']);
-    t.same(await refused(boundTo('ConfigMap', 'x')), [
+    t.strictSame(await refused(boundTo('Pod', 'absent')), [404, 'pods "absent" not found']);
+    t.strictSame(await refused(boundTo('ConfigMap', 'x')), [
       400,
       'cannot bind token to object of type /v1, Kind=ConfigMap',
     ]);
     await call('POST', '/api/v1/namespaces/default/secrets', { body: { metadata: { name: 'here' } } });
-    t.same(await refused(boundTo('Secret', 'here', { uid: 'other' })), [
+    t.strictSame(await refused(boundTo('Secret', 'here', { uid: 'other' })), [
       409,
       'Operation cannot be fulfilled on Secret "here": the UID in the bound object reference (other) does not match ' +
         'the UID in record. The object might have been deleted and then recreated',
@@ -211,13 +211,13 @@ t.test('tokens of service accounts', async (t) => {
       authenticated: true,
       audiences: ['db'],
     });
-    t.same((await review({ token: forVault })).status, {
+    t.strictSame((await review({ token: forVault })).status, {
       user: {},
       error:
         '[invalid bearer token, token audiences ["vault" "db"] is invalid for the target audiences ' +
         '["https://kubernetes.default.svc.cluster.local"]]',
     });
-    t.same((await review({ token: 'nonsense' })).status, { user: {}, error: 'invalid bearer token' });
+    t.strictSame((await review({ token: 'nonsense' })).status, { user: {}, error: 'invalid bearer token' });
     t.equal((await review({})).code, 400);
   });
 
@@ -267,7 +267,7 @@ t.test('tokens of service accounts', async (t) => {
     await createBootstrapToken('abc003', { 'usage-bootstrap-authentication': 'false' });
     await createBootstrapToken('abc004', { 'auth-extra-groups': 'system:masters' });
     const authenticateAs = (id: string, secret = '0123456789abcdef') => whoami(server, `${id}.${secret}`);
-    t.same((await authenticateAs('abc001')).at('status.userInfo'), {
+    t.strictSame((await authenticateAs('abc001')).at('status.userInfo'), {
       username: 'system:bootstrap:abc001',
       groups: ['system:bootstrappers', 'system:bootstrappers:workers', 'system:authenticated'],
     });
@@ -282,7 +282,7 @@ t.test('tokens of service accounts', async (t) => {
     t.equal(configuration.code, 200);
     t.equal(configuration.at('issuer'), 'https://kubernetes.default.svc.cluster.local');
     t.equal(configuration.at('jwks_uri'), 'https://127.0.0.1:6443/openid/v1/jwks');
-    t.same(configuration.at('id_token_signing_alg_values_supported'), ['ES256']);
+    t.strictSame(configuration.at('id_token_signing_alg_values_supported'), ['ES256']);
     const keys = await sendRequest(server, '/openid/v1/jwks', { token });
     const { kid } = JSON.parse(Buffer.from(token.split('.')[0] ?? '', 'base64url').toString());
     t.match(keys.at('keys.0'), { use: 'sig', kty: 'EC', crv: 'P-256', alg: 'ES256', kid });

@@ -120,11 +120,11 @@ t.test('values of special types survive a protobuf round trip', async (t) => {
     },
   };
   const roundTripped = decodeProtobuf(encodeProtobuf(service));
-  t.same(pick(roundTripped, 'spec.ports'), service.spec.ports);
+  t.strictSame(pick(roundTripped, 'spec.ports'), service.spec.ports);
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: {}, data: { empty: '', full: 'AQID' } };
-  t.same(decodeProtobuf(encodeProtobuf(secret)).data, secret.data);
+  t.strictSame(decodeProtobuf(encodeProtobuf(secret)).data, secret.data);
   const withNulls = { apiVersion: 'v1', kind: 'Secret', metadata: { labels: null }, data: null };
-  t.same(pick(decodeProtobuf(encodeProtobuf(withNulls)), 'data'), undefined);
+  t.strictSame(pick(decodeProtobuf(encodeProtobuf(withNulls)), 'data'), undefined);
   const revision = {
     apiVersion: 'apps/v1',
     kind: 'ControllerRevision',
@@ -132,14 +132,14 @@ t.test('values of special types survive a protobuf round trip', async (t) => {
     data: { spec: { a: [1, { b: null }] } },
     revision: 3,
   };
-  t.same(decodeProtobuf(encodeProtobuf(revision)).data, revision.data);
+  t.strictSame(decodeProtobuf(encodeProtobuf(revision)).data, revision.data);
   const withProtoKey = {
     apiVersion: 'v1',
     kind: 'ConfigMap',
     metadata: {},
     data: JSON.parse('{"__proto__":"x"}'),
   };
-  t.same(Object.keys(propertiesOf(decodeProtobuf(encodeProtobuf(withProtoKey)).data)), ['__proto__']);
+  t.strictSame(Object.keys(propertiesOf(decodeProtobuf(encodeProtobuf(withProtoKey)).data)), ['__proto__']);
 });
 
 t.test(
@@ -149,7 +149,7 @@ t.test(
     t.throws(() => encodeProtobuf(wrong), new ProtobufError('the field replicas is not an integer'));
     t.throws(() => encodeProtobuf({ apiVersion: 'v1', kind: 'Nothing' }), ProtobufError);
     const right = { ...wrong, spec: { replicas: 2 } };
-    t.same(pick(decodeProtobuf(encodeProtobuf(right)), 'spec.replicas'), 2);
+    t.strictSame(pick(decodeProtobuf(encodeProtobuf(right)), 'spec.replicas'), 2);
   },
 );
 
@@ -158,7 +158,7 @@ t.test('the sample of every kind keeps all fields', async (t) => {
     const { object } = decodeObject(kind, sampleOf(kind));
     const bytes = encodeProtobuf(object);
     const roundTripped = decodeProtobuf(bytes);
-    t.same(withoutZeros(roundTripped), withoutZeros(object), `${groupVersionOf(kind)} ${kind.kind}`);
+    t.strictSame(withoutZeros(roundTripped), withoutZeros(object), `${groupVersionOf(kind)} ${kind.kind}`);
     t.equal(hex(encodeProtobuf(roundTripped)), hex(bytes), `${kind.kind} again`);
   }
 });
@@ -211,35 +211,35 @@ t.test('a server responds in protobuf', async (t) => {
       t.equal(made.code, 201);
       t.equal(made.headers['content-type'], type);
       const json = await call('GET', `${maps}/a`);
-      t.same(withoutZeros(decodeProtobuf(made.bytes)), withoutZeros(json.json));
+      t.strictSame(withoutZeros(decodeProtobuf(made.bytes)), withoutZeros(json.json));
       const got = await call('GET', `${maps}/a`, { headers });
-      t.same(withoutZeros(decodeProtobuf(got.bytes)), withoutZeros(json.json));
+      t.strictSame(withoutZeros(decodeProtobuf(got.bytes)), withoutZeros(json.json));
       const put = await call('PUT', `${maps}/a`, { body: body('a', { x: '2' }), headers });
-      t.same(decodeProtobuf(put.bytes).data, { x: '2' });
+      t.strictSame(decodeProtobuf(put.bytes).data, { x: '2' });
       const patch = { accept, 'content-type': 'application/merge-patch+json' };
       const patched = await call('PATCH', `${maps}/a`, { body: { data: { y: '3' } }, headers: patch });
-      t.same(decodeProtobuf(patched.bytes).data, { x: '2', y: '3' });
+      t.strictSame(decodeProtobuf(patched.bytes).data, { x: '2', y: '3' });
       const list = await call('GET', maps, { headers });
       t.equal(list.headers['content-type'], type);
       const items = decodeList(list.bytes);
       // The server writes objects of its own meanwhile, which raise the revision.
       const query = { resourceVersion: String(items.resourceVersion), resourceVersionMatch: 'Exact' };
       const inJson = await call('GET', maps, { query });
-      t.same([items.typeMeta.apiVersion, items.typeMeta.kind], ['v1', 'ConfigMapList']);
+      t.strictSame([items.typeMeta.apiVersion, items.typeMeta.kind], ['v1', 'ConfigMapList']);
       t.equal(items.resourceVersion, inJson.at('metadata.resourceVersion'));
-      t.same(items.messages, [...new Set(items.messages)]);
+      t.strictSame(items.messages, [...new Set(items.messages)]);
       t.equal(items.messages.length, propertiesOf(inJson.at('items')).length);
       const gone = await call('DELETE', `${maps}/a`, { headers });
       const status = decodeProtobuf(gone.bytes);
-      t.same([status.kind, status.status, pick(status, 'details.name')], ['Status', 'Success', 'a']);
+      t.strictSame([status.kind, status.status, pick(status, 'details.name')], ['Status', 'Success', 'a']);
     },
   );
 
   await t.test('errors are a Status in protobuf, if requested', async (t) => {
     const missing = await call('GET', `${maps}/none`, { headers });
-    t.same([missing.code, missing.headers['content-type']], [404, type]);
+    t.strictSame([missing.code, missing.headers['content-type']], [404, type]);
     const json = await call('GET', `${maps}/none`);
-    t.same(withoutZeros(decodeProtobuf(missing.bytes)), withoutZeros(json.json));
+    t.strictSame(withoutZeros(decodeProtobuf(missing.bytes)), withoutZeros(json.json));
   });
 
   await t.test('the response has the preferred format of the client that the server supports', async (t) => {
@@ -256,7 +256,7 @@ t.test('a server responds in protobuf', async (t) => {
     ];
     for (const [wanted, code, found] of rows) {
       const response = await call('GET', maps, { headers: { accept: wanted } });
-      t.same([response.code, response.headers['content-type']], [code, found], wanted);
+      t.strictSame([response.code, response.headers['content-type']], [code, found], wanted);
     }
   });
 
@@ -264,7 +264,7 @@ t.test('a server responds in protobuf', async (t) => {
     await call('POST', maps, { body: body('meta', { big: 'x'.repeat(100) }) });
     const single = await call('GET', `${maps}/meta`, { headers: { accept: `${type};${asMetadata}` } });
     const object = decodeProtobuf(single.bytes);
-    t.same([object.kind, object.apiVersion], ['PartialObjectMetadata', 'meta.k8s.io/v1']);
+    t.strictSame([object.kind, object.apiVersion], ['PartialObjectMetadata', 'meta.k8s.io/v1']);
     t.equal(pick(object, 'metadata.name'), 'meta');
     t.notOk('data' in object);
     for (const version of ['v1', 'v1beta1']) {
@@ -273,7 +273,10 @@ t.test('a server responds in protobuf', async (t) => {
         (await call('GET', maps, { headers: { accept: wanted } })).bytes,
         version === 'v1' ? 2 : 1,
       );
-      t.same(list.typeMeta, { apiVersion: `meta.k8s.io/${version}`, kind: 'PartialObjectMetadataList' });
+      t.strictSame(list.typeMeta, {
+        apiVersion: `meta.k8s.io/${version}`,
+        kind: 'PartialObjectMetadataList',
+      });
       t.ok(list.messages.length >= 1);
     }
   });
@@ -316,7 +319,7 @@ t.test('a server responds in protobuf', async (t) => {
       seen.push([event, object.kind, pick(object, 'data.x')]);
       if (event === 'DELETED') stop.abort();
     }
-    t.same(seen, [
+    t.strictSame(seen, [
       ['ADDED', 'ConfigMap', '1'],
       ['MODIFIED', 'ConfigMap', '2'],
       ['DELETED', 'ConfigMap', '2'],
@@ -337,7 +340,7 @@ t.test('a server responds in protobuf', async (t) => {
     for await (const { type: event, object } of frames(late)) {
       t.equal(object.kind, 'PartialObjectMetadata');
       if (event !== 'BOOKMARK') continue;
-      t.same(pick(object, 'metadata.annotations'), { 'k8s.io/initial-events-end': 'true' });
+      t.strictSame(pick(object, 'metadata.annotations'), { 'k8s.io/initial-events-end': 'true' });
       break;
     }
   });
@@ -381,7 +384,7 @@ t.test('a server responds in protobuf', async (t) => {
       anything: 1,
     };
     const made = await call('POST', customPath, { body: object, headers });
-    t.same([made.code, made.headers['content-type']], [201, 'application/json']);
+    t.strictSame([made.code, made.headers['content-type']], [201, 'application/json']);
     t.equal((await call('GET', customPath, { headers: { accept: type } })).code, 406);
     const sent = { 'content-type': type };
     t.equal((await call('POST', customPath, { body: encodeProtobuf(object), headers: sent })).code, 415);

@@ -35,7 +35,7 @@ t.test('a protobuf body is decoded to the same object as its JSON', async (t) =>
     message(field(1, 'web'), field(2, ''), field(8, ''), field(11, message(field(1, 'a'), field(2, 'b')))),
   );
   const data = message(field(1, 'key'), field(2, Buffer.from([1, 2, 3])));
-  t.same(decodeProtobuf(body('v1', 'Secret', message(metadata, field(2, data), field(3, 'Opaque')))), {
+  t.strictSame(decodeProtobuf(body('v1', 'Secret', message(metadata, field(2, data), field(3, 'Opaque')))), {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: 'web', labels: { a: 'b' } },
@@ -48,9 +48,9 @@ t.test('pointers keep zero values, and embedded messages are part of their paren
   const volume = message(field(1, 'v'), field(2, field(2, '')));
   const spec = field(2, field(1, volume));
   const pod = decodeProtobuf(body('v1', 'Pod', spec));
-  t.same(pod.spec, { volumes: [{ name: 'v', emptyDir: {} }] });
+  t.strictSame(pod.spec, { volumes: [{ name: 'v', emptyDir: {} }] });
   const deployment = decodeProtobuf(body('apps/v1', 'Deployment', field(2, field(1, 0))));
-  t.same(deployment.spec, { replicas: 0 });
+  t.strictSame(deployment.spec, { replicas: 0 });
 });
 
 t.test('invalid messages are refused', async (t) => {
@@ -63,7 +63,7 @@ t.test('every served kind has a protobuf message that begins with its metadata',
   const metadata = field(1, field(1, 'x'));
   for (const kind of [...kinds, ...viewKinds]) {
     const decoded = decodeProtobuf(body(groupVersionOf(kind), kind.kind, metadata));
-    t.same(decoded, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name: 'x' } });
+    t.strictSame(decoded, { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name: 'x' } });
   }
 });
 
@@ -87,7 +87,7 @@ t.test('union types of schemas are decoded to their JSON form', async (t) => {
     enum: ['a', 1],
     maximum: 2.5,
   };
-  t.same(definition.spec, { versions: [{ name: 'v1', schema: { openAPIV3Schema } }] });
+  t.strictSame(definition.spec, { versions: [{ name: 'v1', schema: { openAPIV3Schema } }] });
 });
 
 /** Returns the names and types of a message's fields, including those of embedded messages. */
@@ -135,7 +135,7 @@ t.test('protobuf messages have the fields of their JSON at all levels', async (t
     const group = kind.group === '' ? 'core' : kind.group.split('.')[0];
     walk(kind.schema, `${group}/${kind.version}.${kind.kind}`);
   }
-  t.same(wrong, []);
+  t.strictSame(wrong, []);
   t.ok(seen.size > 400, `${seen.size} types`);
 });
 

@@ -101,7 +101,7 @@ t.test('strings that look like other types are quoted', async (t) => {
     '\ufeffa',
   ])
     for (const version of ['1.1', '1.2'] as const)
-      t.same(
+      t.strictSame(
         parse(yamlText({ a: [text], [text]: { b: text } }), { version }),
         { a: [text], [text]: { b: text } },
         JSON.stringify(text).replaceAll('\u2028', ' (a separator) '),

@@ -25,7 +25,7 @@ t.test('discovery and schema', async (t) => {
       const names = asArray((await call('GET', path)).at('resources')).map((resource) =>
         String(pick(resource, 'name')),
       );
-      t.same(names, [...names].sort(), path);
+      t.strictSame(names, [...names].sort(), path);
     }
     const accept = 'application/json;v=v2;as=APIGroupDiscoveryList;g=apidiscovery.k8s.io';
     t.equal((await call('GET', '/apis', { headers: { accept } })).at('kind'), 'APIGroupDiscoveryList');
@@ -40,14 +40,14 @@ t.test('discovery and schema', async (t) => {
         const name = String(pick(resource, 'name'));
         const scope = pick(resource, 'namespaced') === true ? 'namespaced' : 'cluster';
         const verbs = asArray(pick(resource, 'verbs')).map(String);
-        t.same(verbs, [...verbs].sort(), `${name}: in order`);
+        t.strictSame(verbs, [...verbs].sort(), `${name}: in order`);
         discovered.push(`${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`);
       }
     }
     // packages/api/test/kinds.test.ts covers kinds that are newer than this record.
     const resourceOf = (entry: string) => /^\S+ \w+/.exec(entry)?.[0];
     const recorded = new Set(publishedResources.map(resourceOf));
-    t.same(
+    t.strictSame(
       discovered.filter((entry) => recorded.has(resourceOf(entry))).sort(),
       publishedResources.toSorted(),
     );
@@ -68,7 +68,7 @@ t.test('discovery and schema', async (t) => {
       const etag = first.headers.etag ?? '';
       t.match(etag, /^"[0-9A-F]{64,}"$/);
       const again = await call('GET', path, { headers: { accept, 'if-none-match': etag } });
-      t.same([again.code, again.text, again.headers.etag], [304, '', etag]);
+      t.strictSame([again.code, again.text, again.headers.etag], [304, '', etag]);
       t.equal((await call('GET', path, { headers: { accept, 'if-none-match': '"other"' } })).code, 200);
     }
     const { headers } = await call('GET', '/apis', { headers: { accept: aggregated('v2') } });
@@ -90,7 +90,7 @@ t.test('discovery and schema', async (t) => {
     t.equal(document.headers['cache-control'], 'public, immutable');
     t.match(document.headers.expires, / GMT$/);
     const old = await call('GET', path, { query: { hash: 'OLD' } });
-    t.same([old.code, old.headers.location], [301, url]);
+    t.strictSame([old.code, old.headers.location], [301, url]);
     t.equal((await call('GET', '/openapi/v3/apis/none/v1')).code, 404);
   });
 
@@ -113,7 +113,7 @@ t.test('discovery and schema', async (t) => {
           const wanted = kind.verbs
             .filter((verb) => verb !== 'watch')
             .map((verb) => propertiesOf(actionOfVerb)[verb] ?? verb);
-          t.same(
+          t.strictSame(
             actions.filter((action) => action !== undefined).sort(),
             wanted.sort(),
             `${name} ${kind.kind}`,
@@ -122,7 +122,7 @@ t.test('discovery and schema', async (t) => {
       }
     }
     const patch = fieldAt(v2, 'paths', '/apis/apps/v1/namespaces/{namespace}/deployments/{name}', 'patch');
-    t.same(pick(patch, 'x-kubernetes-group-version-kind'), {
+    t.strictSame(pick(patch, 'x-kubernetes-group-version-kind'), {
       group: 'apps',
       version: 'v1',
       kind: 'Deployment',
@@ -136,7 +136,7 @@ t.test('discovery and schema', async (t) => {
     const { text, json } = await call('GET', '/openapi/v2');
     const definitions = propertiesOf(pick(json, 'definitions'));
     const names = new Set([...text.matchAll(/"#\/definitions\/([^"]+)"/g)].map(([, name = '']) => name));
-    t.same(
+    t.strictSame(
       [...names].filter((name) => propertiesOf(definitions)[name] === undefined),
       [],
     );
@@ -147,7 +147,7 @@ t.test('discovery and schema', async (t) => {
       const referred = new Set(
         [...document.text.matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(([, to = '']) => to),
       );
-      t.same(
+      t.strictSame(
         [...referred].filter((to) => propertiesOf(schemas)[to] === undefined),
         [],
         name,
@@ -168,22 +168,22 @@ t.test('discovery and schema', async (t) => {
       const response = await call('GET', path, { query });
       return [response.code, response.text];
     };
-    t.same(await text('/livez'), [200, 'ok']);
-    t.same(await text('/livez', { verbose: '' }), [
+    t.strictSame(await text('/livez'), [200, 'ok']);
+    t.strictSame(await text('/livez', { verbose: '' }), [
       200,
       '[+]ping ok\n[+]log ok\n[+]etcd ok\nlivez check passed\n',
     ]);
-    t.same(await text('/livez', { verbose: '', exclude: 'log' }), [
+    t.strictSame(await text('/livez', { verbose: '', exclude: 'log' }), [
       200,
       '[+]ping ok\n[+]log excluded: ok\n[+]etcd ok\nlivez check passed\n',
     ]);
-    t.same(await text('/livez', { verbose: 'true', exclude: 'x' }), [
+    t.strictSame(await text('/livez', { verbose: 'true', exclude: 'x' }), [
       200,
       '[+]ping ok\n[+]log ok\n[+]etcd ok\nwarn: some health checks cannot be excluded: no matches for "x"\nlivez check passed\n',
     ]);
-    t.same(await text('/livez/ping'), [200, 'ok']);
+    t.strictSame(await text('/livez/ping'), [200, 'ok']);
     t.equal((await call('GET', '/livez/none')).code, 404);
-    t.same(await text('/readyz/poststarthook/bootstrap'), [200, 'ok']);
+    t.strictSame(await text('/readyz/poststarthook/bootstrap'), [200, 'ok']);
     t.match(
       (await call('GET', '/readyz', { query: { verbose: '' } })).text,
       /^\[\+\]ping ok\n[\s\S]*readyz check passed\n$/,

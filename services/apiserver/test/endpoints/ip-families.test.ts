@@ -87,13 +87,13 @@ async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promi
     const body = { metadata: { name: `s${at}` }, spec: { ports: [{ port: 80 }], ...spec } };
     const response = await call('POST', services, { body });
     const found = response.code === 201 ? familiesOf(response) : messageOf(response);
-    t.same(found, expected, JSON.stringify(spec));
+    t.strictSame(found, expected, JSON.stringify(spec));
     if (response.code !== 201) continue;
     t.equal(response.at('spec.clusterIPs.0'), response.at('spec.clusterIP'));
     // Skip these rows: sending only one family again would release the second.
     if ('ipFamilies' in spec) continue;
     const again = await call('PUT', `${services}/s${at}`, { body });
-    t.same(again.at('spec'), response.at('spec'), 'the same manifest again changes nothing');
+    t.strictSame(again.at('spec'), response.at('spec'), 'the same manifest again changes nothing');
   }
 }
 
@@ -137,7 +137,7 @@ t.test('with two service ranges, Services', async (t) => {
     const created = await create('one', {});
     const first = created.at('spec.clusterIP');
     const dual = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
-    t.same(familiesOf(dual), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dual.text);
+    t.strictSame(familiesOf(dual), ['PreferDualStack', ['IPv4', 'IPv6'], 2], dual.text);
     t.equal(dual.at('spec.clusterIP'), first);
     const second = dual.at('spec.clusterIPs.1');
     t.match(second, /^fd00:96::/);
@@ -155,16 +155,19 @@ t.test('with two service ranges, Services', async (t) => {
     t.match(messageOf(swapped), /may not change once set/);
 
     const single = await patch('one', { ipFamilyPolicy: 'SingleStack' });
-    t.same([...familiesOf(single), single.at('spec.clusterIPs.0')], ['SingleStack', ['IPv4'], 1, first]);
+    t.strictSame(
+      [...familiesOf(single), single.at('spec.clusterIPs.0')],
+      ['SingleStack', ['IPv4'], 1, first],
+    );
     t.equal((await create('two', { clusterIP: second })).code, 201, 'the second address is free again');
   });
 
   await t.test('lose their addresses with the type ExternalName, and get new ones afterwards', async (t) => {
     await create('named', { ipFamilyPolicy: 'RequireDualStack' });
     const named = await patch('named', external);
-    t.same(familiesOf(named), [undefined, undefined, 0], named.text);
+    t.strictSame(familiesOf(named), [undefined, undefined, 0], named.text);
     const back = await patch('named', { type: 'ClusterIP', externalName: null });
-    t.same(familiesOf(back), ['SingleStack', ['IPv4'], 1], back.text);
+    t.strictSame(familiesOf(back), ['SingleStack', ['IPv4'], 1], back.text);
   });
 
   await t.test('keep their families when the cluster gets or loses a range', async (t) => {
@@ -174,7 +177,7 @@ t.test('with two service ranges, Services', async (t) => {
     const path = `${services}/prefers`;
     const body = { spec: { selector: { app: 'b' } } };
     const changed = await later.call('PATCH', path, { body, headers: merge });
-    t.same(changed.at('spec.clusterIPs'), prefers.at('spec.clusterIPs'), changed.text);
+    t.strictSame(changed.at('spec.clusterIPs'), prefers.at('spec.clusterIPs'), changed.text);
   });
 });
 

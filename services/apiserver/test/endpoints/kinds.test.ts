@@ -83,7 +83,8 @@ t.test('every kind', async (t) => {
       if (reported !== undefined)
         await eventually(reported, async () => (await call('GET', path)).text.includes(reported));
       const got = await call('GET', path);
-      if (reported === undefined) t.same(got.json, created.json, 'a read equals the response to the create');
+      if (reported === undefined)
+        t.strictSame(got.json, created.json, 'a read equals the response to the create');
 
       const put = await call('PUT', path, { body: got.json });
       t.equal(failure(put), '', 'update');
@@ -158,7 +159,7 @@ t.test('every kind', async (t) => {
         t.equal(code, 200, 'an object that may be in use waits for its controller');
       }
       t.equal((await call('GET', path)).code, 404);
-      t.same(
+      t.strictSame(
         await watchUntilDeleted(server, collection, before, name),
         { types: ['ADDED', 'MODIFIED', 'DELETED'], versions: [groupVersionOf(kind)] },
         'watch',

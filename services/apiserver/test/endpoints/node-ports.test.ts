@@ -24,8 +24,8 @@ t.test('TCP ports get the preferred NodePorts in order; reserved ones must be re
     Number(local.at('spec.healthCheckNodePort')),
     await nodePort({ ports: [{ port: 53, protocol: 'UDP' }] }),
   ];
-  t.same([await nodePort(), await nodePort()], [30_082, 30_083]);
-  t.same([...others, await nodePort()].toSorted(), [30_084, 30_085, 30_086]);
+  t.strictSame([await nodePort(), await nodePort()], [30_082, 30_083]);
+  t.strictSame([...others, await nodePort()].toSorted(), [30_084, 30_085, 30_086]);
   t.match((await create({})).at('message'), /range is full/);
   t.equal(await nodePort({ ports: [{ port: 80, nodePort: 30_080 }] }), 30_080);
 });

@@ -61,7 +61,7 @@ t.test('objects', async (t) => {
     const put = await call('PUT', `${configMaps}/a`, { body: before.json });
     const patched = await call('PATCH', `${configMaps}/a`, { body: { data: { x: '1' } }, headers: merge });
     const wanted = before.at('metadata.resourceVersion');
-    t.same(
+    t.strictSame(
       [put, patched].map((response) => response.at('metadata.resourceVersion')),
       [wanted, wanted],
     );
@@ -137,7 +137,7 @@ t.test('objects', async (t) => {
     const deleted = await call('DELETE', `${configMaps}/owner`, {
       body: { propagationPolicy: 'Foreground' },
     });
-    t.same(deleted.at('metadata.finalizers'), ['foregroundDeletion']);
+    t.strictSame(deleted.at('metadata.finalizers'), ['foregroundDeletion']);
   });
 
   t.test('a pod on a node is deleted with its grace period, one without a node immediately', async (t) => {
@@ -198,7 +198,7 @@ t.test('objects', async (t) => {
     const put = await call('PUT', `${services}/one`, {
       body: service('one', { type: 'NodePort', selector: { a: 'b' } }),
     });
-    t.same([put.at('spec.clusterIP'), put.at('spec.ports.0.nodePort')], [ip, port]);
+    t.strictSame([put.at('spec.clusterIP'), put.at('spec.ports.0.nodePort')], [ip, port]);
     await call('DELETE', `${services}/one`);
     const freed = await call('POST', services, { body: service('two', { clusterIP: ip }) });
     t.equal(freed.code, 201);
@@ -220,7 +220,7 @@ t.test('objects', async (t) => {
       headers: merge,
     });
     t.equal(asClusterIp.code, 200, asClusterIp.text);
-    t.same(
+    t.strictSame(
       [asClusterIp.at('spec.ports.0.nodePort'), asClusterIp.at('spec.externalTrafficPolicy')],
       [undefined, undefined],
     );
@@ -331,12 +331,12 @@ t.test('objects', async (t) => {
       return [response.code, response.at('message')];
     };
     const invalid = (text: string) => [422, `PodLogOptions "none" is invalid: ${text}`];
-    t.same(
+    t.strictSame(
       await refusal({ limitBytes: '0' }),
       invalid('limitBytes: Invalid value: 0: must be greater than 0'),
     );
     const tail = await refusal({ tailLines: '-1' });
-    t.same(tail, invalid('tailLines: Invalid value: -1: must be greater than or equal to 0'));
+    t.strictSame(tail, invalid('tailLines: Invalid value: -1: must be greater than or equal to 0'));
     const both = await refusal({ sinceSeconds: '1', sinceTime: '2026-01-02T03:04:05Z' });
     t.equal(both[0], 422);
     t.match(both[1], /at most one of `sinceTime` or `sinceSeconds` may be specified/);
@@ -348,7 +348,7 @@ t.test('objects', async (t) => {
     const path = '/api/v1/namespaces/passing';
     await call('POST', '/api/v1/namespaces', { body: { metadata: { name: 'passing' } } });
     const updated = await call('PATCH', path, { body: { spec: { finalizers: [] } }, headers: merge });
-    t.same(updated.at('spec.finalizers'), ['kubernetes']);
+    t.strictSame(updated.at('spec.finalizers'), ['kubernetes']);
     t.equal((await call('DELETE', path)).at('status.phase'), 'Terminating');
     const finalize = { body: { metadata: { name: 'passing' }, spec: { finalizers: [] } } };
     t.equal((await call('PUT', `${path}/finalize`, finalize)).code, 200);
@@ -373,7 +373,7 @@ t.test('two apiservers with the same store never assign an address twice', async
     first.call('POST', services, { body: body('a') }),
     second.call('POST', services, { body: body('b') }),
   ]);
-  t.same(responses.map((response) => response.code).sort(), [201, 422]);
+  t.strictSame(responses.map((response) => response.code).sort(), [201, 422]);
 });
 
 t.test('a pod whose sidecar exited after its containers has succeeded', async (t) => {

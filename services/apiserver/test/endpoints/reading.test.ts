@@ -297,7 +297,7 @@ t.test('reading', async (t) => {
         t.equal(response.code, expected[0]);
         t.match(response.at('message'), expected[1]);
       } else
-        t.same(
+        t.strictSame(
           items(response).map((item) => pick(item, 'metadata.name')),
           expected,
         );
@@ -316,7 +316,7 @@ t.test('reading', async (t) => {
     await Promise.all(
       watches.map(async ([name, query, expected]) => {
         const { code, lines, text } = await collectWatch(server, query(revisions));
-        if (!isFailure(expected)) return t.same(lines, expected, name);
+        if (!isFailure(expected)) return t.strictSame(lines, expected, name);
         t.equal(code, expected[0], name);
         return t.match(String(pick(JSON.parse(text), 'message')), expected[1], name);
       }),
@@ -363,10 +363,10 @@ t.test('reading', async (t) => {
       items(await call('GET', path, { headers: { accept }, query: { includeObject } }), 'rows').map((row) =>
         pick(row, 'object.kind'),
       );
-    t.same(await kindsOf('None'), [undefined, undefined, undefined]);
-    t.same(await kindsOf(''), Array(3).fill('PartialObjectMetadata'));
-    t.same(await kindsOf('Metadata'), Array(3).fill('PartialObjectMetadata'));
-    t.same(await kindsOf('Object'), Array(3).fill('ConfigMap'));
+    t.strictSame(await kindsOf('None'), [undefined, undefined, undefined]);
+    t.strictSame(await kindsOf(''), Array(3).fill('PartialObjectMetadata'));
+    t.strictSame(await kindsOf('Metadata'), Array(3).fill('PartialObjectMetadata'));
+    t.strictSame(await kindsOf('Object'), Array(3).fill('ConfigMap'));
     const wrong = await call('GET', path, {
       headers: { accept: tableOf('v1') },
       query: { includeObject: 'All' },
@@ -401,7 +401,7 @@ t.test('reading', async (t) => {
     for (const query of both) {
       const plain = await call('GET', path, { query });
       const curl = await call('GET', path, { query, headers: { 'user-agent': 'curl/8.0' } });
-      t.same(curl.json, plain.json);
+      t.strictSame(curl.json, plain.json);
       t.equal(curl.text.trimEnd(), JSON.stringify(curl.json, null, 2), 'curl gets indented JSON');
       t.equal(
         (
@@ -422,7 +422,7 @@ t.test('reading', async (t) => {
         body: { metadata: { name }, stringData: { big } },
       });
     const listed = await call('GET', '/api/v1/namespaces/default/secrets');
-    t.same(
+    t.strictSame(
       items(listed).map((item) => pick(item, 'metadata.name')),
       ['l1', 'l2', 'l3', 'l4'],
     );

@@ -50,7 +50,7 @@ t.test('writes that repeat or overlap others', async (t) => {
     await Promise.all(
       names.map((name) => apply(name, `${core}/configmaps`, { kind: 'ConfigMap', data: { [name]: '' } })),
     );
-    t.same(
+    t.strictSame(
       (await call('GET', `${core}/configmaps/a`)).at('data'),
       Object.fromEntries(names.map((name) => [name, ''])),
     );

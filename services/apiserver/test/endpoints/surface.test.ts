@@ -55,7 +55,7 @@ t.test('the API surface', async (t) => {
               );
           }
     }
-    t.same(aggregated, plain);
+    t.strictSame(aggregated, plain);
     for (const kind of [...kindsOf({}), ...viewKinds, ...reviewKinds])
       t.ok(plain.includes(`${groupVersionOf(kind)} ${kind.resource} ${kind.kind}`), kind.kind);
   });
@@ -78,7 +78,10 @@ t.test('the API surface', async (t) => {
     const storage = await call('GET', '/openapi/v3/apis/storage.k8s.io/v1');
     const schemas = pick(storage.json, 'components.schemas');
     const storageClass = propertiesOf(schemas)['io.k8s.api.storage.v1.StorageClass'];
-    t.same(pick(storageClass, 'properties.volumeBindingMode.enum'), ['Immediate', 'WaitForFirstConsumer']);
+    t.strictSame(pick(storageClass, 'properties.volumeBindingMode.enum'), [
+      'Immediate',
+      'WaitForFirstConsumer',
+    ]);
   });
 
   t.test('a HorizontalPodAutoscaler has two versions', async (t) => {
@@ -135,7 +138,7 @@ t.test('the API surface', async (t) => {
     });
     const uid = created.at('metadata.uid');
     const jobLabels = { 'batch.kubernetes.io/controller-uid': uid };
-    t.same(created.at('spec.selector'), { matchLabels: jobLabels });
+    t.strictSame(created.at('spec.selector'), { matchLabels: jobLabels });
     t.match(created.at('spec.template.metadata.labels'), {
       ...jobLabels,
       'batch.kubernetes.io/job-name': 'j',
@@ -148,12 +151,12 @@ t.test('the API surface', async (t) => {
     });
     t.match(codeAndMessage(changed), [422, /spec.template: Invalid value: .*: field is immutable/]);
     const deleted = await call('DELETE', `${jobs}/j`);
-    t.same(deleted.at('metadata.finalizers'), ['orphan']);
+    t.strictSame(deleted.at('metadata.finalizers'), ['orphan']);
     const manual = { template: { metadata: { labels: { a: 'b' } }, ...jobTemplate }, manualSelector: true };
     const chosen = await call('POST', jobs, {
       body: { metadata: { name: 'k' }, spec: { ...manual, selector: { matchLabels: { a: 'b' } } } },
     });
-    t.same(chosen.at('spec.selector'), { matchLabels: { a: 'b' } });
+    t.strictSame(chosen.at('spec.selector'), { matchLabels: { a: 'b' } });
   });
 
   t.test('the server records the requester of a certificate; approval changes only conditions', async (t) => {
@@ -180,8 +183,8 @@ t.test('the API surface', async (t) => {
     t.match(put.at('status.conditions.0'), { lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ });
     const patch = { metadata: { annotations: { by: 'hand' } } };
     const noted = await call('PATCH', `${path}/c/approval`, { body: patch, headers: merge });
-    t.same(noted.at('metadata.annotations'), { by: 'hand' });
-    t.same(noted.at('status'), put.at('status'));
+    t.strictSame(noted.at('metadata.annotations'), { by: 'hand' });
+    t.strictSame(noted.at('status'), put.at('status'));
     const issued = await call('PATCH', `${path}/c/status`, {
       body: { status: { certificate } },
       headers: merge,
@@ -193,7 +196,10 @@ t.test('the API surface', async (t) => {
       ),
       'c',
     );
-    t.same((await call('GET', path, { query: { fieldSelector: 'spec.signerName=x' } })).at('items'), []);
+    t.strictSame(
+      (await call('GET', path, { query: { fieldSelector: 'spec.signerName=x' } })).at('items'),
+      [],
+    );
   });
 
   t.test(
@@ -244,7 +250,7 @@ t.test('the API surface', async (t) => {
       body: { spec: { versions } },
       headers: merge,
     });
-    t.same(next.at('status.storedVersions'), ['v1', 'v2']);
+    t.strictSame(next.at('status.storedVersions'), ['v1', 'v2']);
     t.equal(next.at('metadata.generation'), 2);
   });
 
@@ -256,7 +262,7 @@ t.test('the API surface', async (t) => {
           body: { spec: { user, groups, resourceAttributes: attributes } },
         })
       ).at('status.allowed');
-    t.same([await request('jane', []), await request('jane', ['system:masters'])], [false, true]);
+    t.strictSame([await request('jane', []), await request('jane', ['system:masters'])], [false, true]);
     const local = (namespace: string) =>
       call('POST', `/apis/authorization.k8s.io/v1/namespaces/${namespace}/localsubjectaccessreviews`, {
         body: { spec: { user: 'x', resourceAttributes: attributes } },

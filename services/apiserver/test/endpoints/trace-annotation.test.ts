@@ -21,7 +21,7 @@ t.test("a creation that continues its object's trace has a span of its own", asy
   const spans = telemetry.tracer.spans(traceId);
   const namesBelow = (id?: string) =>
     spans.filter((span) => span.parentSpanId === id).map(({ name }) => name);
-  t.same(namesBelow(earlierId), ['create configmaps']);
+  t.strictSame(namesBelow(earlierId), ['create configmaps']);
   t.match(namesBelow(spans.find(({ name }) => name === 'create configmaps')?.spanId), ['admission mutate']);
   await create();
   t.match(

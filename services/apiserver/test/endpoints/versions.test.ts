@@ -31,18 +31,18 @@ t.test('several versions in one process', async (t) => {
   const has = (word: string) => (response: ApiResult) => response.text.includes(word);
 
   t.test('discovery and OpenAPI', async (t) => {
-    t.same(await request('GET', '/version', ({ at }) => at('minor')), ['34', '36', '37']);
-    t.same(await request('GET', '/apis', has('storagemigration')), [false, false, true]);
+    t.strictSame(await request('GET', '/version', ({ at }) => at('minor')), ['34', '36', '37']);
+    t.strictSame(await request('GET', '/apis', has('storagemigration')), [false, false, true]);
     for (const path of ['certificates.k8s.io/v1/clustertrustbundles', 'metrics.k8s.io/v1/nodes'])
-      t.same(await request('GET', `/apis/${path}`, code), [404, 404, 200], path);
+      t.strictSame(await request('GET', `/apis/${path}`, code), [404, 404, 200], path);
     for (const path of ['/statusz', '/flagz'])
-      t.same(await request('GET', path, code), [404, 200, 200], path);
-    t.same(await request('GET', '/openapi/v3/apis/storage.k8s.io/v1', has('preventPodScheduling')), [
+      t.strictSame(await request('GET', path, code), [404, 200, 200], path);
+    t.strictSame(await request('GET', '/openapi/v3/apis/storage.k8s.io/v1', has('preventPodScheduling')), [
       false,
       true,
       true,
     ]);
-    t.same(
+    t.strictSame(
       await request('GET', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', has('trust-bundle')),
       [false, false, true],
     );
@@ -52,10 +52,10 @@ t.test('several versions in one process', async (t) => {
     const pod = (name: string, more: object, select: (response: ApiResult) => unknown) =>
       create(`${core}/pods`, name, { containers, ...more }, select);
     const volumes = [{ name: 'v', image: { reference: 'data:1' } }];
-    t.same(await pod('image', { volumes }, has('data:1')), [false, true, true]);
+    t.strictSame(await pod('image', { volumes }, has('data:1')), [false, true, true]);
     const alpha = { schedulingGroup: { podGroupName: 'gang' } };
     t.match(await pod('unknown', alpha, warning), [/unknown field/, 'none', 'none']);
-    t.same(await pod('dropped', alpha, has('gang')), [false, false, false]);
+    t.strictSame(await pod('dropped', alpha, has('gang')), [false, false, false]);
     t.match(await pod('early', { hostnameOverride: 'a' }, warning), [/only from 1.35 on/, 'none', 'none']);
     const inert = { nodeAllocatableUpdatePeriodSeconds: 10 };
     t.match(await create('/apis/storage.k8s.io/v1/csidrivers', 'a', inert, warning), [
@@ -67,7 +67,7 @@ t.test('several versions in one process', async (t) => {
 
   t.test('validation rules depend on the version', async (t) => {
     const ports = [{ port: 80 }];
-    t.same(await create(`${core}/services`, '1st', { ports }, code), [422, 201, 201]);
+    t.strictSame(await create(`${core}/services`, '1st', { ports }, code), [422, 201, 201]);
     const ambiguous = { ports, externalIPs: ['192.0.2.010'] };
     t.match(
       await create(
@@ -90,8 +90,8 @@ t.test('several versions in one process', async (t) => {
         headers: merge,
         body: { spec: { template: { spec: { containers: [{ ...containers[0], ...more }] } } } },
       });
-    t.same(await change({ resources: { requests: { cpu: '1' } } }), [422, 200, 200]);
-    t.same(await change({ image: 'j' }), [422, 422, 422]);
+    t.strictSame(await change({ resources: { requests: { cpu: '1' } } }), [422, 200, 200]);
+    t.strictSame(await change({ image: 'j' }), [422, 422, 422]);
   });
 
   t.test('a pod gets the zone of its node', async (t) => {
@@ -99,7 +99,7 @@ t.test('several versions in one process', async (t) => {
     await request('POST', '/api/v1/nodes', code, { body: { metadata: { name: 'n', labels } } });
     await request('GET', '/api/v1/nodes', code);
     await request('POST', `${core}/pods/image/binding`, code, { body: { target: { name: 'n' } } });
-    t.same(await request('GET', `${core}/pods/image`, has('north')), [false, true, true]);
+    t.strictSame(await request('GET', `${core}/pods/image`, has('north')), [false, true, true]);
   });
 
   t.test('the version decides whether a node shows its architecture and limits a resize', async (t) => {
@@ -127,7 +127,7 @@ t.test('several versions in one process', async (t) => {
     await eventually('established', async () =>
       (await request('GET', path, has('Established'))).every(Boolean),
     );
-    t.same(await request('GET', `${path}/${name}`, ({ at }) => at('status.observedGeneration')), [
+    t.strictSame(await request('GET', `${path}/${name}`, ({ at }) => at('status.observedGeneration')), [
       undefined,
       1,
       1,
@@ -143,6 +143,6 @@ t.test('a higher version takes over a store, and a lower one refuses it', async 
   const upgraded = await readyServerWithVersion(parseVersion('1.37'), old.store);
   const lower = await startServer(old.store);
   t.teardown(() => Promise.all([old, upgraded, lower].map((server) => server.stop())));
-  t.same((await upgraded.call('PUT', `${core}/pods/a`, { body: made.json })).json, made.json);
+  t.strictSame((await upgraded.call('PUT', `${core}/pods/a`, { body: made.json })).json, made.json);
   t.match((await lower.apiserver.failed)?.message, 'has Kubernetes 1.37 and cannot go back to 1.34');
 });

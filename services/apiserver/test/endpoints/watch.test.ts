@@ -68,7 +68,7 @@ t.test('lists and watches', async (t) => {
     const labelled = await call('GET', `${configMaps}/w1`);
     await call('DELETE', `${configMaps}/w1`);
     await eventually('three events', () => watch.events.length >= 3);
-    t.same(watch.text(), ['ADDED w1', 'MODIFIED w1', 'DELETED w1']);
+    t.strictSame(watch.text(), ['ADDED w1', 'MODIFIED w1', 'DELETED w1']);
     t.strictSame(watch.events[1]?.object, labelled.json);
     t.equal(watch.traces[0], store.keepsTraces ? made.headers.traceparent : undefined);
     watch.stop();
@@ -86,7 +86,7 @@ t.test('lists and watches', async (t) => {
       await label('s1', { tier: 'x' });
       await call('DELETE', `${configMaps}/s1`);
       await eventually('three events', () => watch.events.length >= 3);
-      t.same(watch.text(), ['DELETED s1', 'ADDED s1', 'DELETED s1']);
+      t.strictSame(watch.text(), ['DELETED s1', 'ADDED s1', 'DELETED s1']);
       watch.stop();
     },
   );
@@ -98,7 +98,7 @@ t.test('lists and watches', async (t) => {
     await create('t2');
     await eventually('two events', () => watch.events.length >= 2);
     t.match(pick(watch.events[0]?.object, 'columnDefinitions.0.name'), 'Name');
-    t.same(pick(watch.events[1]?.object, 'columnDefinitions'), []);
+    t.strictSame(pick(watch.events[1]?.object, 'columnDefinitions'), []);
     watch.stop();
   });
 
@@ -112,12 +112,12 @@ t.test('lists and watches', async (t) => {
     };
     const watch = await startWatch(server, query);
     await watch.ended;
-    t.same(
+    t.strictSame(
       watch.events.map((event) => event.type),
       ['ADDED', 'BOOKMARK', 'BOOKMARK'],
     );
     const annotations = pick(watch.events[1]?.object, 'metadata.annotations');
-    t.same(annotations, { 'k8s.io/initial-events-end': 'true' });
+    t.strictSame(annotations, { 'k8s.io/initial-events-end': 'true' });
   });
 
   t.test('a cache that missed events ends its watches, and recovers', async (t) => {

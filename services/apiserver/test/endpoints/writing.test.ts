@@ -70,7 +70,7 @@ t.test('writing', async (t) => {
       (await call('PATCH', `${pods}/kept/status`, { body: status, headers: merge, query: dryRunAll })).code,
       200,
     );
-    t.same(await readState(), initialState);
+    t.strictSame(await readState(), initialState);
     const service = {
       metadata: { name: 's' },
       spec: { type: 'NodePort', ports: [{ port: 1, nodePort: 30_001 }] },
@@ -122,7 +122,7 @@ t.test('writing', async (t) => {
   t.test('finalizers block deletions, and express the propagation policy', async (t) => {
     await create(maps, { metadata: { name: 'f', finalizers: ['e.com/x'] } });
     const gone = await call('DELETE', `${maps}/f`, { body: { propagationPolicy: 'Foreground' } });
-    t.same(gone.at('metadata.finalizers'), ['e.com/x', 'foregroundDeletion']);
+    t.strictSame(gone.at('metadata.finalizers'), ['e.com/x', 'foregroundDeletion']);
     t.match(gone.at('metadata.deletionTimestamp'), /Z$/);
     t.equal(gone.at('metadata.deletionGracePeriodSeconds'), 0);
     const more = { metadata: { finalizers: ['e.com/x', 'e.com/y', 'foregroundDeletion'] } };
@@ -134,10 +134,10 @@ t.test('writing', async (t) => {
     t.equal((await call('GET', `${maps}/f`)).code, 404);
     await create(maps, { metadata: { name: 'o' } });
     const orphaned = await call('DELETE', `${maps}/o`, { query: { propagationPolicy: 'Orphan' } });
-    t.same(orphaned.at('metadata.finalizers'), ['orphan']);
+    t.strictSame(orphaned.at('metadata.finalizers'), ['orphan']);
     await create(maps, { metadata: { name: 'older' } });
     const older = await call('DELETE', `${maps}/older`, { body: { orphanDependents: true } });
-    t.same(older.at('metadata.finalizers'), ['orphan'], 'the form that older clients send');
+    t.strictSame(older.at('metadata.finalizers'), ['orphan'], 'the form that older clients send');
     t.match(
       codeAndMessage(await call('DELETE', `${maps}/o`, { query: { propagationPolicy: 'Maybe' } })),
       /propagationPolicy: Unsupported value: "Maybe"/,
@@ -190,7 +190,7 @@ t.test('writing', async (t) => {
       query: { fieldManager: 'controller' },
     });
     t.equal(status.at('metadata.generation'), 1);
-    t.same(status.at('metadata.annotations'), { a: 'b' }, 'a status write can change annotations');
+    t.strictSame(status.at('metadata.annotations'), { a: 'b' }, 'a status write can change annotations');
     const scaled = await call('PATCH', `${path}/d/scale`, {
       body: { spec: { replicas: 3 } },
       headers: merge,

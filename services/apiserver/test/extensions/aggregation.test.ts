@@ -75,7 +75,7 @@ t.test('an extension apiserver', async (t) => {
     await post(server, apiServices, { metadata: { name }, spec });
     await eventually('no Service', async () => (await availabilityOf(server)) === 'False ServiceNotFound');
     const refused = await call('GET', flunders);
-    t.same([refused.code, refused.text], [503, 'service unavailable\n']);
+    t.strictSame([refused.code, refused.text], [503, 'service unavailable\n']);
     await post(server, '/api/v1/namespaces/default/services', service);
     await eventually('no slices', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
     extension.discoveryCode = 500;
@@ -92,7 +92,7 @@ t.test('an extension apiserver', async (t) => {
     const table = await call('GET', `${apiServices}/${name}`, {
       headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
     });
-    t.same(asArray(pick(asArray(table.at('rows'))[0], 'cells')).slice(0, 3), [
+    t.strictSame(asArray(pick(asArray(table.at('rows'))[0], 'cells')).slice(0, 3), [
       name,
       'default/wardle',
       'True',
@@ -111,15 +111,18 @@ t.test('an extension apiserver', async (t) => {
       query: { fieldManager: 'a b' },
       headers: { 'x-remote-user': 'somebody-else', 'x-remote-extra-scopes': 'all' },
     });
-    t.same([response.code, response.at('kind'), response.headers['x-flunder']], [201, 'Flunder', 'yes']);
+    t.strictSame(
+      [response.code, response.at('kind'), response.headers['x-flunder']],
+      [201, 'Flunder', 'yes'],
+    );
     const seen = extension.seen.at(-1);
     t.match(seen, { method: 'POST', url: `${flunders}?fieldManager=a%20b`, body: '{"kind":"Flunder"}' });
     t.equal(seen?.proxy, 'apiserver-0', 'the certificate is that of the published front proxy');
     const header = (key: string) =>
       seen?.headers[key]?.map((value) => Buffer.from(value, 'latin1').toString());
-    t.same(header('x-remote-user'), ['jané']);
-    t.same(header('x-remote-group'), ['system:masters', 'a,b']);
-    t.same(header('x-remote-extra-example.com%2fteam'), ['one', 'two']);
+    t.strictSame(header('x-remote-user'), ['jané']);
+    t.strictSame(header('x-remote-group'), ['system:masters', 'a,b']);
+    t.strictSame(header('x-remote-extra-example.com%2fteam'), ['one', 'two']);
     t.equal(header('x-remote-extra-scopes'), undefined, 'extra headers from the client are dropped');
   });
 
@@ -164,7 +167,7 @@ t.test('an extension apiserver', async (t) => {
       events.push(Buffer.from(bytes).toString().trim());
       if (events.length === 2) break;
     }
-    t.same(events, ['{"type":"ADDED"}', '{"type":"DELETED"}']);
+    t.strictSame(events, ['{"type":"ADDED"}', '{"type":"DELETED"}']);
   });
 
   t.test('a body of unknown length is forwarded over HTTPS', async (t) => {
@@ -185,7 +188,7 @@ t.test('an extension apiserver', async (t) => {
     });
     t.equal(code, 201);
     t.match(extension.seen.at(-1), { body: '{"kind":"Flunder"}' });
-    t.same(extension.seen.at(-1)?.headers['x-remote-user'], ['kubernetes-admin']);
+    t.strictSame(extension.seen.at(-1)?.headers['x-remote-user'], ['kubernetes-admin']);
   });
 
   t.test('an upgraded connection is forwarded', async (t) => {
@@ -279,7 +282,7 @@ t.test('an extension apiserver', async (t) => {
       user,
       body: { spec: { user: 'jane', resourceAttributes } },
     });
-    t.same([access.code, access.at('status.allowed')], [201, false]);
+    t.strictSame([access.code, access.at('status.allowed')], [201, false]);
   });
 });
 

@@ -108,9 +108,9 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
     spec: { hostPort: 'x:1' },
   });
   t.match(created.at('metadata.resourceVersion'), /^\d+$/);
-  t.same(created.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
-  t.same(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
-  t.same(
+  t.strictSame(created.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
+  t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
+  t.strictSame(
     requests.map(({ desiredAPIVersion, objects }) => [desiredAPIVersion, objects.length]),
     [
       [`${group}/v1`, 1],
@@ -121,29 +121,29 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
   t.equal(requests[0]?.objects[0]?.metadata.resourceVersion, undefined);
 
   requests.length = 0;
-  t.same((await call('GET', `${v1}/a`)).at('spec'), { host: 'x', port: '1' });
+  t.strictSame((await call('GET', `${v1}/a`)).at('spec'), { host: 'x', port: '1' });
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y' } } });
-  t.same((await call('GET', v1)).at('items.1.spec'), { host: 'y', port: '80' });
-  t.same(requests, [], 'the stored version needs no conversion');
+  t.strictSame((await call('GET', v1)).at('items.1.spec'), { host: 'y', port: '80' });
+  t.strictSame(requests, [], 'the stored version needs no conversion');
 
   const list = await call('GET', beta);
   t.equal(list.at('apiVersion'), `${group}/v1beta1`);
-  t.same(
+  t.strictSame(
     [0, 1].map((at) => [list.at(`items.${at}.apiVersion`), list.at(`items.${at}.spec.hostPort`)]),
     [
       [`${group}/v1beta1`, 'x:1'],
       [`${group}/v1beta1`, 'y:80'],
     ],
   );
-  t.same(
+  t.strictSame(
     requests.map(({ objects }) => objects.length),
     [2],
     'one review for all objects',
   );
 
   const patched = await call('PATCH', `${beta}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: merge });
-  t.same(patched.at('spec'), { hostPort: 'z:2' }, outcome(patched));
-  t.same((await call('GET', `${v1}/b`)).at('spec'), { host: 'z', port: '2' });
+  t.strictSame(patched.at('spec'), { hostPort: 'z:2' }, outcome(patched));
+  t.strictSame((await call('GET', `${v1}/b`)).at('spec'), { host: 'z', port: '2' });
   const page = await call('GET', beta, { query: { limit: '1', resourceVersion: '' } });
   t.equal(page.at('items.0.spec.hostPort'), 'x:1');
   t.equal((await call('DELETE', `${beta}/b`)).code, 200);
@@ -202,7 +202,7 @@ t.test('watches deliver converted objects in order', async (t) => {
     await call('PATCH', `${v1}/a`, { body: { spec: { port } }, headers: merge });
   await call('DELETE', `${v1}/a`);
   await eventually('all events', () => seen.length === 5);
-  t.same(seen, ['ADDED a:0', 'MODIFIED a:1', 'MODIFIED a:2', 'MODIFIED a:3', 'DELETED a:3']);
+  t.strictSame(seen, ['ADDED a:0', 'MODIFIED a:1', 'MODIFIED a:2', 'MODIFIED a:3', 'DELETED a:3']);
   stop.abort();
   await finished;
 });
@@ -243,7 +243,7 @@ t.test(
     t.equal((await call('GET', v1)).code, 200);
     await hook.open();
     const again = await call('GET', beta);
-    t.same([again.code, again.at('items.1.spec.hostPort')], [200, ':80'], outcome(again));
+    t.strictSame([again.code, again.at('items.1.spec.hostPort')], [200, ':80'], outcome(again));
   },
 );
 
@@ -253,9 +253,9 @@ t.test('without its conversion webhook, an object can be changed in its stored v
   await hook.close();
   const query = { fieldManager: 'new' };
   const changed = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
-  t.same([changed.code, changed.at('spec.port')], [200, '2'], outcome(changed));
+  t.strictSame([changed.code, changed.at('spec.port')], [200, '2'], outcome(changed));
   const managedFields = changed.at('metadata.managedFields') as { manager: string }[];
-  t.same(managedFields.map(({ manager }) => manager).sort(), ['new', 'old']);
+  t.strictSame(managedFields.map(({ manager }) => manager).sort(), ['new', 'old']);
 });
 
 t.test('objects that cannot be converted do not matter to other namespaces', async (t) => {
@@ -266,7 +266,7 @@ t.test('objects that cannot be converted do not matter to other namespaces', asy
   t.equal((await call('PATCH', `${crds}/crontabs.${group}`, { body, headers: merge })).code, 200);
   await eventually('the conversion fails', async () => (await call('GET', beta)).code === 500);
   const elsewhere = await call('GET', beta.replace('/default/', '/kube-public/'));
-  t.same([elsewhere.code, elsewhere.at('items')], [200, []], outcome(elsewhere));
+  t.strictSame([elsewhere.code, elsewhere.at('items')], [200, []], outcome(elsewhere));
   t.equal((await call('GET', `/apis/${group}/v1beta1/crontabs`)).code, 500);
   await hook.open();
   await eventually('the list works', async () => (await call('GET', beta)).at('items.0.spec') !== undefined);
@@ -333,7 +333,7 @@ t.test('objects stay readable after the storage version has changed', async (t) 
     body: { spec: { versions: versions('v1beta1') } },
     headers: merge,
   });
-  t.same(changed.at('status.storedVersions'), ['v1', 'v1beta1'], outcome(changed));
+  t.strictSame(changed.at('status.storedVersions'), ['v1', 'v1beta1'], outcome(changed));
   await eventually('new objects are stored as v1beta1', async () => {
     await call('DELETE', `${v1}/b`);
     await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
@@ -343,14 +343,14 @@ t.test('objects stay readable after the storage version has changed', async (t) 
     const list = await call('GET', path);
     return [list.at('items.0.spec'), list.at('items.1.spec')];
   };
-  t.same(await specs(beta), [{ hostPort: 'x:1' }, { hostPort: 'y:2' }]);
-  t.same(await specs(v1), [
+  t.strictSame(await specs(beta), [{ hostPort: 'x:1' }, { hostPort: 'y:2' }]);
+  t.strictSame(await specs(v1), [
     { host: 'x', port: '1' },
     { host: 'y', port: '2' },
   ]);
-  t.same(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
+  t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
   await call('PATCH', `${v1}/a`, { body: { spec: { port: '3' } }, headers: merge });
-  t.same(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:3' } });
+  t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:3' } });
 });
 
 t.test('fields keep their owners in each version', async (t) => {
@@ -371,9 +371,9 @@ t.test('fields keep their owners in each version', async (t) => {
     return Object.fromEntries(shown);
   };
   const first = await apply('v1', 'new', { host: 'x', port: '1' });
-  t.same(fieldsByManager(first), { new: 'v1 f:host f:port' }, outcome(first));
+  t.strictSame(fieldsByManager(first), { new: 'v1 f:host f:port' }, outcome(first));
   const shared = await apply('v1beta1', 'old', { hostPort: 'x:1', note: 'n' });
-  t.same(
+  t.strictSame(
     fieldsByManager(shared),
     { new: 'v1 f:host f:port', old: 'v1beta1 f:hostPort f:note' },
     outcome(shared),
@@ -384,16 +384,16 @@ t.test('fields keep their owners in each version', async (t) => {
   t.equal(same.at('metadata.resourceVersion'), shared.at('metadata.resourceVersion'), outcome(same));
 
   const moved = await apply('v1', 'old', { host: 'x' });
-  t.same(fieldsByManager(moved), { new: 'v1 f:host f:port', old: 'v1 f:host' }, outcome(moved));
-  t.same(moved.at('spec'), { host: 'x', port: '1' }, 'the note is gone, the port still has an owner');
+  t.strictSame(fieldsByManager(moved), { new: 'v1 f:host f:port', old: 'v1 f:host' }, outcome(moved));
+  t.strictSame(moved.at('spec'), { host: 'x', port: '1' }, 'the note is gone, the port still has an owner');
 
   await apply('v1beta1', 'old', { hostPort: 'x:1' });
   const forced = await apply('v1', 'new', { host: 'y', port: '1' }, { labels: { a: 'b' } }, true);
-  t.same(fieldsByManager(forced), { new: 'v1 f:host f:port' }, outcome(forced));
+  t.strictSame(fieldsByManager(forced), { new: 'v1 f:host f:port' }, outcome(forced));
   await apply('v1beta1', 'old', { hostPort: 'y:1' });
   const query = { fieldManager: 'editor' };
   const edited = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: merge, query });
-  t.same(fieldsByManager(edited), { new: 'v1 f:host', editor: 'v1 f:port' }, outcome(edited));
+  t.strictSame(fieldsByManager(edited), { new: 'v1 f:host', editor: 'v1 f:port' }, outcome(edited));
 });
 
 t.test('a CRD with an invalid caBundle is not served until it is corrected', async (t) => {
@@ -433,7 +433,7 @@ t.test('an object that is written back unchanged survives the removal of its fir
   t.equal(await touch(), first, 'an object in the storage version is not written');
   await patch(definition, { spec: { versions: versions('v1beta1') } });
   await eventually('written', async () => (await touch()) !== first);
-  t.same(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:1' } });
+  t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:1' } });
 
   await patch(`${definition}/status`, { status: { storedVersions: ['v1beta1'] } });
   await patch(definition, { spec: { versions: versions('v1beta1').slice(1), conversion: null } });

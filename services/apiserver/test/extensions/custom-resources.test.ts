@@ -42,8 +42,8 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
   });
   t.match(made, { code: 201, json: { metadata: { generation: 1 } } });
   t.equal(made.headers.warning, '299 - "unknown field \\"spec.unknown\\""');
-  t.same(made.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
-  t.same((await first.call('GET', `${collection}/a`)).json, made.json);
+  t.strictSame(made.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
+  t.strictSame((await first.call('GET', `${collection}/a`)).json, made.json);
 
   const strict = { fieldValidation: 'Strict' };
   t.equal(
@@ -185,7 +185,7 @@ t.test('patches, server-side apply and lists', async (t) => {
     201,
   );
   const both = await applyAs('two', { ports: [{ name: 'b', port: 2 }] });
-  t.same(both.at('spec.ports'), [
+  t.strictSame(both.at('spec.ports'), [
     { name: 'a', port: 1 },
     { name: 'b', port: 2 },
   ]);
@@ -193,7 +193,11 @@ t.test('patches, server-side apply and lists', async (t) => {
     outcome(await applyAs('two', { color: 'blue', ports: [{ name: 'b', port: 2 }] })),
     '409 Apply failed with 1 conflict: conflict with "one": .spec.color',
   );
-  t.same((await applyAs('two', {})).at('spec.ports'), [{ name: 'a', port: 1 }], 'omitted items are removed');
+  t.strictSame(
+    (await applyAs('two', {})).at('spec.ports'),
+    [{ name: 'a', port: 1 }],
+    'omitted items are removed',
+  );
   t.notMatch(both.text, '"f:replicas"', 'a default has no owner');
   const routed = await applyAs('three', { routes: [{ port: 1 }, { port: 2 }] });
   t.equal(
@@ -201,7 +205,9 @@ t.test('patches, server-side apply and lists', async (t) => {
     routed.text,
     'reapplying items with defaulted keys changes nothing',
   );
-  t.same((await applyAs('three', { routes: [{ port: 2 }] })).at('spec.routes'), [{ port: 2, proto: 'http' }]);
+  t.strictSame((await applyAs('three', { routes: [{ port: 2 }] })).at('spec.routes'), [
+    { port: 2, proto: 'http' },
+  ]);
   const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
   t.equal((await server.call('PATCH', path, { body: {}, headers: strategic })).code, 415);
 
@@ -250,7 +256,12 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
   );
   const made = await server.call('POST', collection, { body });
   t.match(String(made.headers.warning), 'spec.template.metadata.bogus');
-  t.same(made.at('spec.template'), { apiVersion: 'v1', kind: 'Any', metadata: { name: 'inner' }, free: 1 });
+  t.strictSame(made.at('spec.template'), {
+    apiVersion: 'v1',
+    kind: 'Any',
+    metadata: { name: 'inner' },
+    free: 1,
+  });
 });
 
 t.test('after a change of the schema, stored objects follow it, and watches restart', async (t) => {
@@ -287,7 +298,7 @@ t.test('after a change of the schema, stored objects follow it, and watches rest
     beta.headers.warning,
     '299 - "stable.example.com/v1beta1 CronTab is deprecated; use stable.example.com/v2 CronTab"',
   );
-  t.same((await server.call('GET', path)).at('status.storedVersions'), ['v1', 'v2']);
+  t.strictSame((await server.call('GET', path)).at('status.storedVersions'), ['v1', 'v2']);
   const groups = (await other.call('GET', '/apis/stable.example.com')).json;
   t.match(groups, { versions: [{ version: 'v2' }, { version: 'v1' }, { version: 'v1beta1' }] });
 });
@@ -394,7 +405,7 @@ t.test('custom kinds with the name of a built-in one are not confused with it', 
       spec: { finalizers: ['f'] },
     };
     const made = await server.call('POST', path, { body });
-    t.same(made.at('spec'), body.spec, kind);
+    t.strictSame(made.at('spec'), body.spec, kind);
     t.match((await server.call('DELETE', `${path}/x`)).json, { kind: 'Status', status: 'Success' });
     t.equal((await server.call('GET', `${path}/x`)).code, 404);
   }

@@ -70,7 +70,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, and disappears w
     'programs look for these words in the output of kubectl explain',
   );
   const group = 'stable.example.com';
-  t.same(
+  t.strictSame(
     await definitionOf('com.example.stable.v1alpha1.CronTab'),
     {
       type: 'object',
@@ -79,14 +79,14 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, and disappears w
     'clients reject unlisted fields, so a root that preserves unknown fields lists no properties',
   );
   const specProperties = pick(await definitionOf(schemaName), 'properties.spec.properties');
-  t.same(
+  t.strictSame(
     pick(specProperties, 'cronSpec'),
     { type: 'string', description: 'when' },
     'schema alternatives are omitted',
   );
-  t.same(pick(specProperties, 'port'), { 'x-kubernetes-int-or-string': true });
-  t.same(pick(specProperties, 'maybe'), {}, 'null cannot be expressed');
-  t.same(pick(specProperties, 'free'), { 'x-kubernetes-preserve-unknown-fields': true });
+  t.strictSame(pick(specProperties, 'port'), { 'x-kubernetes-int-or-string': true });
+  t.strictSame(pick(specProperties, 'maybe'), {}, 'null cannot be expressed');
+  t.strictSame(pick(specProperties, 'free'), { 'x-kubernetes-preserve-unknown-fields': true });
   t.match(await definitionOf(`${schemaName}List`), {
     properties: { items: { items: { $ref: `#/definitions/${schemaName}` } } },
   });
@@ -121,7 +121,7 @@ t.test('defaults in the schema of a CRD may have any type, also for kubectl', as
   t.match(definitions[`${schemaPrefix}.JSONSchemaProps`], {
     properties: { default: { $ref }, enum: { items: { $ref } } },
   });
-  t.same(definitions[`${schemaPrefix}.JSON`], {});
+  t.strictSame(definitions[`${schemaPrefix}.JSON`], {});
 });
 
 t.test('requests for other paths do not build the OpenAPI documents', async (t) => {

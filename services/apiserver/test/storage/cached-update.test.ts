@@ -25,8 +25,8 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
     return range(request, options);
   };
   const patched = await server.call('PATCH', `${path}/known`, { body: { data: { b: '2' } }, headers: merge });
-  t.same(patched.at('data'), { a: '1', b: '2' });
-  t.same(
+  t.strictSame(patched.at('data'), { a: '1', b: '2' });
+  t.strictSame(
     read.filter((key) => key.includes('known')),
     [],
   );
@@ -43,8 +43,12 @@ t.test('servers with an outdated cache neither lose nor invent changes', async (
   const change = (server: TestServer, data: object) =>
     server.call('PATCH', `${path}/shared`, { body: { data }, headers: merge });
   const second = (await change(other, { b: '2' })).at('metadata.resourceVersion');
-  t.same((await change(stale, { a: '1' })).at('data'), { a: '1', b: '2' }, 'a no-op returns fresh data');
-  t.same((await change(stale, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
+  t.strictSame(
+    (await change(stale, { a: '1' })).at('data'),
+    { a: '1', b: '2' },
+    'a no-op returns fresh data',
+  );
+  t.strictSame((await change(stale, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
   const put = (resourceVersion: unknown) => {
     const metadata = { name: 'shared', resourceVersion };
     return stale.call('PUT', `${path}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
@@ -78,5 +82,7 @@ t.test('a retried apply owns only the fields that it sent', async (t) => {
   const entries = applied.at('metadata.managedFields') as { manager: string; fieldsV1: unknown }[];
   const applierEntry = entries.find(({ manager }) => manager === 'applier');
   const item = { '.': {}, 'f:name': {}, 'f:port': {} };
-  t.same(applierEntry?.fieldsV1, { 'f:spec': { 'f:ports': { 'k:{"port":81,"protocol":"TCP"}': item } } });
+  t.strictSame(applierEntry?.fieldsV1, {
+    'f:spec': { 'f:ports': { 'k:{"port":81,"protocol":"TCP"}': item } },
+  });
 });

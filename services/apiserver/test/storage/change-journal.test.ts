@@ -50,7 +50,7 @@ t.test('each write is reported with its time, its author and the revision that i
     { previous: records[1]?.revision, type: 'deleted', user: 'ada', object: { data: { sky: 'grey' } } },
   ]);
   const times = [startMs - 1, ...records.map(({ timeMs }) => timeMs), telemetry.tracer.nowMs()];
-  t.same(
+  t.strictSame(
     times,
     times.toSorted((a, b) => a - b),
   );
@@ -87,7 +87,7 @@ t.test('a span does not say why a Secret was refused', async (t) => {
     body: Buffer.from(JSON.stringify({ metadata: { name: 'refused' } })),
     trace: `00-${traceId}-${'c'.repeat(16)}-01`,
   });
-  t.same(
+  t.strictSame(
     telemetry.tracer.spans(traceId).flatMap(({ error }) => error || []),
     ['the Secret was not admitted'],
   );
@@ -103,7 +103,7 @@ t.test('renewals of Leases are left out, and heartbeats of Nodes have no object'
     const conditions = [{ type: 'Ready', status, lastHeartbeatTime: `2026-01-01T00:00:0${second}Z` }];
     await merge('/api/v1/nodes/beat/status', { status: { conditions } });
   }
-  t.same(
+  t.strictSame(
     recordsOf('beat').map(({ kind, type, object }) => `${kind} ${object === undefined ? 'heartbeat' : type}`),
     ['Lease created', 'Lease updated', 'Node created', 'Node updated', 'Node heartbeat', 'Node updated'],
   );
@@ -117,7 +117,7 @@ t.test('only a new template is a rollout', async (t) => {
   await merge(`${deployments}/shop/scale`, { spec: { replicas: 3 } });
   await merge(`${deployments}/shop`, { spec: { template: { metadata: { annotations: { a: 'b' } } } } });
   await call('DELETE', `${deployments}/shop`);
-  t.same(
+  t.strictSame(
     recordsOf('shop').map(({ subresource, isRollout }) => [subresource, isRollout === true]),
     [
       ['', true],

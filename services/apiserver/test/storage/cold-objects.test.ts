@@ -65,7 +65,7 @@ t.test('packColdObjects() packs about 1 MiB per call, and skips caches with litt
     [3, 0, 0],
   ]) {
     packColdObjects(caches);
-    t.same(
+    t.strictSame(
       caches.map((cache) => cache.coldObjects().length),
       left,
     );

@@ -20,7 +20,7 @@ function windowOf(count: number): EventWindow {
 t.test('windows that fit into the common budget keep their events', async (t) => {
   const windows = [16, 16].map(windowOf);
   EventWindow.fitIntoBudget(windows);
-  t.same(
+  t.strictSame(
     windows.map(({ from }) => from),
     [0, 0],
   );

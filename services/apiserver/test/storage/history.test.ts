@@ -63,7 +63,7 @@ t.test('history is compacted each interval, and earlier after many writes', asyn
   };
   await write();
   await advanceMinutes(9);
-  t.same(compacted, [], 'the first interval only notes the revision');
+  t.strictSame(compacted, [], 'the first interval only notes the revision');
   await advanceMinutes(1);
   t.equal(compacted.length, 1, 'the second interval compacts to that revision');
   storage.writtenBytes += 100 * mebibyte;

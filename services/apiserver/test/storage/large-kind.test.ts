@@ -60,7 +60,7 @@ t.test('a component gets a list that is larger than one message', async (t) => {
   const { items } = await new Client(transport)
     .for<ConfigMap>(knownKind('', 'v1', 'ConfigMap'))
     .list({ namespace: 'default' });
-  t.same(
+  t.strictSame(
     items.map(({ data }) => texts.indexOf(data?.text ?? '')),
     [...texts.keys()],
   );

@@ -44,5 +44,5 @@ t.test('namespace and name are selected by the key, without decoding the object'
     const kv = { ...event(''), key: Buffer.from(`/registry/core/configmaps/${path}`) };
     return selects(new StoredObject(configMapKind, kv, Buffer.from('no JSON')));
   });
-  t.same(selected, ['a/b']);
+  t.strictSame(selected, ['a/b']);
 });

@@ -27,7 +27,7 @@ t.test('a stored value that is not an object is logged, and the others are serve
     const items = (await call('GET', maps)).at('items');
     return Array.isArray(items) ? items.map((item) => pick(item, 'metadata.name')) : [];
   };
-  t.same(await names(), ['one']);
+  t.strictSame(await names(), ['one']);
   const corrupt = await call('GET', `${maps}/two`);
   t.equal(corrupt.code, 500);
   t.match(corrupt.at('message'), keyOf('two'));
@@ -56,5 +56,5 @@ t.test('a store that a newer version has written is not opened', async (t) => {
     /the store was written by a newer version .*format 3; .*up to format 2.*Nothing is damaged/,
   );
   t.notOk(newer.apiserver.ready());
-  t.same((await store.range({ key: bytes('/registry/'), rangeEnd: bytes('/registry0') })).kvs, []);
+  t.strictSame((await store.range({ key: bytes('/registry/'), rangeEnd: bytes('/registry0') })).kvs, []);
 });

@@ -96,7 +96,7 @@ t.test('kinds that were never requested are loaded, too: a watch may start in th
     event: ({ current }) => seen.push(current?.object.metadata.name ?? ''),
     gone: () => t.fail('the revision should still be cached'),
   });
-  t.same(seen, ['a']);
+  t.strictSame(seen, ['a']);
 });
 
 t.test('all kinds share one watch of the store, and are loaded when they are first used', async (t) => {
@@ -127,7 +127,7 @@ t.test('a write during the loading of a kind appears once, also for watchers', a
   release();
   const cache = await fresh;
   await cache.waitFor(await storage.currentRevision());
-  t.same(
+  t.strictSame(
     cache.all().map(({ key }) => key.split('/').at(-1)),
     ['a', 'b'],
   );
@@ -183,20 +183,20 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
   }
   const names = [...expected.keys()].sort();
   const found = sorted.slice('/p/');
-  t.same(
+  t.strictSame(
     found.map(({ key }) => key),
     names.map((name) => `/p/${name}`),
   );
-  t.same(
+  t.strictSame(
     found.map(({ revision }) => revision),
     names.map((name) => expected.get(name)),
   );
   const whole = sorted.all();
-  t.same(whole, found);
+  t.strictSame(whole, found);
   t.equal(sorted.all(), whole, 'all() returns the same array until an object changes');
   const middle = names[Math.floor(names.length / 2)] ?? '';
   t.equal(sorted.slice('/p/', `/p/${middle}`)[0]?.key, `/p/${names[names.indexOf(middle) + 1]}`);
-  t.same(sorted.slice('/q/'), []);
+  t.strictSame(sorted.slice('/q/'), []);
 });
 
 t.test('a write without a response is found in the history, even if others wrote afterwards', async (t) => {

@@ -30,14 +30,14 @@ t.test('flags of the store', async (t) => {
   const a = { host: 'a', port: 1 };
 
   t.test('the built-in store is used with the certificate of this component', async (t) => {
-    t.same(await read({}), { type: 'kubelab', servers: [a], tls: componentTls });
+    t.strictSame(await read({}), { type: 'kubelab', servers: [a], tls: componentTls });
   });
 
   t.test('an etcd by URL, with certificates of its own', async (t) => {
     const files = await certificate(t.testdir(), 'etcd-client');
     const servers = ['https://a:1', '[::1]:2379', 'https://127.0.0.1:2379/'];
     const tls: TlsMaterial = await loadTls(world, files);
-    t.same(await read({ store: 'etcd', servers, ...files }), {
+    t.strictSame(await read({ store: 'etcd', servers, ...files }), {
       type: 'etcd',
       servers: [a, { host: '::1', port: 2379 }, { host: '127.0.0.1', port: 2379 }],
       tls,
@@ -50,7 +50,7 @@ t.test('flags of the store', async (t) => {
 
   t.test('an etcd without TLS', async (t) => {
     const config = await read({ store: 'etcd', servers: ['http://a:1'] });
-    t.same(config, { type: 'etcd', servers: [a], plain: true });
+    t.strictSame(config, { type: 'etcd', servers: [a], plain: true });
   });
 
   t.test('invalid values are refused', async (t) => {

@@ -217,7 +217,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
     }
     const attached = async (store: Store) =>
       (await store.leaseTimeToLive(lease, { keys: true })).keys.map(String).sort();
-    t.same(await attached(memory), await attached(real), `seed ${seed}: keys of the lease`);
+    t.strictSame(await attached(memory), await attached(real), `seed ${seed}: keys of the lease`);
   }
   const revokeAndList = async (store: Store) => {
     await store.leaseRevoke(lease);

@@ -28,14 +28,16 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
       metadata: { name: 'web' },
       spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
     });
-    t.same(deployment.at('spec.template.spec.containers.0.resources'), { limits: { cpu: '1' } });
-    t.same(deployment.at('spec.template.spec.containers.0.ports'), [{ containerPort: 80, protocol: 'TCP' }]);
-    t.same(deployment.at('status'), {});
+    t.strictSame(deployment.at('spec.template.spec.containers.0.resources'), { limits: { cpu: '1' } });
+    t.strictSame(deployment.at('spec.template.spec.containers.0.ports'), [
+      { containerPort: 80, protocol: 'TCP' },
+    ]);
+    t.strictSame(deployment.at('status'), {});
   });
 
   t.test('an empty list does not change an immutable field', async (t) => {
     const selector = await patch(`${deployments}/web`, { spec: { selector: { matchExpressions: [] } } });
-    t.same([selector.code, selector.at('metadata.generation')], [200, 1]);
+    t.strictSame([selector.code, selector.at('metadata.generation')], [200, 1]);
     t.equal((await patch(`${v1}/pods/limited`, { spec: { hostAliases: [], nodeSelector: {} } })).code, 200);
   });
 
@@ -62,7 +64,10 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
       a: 'b',
       'job-name': 'j',
     });
-    t.same((await create(jobs, { metadata: { name: 'k', labels }, spec })).at('metadata.labels'), labels);
+    t.strictSame(
+      (await create(jobs, { metadata: { name: 'k', labels }, spec })).at('metadata.labels'),
+      labels,
+    );
   });
 
   t.test('Namespaces, Nodes and Services get their defaults', async (t) => {
@@ -70,9 +75,9 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
       metadata: { name: 'n' },
       spec: { finalizers: [] },
     });
-    t.same(namespace.at('spec.finalizers'), ['kubernetes']);
+    t.strictSame(namespace.at('spec.finalizers'), ['kubernetes']);
     const node = await create('/api/v1/nodes', { metadata: { name: 'm' }, spec: { podCIDR: '10.1.0.0/24' } });
-    t.same(node.at('spec.podCIDRs'), ['10.1.0.0/24']);
+    t.strictSame(node.at('spec.podCIDRs'), ['10.1.0.0/24']);
     const spec = { ports: [{ port: 80 }], externalIPs: ['10.9.8.7'] };
     const service = await create(`${v1}/services`, { metadata: { name: 's' }, spec });
     t.equal(service.at('spec.externalTrafficPolicy'), 'Cluster');
@@ -88,7 +93,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
       query: { fieldManager: 'm' },
       headers: { 'content-type': 'application/apply-patch+yaml' },
     });
-    t.same([applied.code, applied.at('metadata.managedFields') ?? []], [201, []]);
+    t.strictSame([applied.code, applied.at('metadata.managedFields') ?? []], [201, []]);
   });
 
   t.test('replacing a Lease requires a resourceVersion', async (t) => {
@@ -105,7 +110,9 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
 
   t.test('a budget with an empty selector protects all pods', async (t) => {
     const status = { phase: 'Running', podIP: '10.0.0.1', conditions: [{ type: 'Ready', status: 'True' }] };
-    t.same((await patch(`${v1}/pods/counted/status`, { status })).at('status.podIPs'), [{ ip: '10.0.0.1' }]);
+    t.strictSame((await patch(`${v1}/pods/counted/status`, { status })).at('status.podIPs'), [
+      { ip: '10.0.0.1' },
+    ]);
     const spec = { minAvailable: 1, selector: {} };
     await create('/apis/policy/v1/namespaces/default/poddisruptionbudgets', {
       metadata: { name: 'all' },
@@ -200,8 +207,8 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     await post(deployments, { ...deployment('owned'), ...controlled });
     await setEntry(path, 'Apply', { 'f:metadata': fields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
     const applied = await apply(path, 'old', ownedBy(owner));
-    t.same(applied.at('metadata.ownerReferences'), [owner]);
-    t.same(applied.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': fields({}) });
+    t.strictSame(applied.at('metadata.ownerReferences'), [owner]);
+    t.strictSame(applied.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': fields({}) });
     t.match((await apply(path, 'other', controlled)).at('message'), /ownerReferences\[uid="u"\]$/);
     t.equal((await apply(path, 'old', ownedBy())).at('metadata.ownerReferences'), undefined);
   });
@@ -210,7 +217,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     await post(deployments, deployment('noted'));
     const annotate = async (path: string, a: string) =>
       (await patch(`${deployments}/${path}`, { metadata: { annotations: { a } } })).at('metadata.generation');
-    t.same([await annotate('noted', '1'), await annotate('noted/status', '2')], [2, 2]);
+    t.strictSame([await annotate('noted', '1'), await annotate('noted/status', '2')], [2, 2]);
   });
 
   t.test('a name is generated after mutating admission', async (t) => {
@@ -218,7 +225,9 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const spec = { containers: [container], serviceAccountName: 'missing' };
     t.match((await post(`${v1}/pods`, { metadata, spec })).at('message'), 'pods "g-" is forbidden');
     const created = await post('/api/v1/namespaces', { metadata });
-    t.same(created.at('metadata.labels'), { 'kubernetes.io/metadata.name': created.at('metadata.name') });
+    t.strictSame(created.at('metadata.labels'), {
+      'kubernetes.io/metadata.name': created.at('metadata.name'),
+    });
   });
 
   t.test('a resize may lower a memory limit, and is rounded', async (t) => {
@@ -227,7 +236,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     });
     await post(`${v1}/pods`, { metadata: { name: 'sized' }, spec: limited('2Gi', '1') });
     const resized = await patch(`${v1}/pods/sized/resize`, { spec: limited('1Gi', '0.0001') });
-    t.same(resized.at('spec.containers.0.resources.limits'), { memory: '1Gi', cpu: '1m' });
+    t.strictSame(resized.at('spec.containers.0.resources.limits'), { memory: '1Gi', cpu: '1m' });
   });
 
   t.test('a quota counts the resources of the whole pod, which must cover its containers', async (t) => {
@@ -303,7 +312,10 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const metadata = { name, labels: { 'pod-security.kubernetes.io/enforce': name } };
     t.equal((await post('/api/v1/namespaces', { metadata })).code, 422);
     t.equal((await post(`${v1}/secrets`, { metadata, type: name })).code, 201);
-    t.same((await server.call('GET', `${v1}/secrets`, { query: { labelSelector: name } })).at('items'), []);
+    t.strictSame(
+      (await server.call('GET', `${v1}/secrets`, { query: { labelSelector: name } })).at('items'),
+      [],
+    );
   });
 
   t.test('Pod Security warns at the enforced level, unless the `warn` label sets another', async (t) => {

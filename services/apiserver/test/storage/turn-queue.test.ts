@@ -17,5 +17,5 @@ t.test('long tasks run one piece at a time, the oldest first', async (t) => {
   const all = Promise.all([work('a'), work('b')]);
   await simulation.run({ untilMs: 1_000 });
   await all;
-  t.same(done, ['a1', 'b1', 'a2', 'b2', 'a3', 'b3'].sort());
+  t.strictSame(done, ['a1', 'b1', 'a2', 'b2', 'a3', 'b3'].sort());
 });

@@ -67,7 +67,7 @@ t.test('two instances', async (t) => {
         instance(at).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
       ),
     );
-    t.same(new Set(created.map(({ code }) => code)), new Set([201]));
+    t.strictSame(new Set(created.map(({ code }) => code)), new Set([201]));
     t.equal(new Set(created.map((response) => response.at('metadata.name'))).size, created.length);
   });
 
@@ -78,7 +78,7 @@ t.test('two instances', async (t) => {
         instance(at).call('POST', services, { body: { metadata: { name: `s${at}` }, spec } }),
       ),
     );
-    t.same(new Set(created.map(({ code }) => code)), new Set([201]));
+    t.strictSame(new Set(created.map(({ code }) => code)), new Set([201]));
     t.equal(new Set(created.map((response) => response.at('spec.clusterIP'))).size, created.length);
     t.equal(new Set(created.map((response) => response.at('spec.ports.0.nodePort'))).size, created.length);
     const allocatedPorts = new Set(created.map((response) => response.at('spec.ports.0.nodePort')));
@@ -121,6 +121,6 @@ t.test('two instances', async (t) => {
     // A write gets 409 only after it has lost several attempts, each to another write that succeeded.
     t.ok(acknowledged.length > 1, `${acknowledged.length} writes succeeded`);
     const { json } = await second.call('GET', `${configMaps}/counter`);
-    t.same(Object.keys(propertiesOf(pick(json, 'data'))).sort(), acknowledged.sort());
+    t.strictSame(Object.keys(propertiesOf(pick(json, 'data'))).sort(), acknowledged.sort());
   });
 });

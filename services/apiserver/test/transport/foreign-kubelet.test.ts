@@ -55,7 +55,7 @@ t.test('proxied requests and metrics are fetched with the certificate of the api
     response.end(JSON.stringify(url.startsWith('/stats/summary') ? summary : { url, caller }));
   });
   const page = await server.call('GET', '/api/v1/nodes/real/proxy/configz', { query: { a: 'b' } });
-  t.same(JSON.parse(page.text), { url: '/configz?a=b', caller: 'apiserver-0' });
+  t.strictSame(JSON.parse(page.text), { url: '/configz?a=b', caller: 'apiserver-0' });
   const usage = await server.call('GET', '/apis/metrics.k8s.io/v1beta1/nodes/real');
   t.match(usage.json, { timestamp: cpu.time, usage: { cpu: '5n', memory: '2Ki' } });
 });
@@ -71,7 +71,7 @@ t.test('refusals name their cause, and redirects are not followed', async (t) =>
   t.match((await log()).json, { code: 500, message: /status 403: no; 'kubelab join-command'/ });
   code = 302;
   t.match((await log()).json, { code: 500, message: /status 302/ });
-  t.same(urls, Array(2).fill('/containerLogs/default/strict/main?tailLines=3'));
+  t.strictSame(urls, Array(2).fill('/containerLogs/default/strict/main?tailLines=3'));
 });
 
 t.test('another component at the address of a node gets no request', async (t) => {

@@ -65,7 +65,7 @@ t.test('HTTP/2', async (t) => {
 
   t.test('100 concurrent requests succeed', async (t) => {
     const responses = await Promise.all(Array.from({ length: 100 }, (_, index) => create(`many-${index}`)));
-    t.same(new Set(responses.map(({ head }) => head[':status'])), new Set([201]));
+    t.strictSame(new Set(responses.map(({ head }) => head[':status'])), new Set([201]));
     const { head, bytes } = await sendRequest(client, { ':path': configMaps });
     t.match(head, { ':status': 200, 'content-type': 'application/json', 'content-length': bytes.length });
     const list: { items: unknown[] } = JSON.parse(bytes.toString());
@@ -84,15 +84,15 @@ t.test('HTTP/2', async (t) => {
 
   t.test('the server handles HEAD, unknown methods, unread bodies and large responses', async (t) => {
     const head = await sendRequest(client, { ':method': 'HEAD', ':path': configMaps });
-    t.same([head.head[':status'], head.bytes.length], [200, 0]);
+    t.strictSame([head.head[':status'], head.bytes.length], [200, 0]);
     t.equal((await sendRequest(client, { ':method': 'TRACE', ':path': '/version' })).head[':status'], 405);
     const { etag } = (await sendRequest(client, { ':path': '/openapi/v2' })).head;
     const same = await sendRequest(client, { ':path': '/openapi/v2', 'if-none-match': String(etag) });
-    t.same([same.head[':status'], same.bytes.length], [304, 0]);
+    t.strictSame([same.head[':status'], same.bytes.length], [304, 0]);
     // Go's clients treat an empty response as failed if a reset (type 3) follows its headers (type 1).
     const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem, ALPNProtocols: ['h2'] };
     const socket = connectTls({ host: '127.0.0.1', port: Number(new URL(url).port), ...tls });
-    t.same(await frameTypes(socket, '/openapi/v2', String(etag)), [1]);
+    t.strictSame(await frameTypes(socket, '/openapi/v2', String(etag)), [1]);
     const missing = { ':method': 'POST', ':path': '/nothing' };
     t.equal((await sendRequest(client, missing, 'x'.repeat(500_000))).head[':status'], 404);
     await create('large', { text: 'x'.repeat(500_000) });
@@ -134,7 +134,7 @@ t.test('HTTP/2', async (t) => {
     await server.call('PATCH', '/api/v1/nodes/near/status', { body: { status }, headers: merge });
     const { head } = await sendRequest(client, { ':path': `/api/v1/nodes/near:${port}/proxy/` });
     t.match(head, { ':status': 200, 'x-content-type-options': 'nosniff, nosniff' });
-    t.same(head['set-cookie'], ['a=1', 'b=2']);
+    t.strictSame(head['set-cookie'], ['a=1', 'b=2']);
     const broken = sendRequest(client, { ':path': `/api/v1/nodes/near:${port}/proxy/broken` });
     await t.rejects(broken, { code: 'ERR_HTTP2_STREAM_ERROR' }, 'a truncated response is an error');
   });
@@ -187,7 +187,7 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
 
   const goaway = once(client, 'goaway');
   const stopped = server.stop();
-  t.same((await goaway).slice(0, 2), [0, 3], 'the client sends later requests elsewhere');
+  t.strictSame((await goaway).slice(0, 2), [0, 3], 'the client sends later requests elsewhere');
   await Promise.all(
     [watch, events].map(async (stream) => {
       for await (const _ of stream);
@@ -198,7 +198,7 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   create.end(JSON.stringify({ metadata: { name: 'a' } }));
   http1Create.end(JSON.stringify({ metadata: { name: 'b' } }));
   const [[head], [response]] = await responses;
-  t.same([head[':status'], response.statusCode], [201, 201]);
+  t.strictSame([head[':status'], response.statusCode], [201, 201]);
   create.resume();
   response.resume();
   await stopped;

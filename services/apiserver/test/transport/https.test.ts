@@ -299,7 +299,7 @@ t.test('HTTPS', async (t) => {
       t.match([refused.code, JSON.parse(refused.text)], [405, { reason: 'MethodNotAllowed', code: 405 }]);
     }
     const head = await sendRequest(server, '/api/v1/pods', { pair, method: 'HEAD' });
-    t.same([head.code, head.text], [200, '']);
+    t.strictSame([head.code, head.text], [200, '']);
   });
 
   t.test('a long list is compressed as it is sent', async (t) => {

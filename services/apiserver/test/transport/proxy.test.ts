@@ -186,7 +186,7 @@ t.test('proxied programs and logs', async (t) => {
         t.match(JSON.parse(text), { method, url: `/x%20y/${search}`, hash });
         t.match(JSON.parse(text).headers, { host: `127.0.0.1:${port}`, 'x-forwarded-uri': prefix });
         t.notOk('x-remote-user' in JSON.parse(text).headers, 'x-remote-user is not forwarded');
-        t.same(headers['set-cookie'], ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
+        t.strictSame(headers['set-cookie'], ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
         t.notOk(headers['access-control-allow-origin'], 'the program must not open the API to other pages');
       }
       t.equal((await sendRequest(`${prefix}/moved`)).headers.location, `${prefix}/there`);
@@ -205,7 +205,7 @@ t.test('proxied programs and logs', async (t) => {
       ws.send('hello');
       ws.send(long);
       while (received.length < 3) await once(ws, 'message');
-      t.same(received, ['echo', 'hello', long], 'the token is not forwarded');
+      t.strictSame(received, ['echo', 'hello', long], 'the token is not forwarded');
       ws.close(4001);
       t.equal((await once(ws, 'close'))[0], 4001);
       const refused = dial(`${prefix}/moved`, ['echo']);

@@ -85,7 +85,7 @@ t.test('frames are complete, however their bytes are split', (t) => {
     const reader = new FrameReader();
     const frames: Frame[] = [];
     for (let at = 0; at < all.length; at += size) frames.push(...reader.push(all.subarray(at, at + size)));
-    t.same(
+    t.strictSame(
       frames.map((frame) => frame.type),
       ['synStream', 'data', 'data', 'ping', 'data'],
     );
@@ -124,10 +124,13 @@ t.test('header blocks share one compressed stream with the dictionary of SPDY/3'
   // RFC 1950: the flag FDICT is set, and the Adler-32 checksum of SPDY/3's dictionary follows.
   t.equal((block[1] ?? 0) & 0x20, 0x20);
   t.equal(block.readUInt32BE(2), 0xe3c6a7c2);
-  t.same([...(await new HeaderCodec().decode(block))], [['streamtype', 'error']]);
+  t.strictSame([...(await new HeaderCodec().decode(block))], [['streamtype', 'error']]);
   const [sender, receiver] = [new HeaderCodec(), new HeaderCodec()];
   for (const value of ['80', '8080', '443'])
-    t.same([...(await receiver.decode(await sender.encode(new Map([['port', value]]))))], [['port', value]]);
+    t.strictSame(
+      [...(await receiver.decode(await sender.encode(new Map([['port', value]]))))],
+      [['port', value]],
+    );
   const bomb = await sender
     .encode(new Map([['port', 'x'.repeat(1_000_000)]]).set('a', 'b'))
     .catch(() => bytes('-'));
@@ -258,7 +261,7 @@ t.test('a client opens streams, and reads what the server sends until its end', 
     for await (const part of stream.data) response += text(part);
     return response;
   });
-  t.same(await Promise.all(responses), ['stdin: hello', 'error: hello']);
+  t.strictSame(await Promise.all(responses), ['stdin: hello', 'error: hello']);
   client.close();
   await running;
   await t.rejects(client.open(new Map()), /the connection has ended/);

@@ -186,7 +186,9 @@ t.test('streams', async (t) => {
       const text = protocol.includes('base64');
       ws.send(text ? `0${Buffer.from('hello').toString('base64')}` : Buffer.from('\0hello'));
       await eventually('the input is echoed', () => received.length > 0);
-      t.same(received, [text ? `text 1${Buffer.from('hello').toString('base64')}` : 'binary \x01hello']);
+      t.strictSame(received, [
+        text ? `text 1${Buffer.from('hello').toString('base64')}` : 'binary \x01hello',
+      ]);
       if (protocol.startsWith('v5')) {
         ws.send(Uint8Array.of(255, 0));
         const [code] = await once(ws, 'close');
@@ -251,9 +253,9 @@ t.test('streams', async (t) => {
     ws.send(Buffer.from('\0hello'));
     await eventually('both ports answered', () => received[0]?.length === 2 && received[3]?.length === 2);
     t.match(received[0]?.[1], /seen: hello/);
-    t.same(received[1], ['P\0']);
-    t.same(received[2], ['\t\0']);
-    t.same(received[3], ['\t\0', 'error forwarding port 9: connection refused']);
+    t.strictSame(received[1], ['P\0']);
+    t.strictSame(received[2], ['\t\0']);
+    t.strictSame(received[3], ['\t\0', 'error forwarding port 9: connection refused']);
     ws.close();
     t.equal(
       (await refusal(dial(server, `${pods}/box/portforward?ports=x`, ['v4.channel.k8s.io']))).code,
@@ -357,7 +359,7 @@ t.test('streams', async (t) => {
     t.equal((await get(`${pods}/box/proxy`)).code, 301);
     t.match(await get('/api/v1/nodes/node-1/proxy/healthz'), { code: 200, text: 'ok' });
     t.match(await get('/api/v1/namespaces/default/services/none/proxy/'), { code: 404 });
-    t.same(proxyReference('https:box:web'), { scheme: 'https', name: 'box', port: 'web' });
+    t.strictSame(proxyReference('https:box:web'), { scheme: 'https', name: 'box', port: 'web' });
     t.throws(() => proxyReference('ftp:box:1'), /invalid proxy request/);
   });
 });

@@ -65,7 +65,7 @@ t.test('the certificate identifies a component, and its impersonated groups are 
   });
   const codeWith = async (authorization: string) =>
     (await transport.request({ method: 'GET', path: accounts, headers: { authorization } })).code;
-  t.same([await codeWith('Bearer wrong'), await codeWith('')], [401, 403], 'no certificate fallback');
+  t.strictSame([await codeWith('Bearer wrong'), await codeWith('')], [401, 403], 'no certificate fallback');
 });
 
 t.test('a watch event is labelled with its object, even if other fields precede the name', async (t) => {
@@ -84,7 +84,7 @@ t.test('a watch event is labelled with its object, even if other fields precede 
     metadata: { annotations, name: 'web', namespace: 'default' },
   };
   const payload = Buffer.from(`${JSON.stringify({ type: 'MODIFIED', object })}\n`);
-  t.same(service.describe?.('api.stream', { head: null, payload }), {
+  t.strictSame(service.describe?.('api.stream', { head: null, payload }), {
     kind: 'watch pods MODIFIED',
     key: 'Pod/web',
   });

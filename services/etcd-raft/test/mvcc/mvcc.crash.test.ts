@@ -52,7 +52,7 @@ t.test('after a crash during a restore into LMDB, neither state is left', async 
   });
   await new Promise((resolve) => child.once('close', resolve));
   const { store, end } = openLmdb(directory, () => undefined);
-  t.same([store.revision, store.durableIndex, store.counts.versions], [1, 0, 0]);
+  t.strictSame([store.revision, store.durableIndex, store.counts.versions], [1, 0, 0]);
   t.equal(store.meta.get('n'), undefined);
   await end();
   rmSync(directory, { recursive: true });

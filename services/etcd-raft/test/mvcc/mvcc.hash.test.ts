@@ -25,7 +25,7 @@ for (const kind of kinds)
     for (let at = 0; at < 200; at += 1)
       store.txn(request(put(`key-${at % 40}`, 'v'.repeat(at), at % 3 === 0 ? 7n : 0n)), undefined);
     store.commit(1);
-    t.same([await hashKv(store, 0), await hashKv(store, 1)], [2240409651, 1084519789]);
+    t.strictSame([await hashKv(store, 0), await hashKv(store, 1)], [2240409651, 1084519789]);
     store.txn(request(remove('key-1', 'key-3'), put('key-0', '')), undefined);
     t.equal(await hashKv(store, 0), 1877310824);
     store.compact(150);
@@ -35,22 +35,22 @@ for (const kind of kinds)
     t.equal(await hashKv(store, 0), 2740790480, 'the hash is the same after the physical compaction');
     t.equal(await hashKv(store, 151), 4035259047);
     store.txn(request(remove('\0', '\xff')), undefined);
-    t.same([await hashKv(store, 0), await hashKv(store, 151)], [2138478839, 4035259047]);
+    t.strictSame([await hashKv(store, 0), await hashKv(store, 151)], [2138478839, 4035259047]);
     store.compact(202);
     store.txn(request(put('a', 'b')), undefined);
     t.equal(await hashKv(store, 0), 3131720560);
-    t.same([await hashKv(store, 201), await hashKv(store, 300)], ['compacted', 'futureRevision']);
+    t.strictSame([await hashKv(store, 201), await hashKv(store, 300)], ['compacted', 'futureRevision']);
     await end();
   });
 
 t.test('hash() covers the metadata, too', async (t) => {
   const [first, other] = [kinds, kinds].map(([kind]) => kind?.open());
   if (first === undefined || other === undefined) throw new Error('there is no backend');
-  t.same(first.store.hashNow(), other.store.hashNow());
+  t.strictSame(first.store.hashNow(), other.store.hashNow());
   first.store.meta.put('lease/1', bytes('x'));
   t.not(first.store.hashNow().hash, other.store.hashNow().hash);
   other.store.meta.put('lease/1', bytes('x'));
-  t.same(await first.store.hash(), other.store.hashNow());
+  t.strictSame(await first.store.hash(), other.store.hashNow());
   await Promise.all([first.end(), other.end()]);
 });
 

@@ -177,7 +177,7 @@ for (const kind of kinds)
     await restoring;
     t.throws(() => snapshot.next(), /was replaced/);
     await hashing;
-    t.same([store.compactRevision, store.counts.versions, store.appliedIndex], [0, 50, 1]);
+    t.strictSame([store.compactRevision, store.counts.versions, store.appliedIndex], [0, 50, 1]);
     store.compact(50);
     store.commit(3);
     await store.physicallyCompacted();
@@ -216,6 +216,6 @@ for (const kind of kinds.filter(({ isDurable }) => isDurable))
     await Promise.all(both);
     const hash = store.hashNow();
     const reopened = await opened.reopen();
-    t.same(reopened.store.hashNow(), hash);
+    t.strictSame(reopened.store.hashNow(), hash);
     await reopened.end();
   });

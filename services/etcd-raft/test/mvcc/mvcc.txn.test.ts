@@ -72,7 +72,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
   for (const [txn, code] of refused) t.match(store.txn(txn, undefined), { code });
   t.equal(store.revision, 2);
   t.match(store.range(everything), { count: 1 });
-  t.same([...leases.keys], [['a', 3n]]);
+  t.strictSame([...leases.keys], [['a', 3n]]);
   t.match(
     store.txn(withFailureBranch(put('c', '1', 77n)), undefined),
     { succeeded: true, revision: 2 },
@@ -95,7 +95,7 @@ t.test('nested compares read the state before the transaction, reads see its wri
   t.match(result, { revision: 2, responses: [{ type: 'put' }, { count: 1 }, { succeeded: false }] });
   const found = store.range(everything);
   if (found instanceof StoreError) throw found;
-  t.same(
+  t.strictSame(
     found.kvs.map((kv) => `${text(kv.value)} ${kv.modRevision}`),
     ['1 2', 'unseen 2'],
   );
@@ -109,7 +109,7 @@ t.test('one transaction can delete all keys and put them again, in one revision'
   t.match(result, { revision: 3, responses: [{ deleted: 2 }, { type: 'put' }] });
   const changes = store.changes(everything, { from: 3, eventsMax: 10, prevKv: true });
   if (changes instanceof StoreError) throw changes;
-  t.same(
+  t.strictSame(
     changes.events.map(({ type, kv, prevKv }) => [type, text(kv.key), text(prevKv?.value ?? bytes(''))]),
     [
       ['delete', 'a', '1'],
@@ -137,7 +137,7 @@ t.test('each revision keeps the trace context of its write', async (t) => {
     if (kind.isDurable) opened = await opened.reopen();
     const changes = opened.store.changes(everything, { from: 1, eventsMax: 10, prevKv: false });
     if (changes instanceof StoreError) throw changes;
-    t.same(
+    t.strictSame(
       changes.events.map(({ type, kv }) => [type, kv.trace]),
       [
         ['put', trace],

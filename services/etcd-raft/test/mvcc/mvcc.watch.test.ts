@@ -217,11 +217,11 @@ for (const kind of kinds)
     }
     t.equal(fast.events.length, 5000, 'the fast reader gets all events immediately');
     t.equal(slow.events.length, 1);
-    t.same(store.hub.counts, { watches: 2, behind: 1 });
+    t.strictSame(store.hub.counts, { watches: 2, behind: 1 });
     await nextTurn();
     slow.goOn();
     await waitUntilSynced(store);
-    t.same(slow.received, fast.received);
+    t.strictSame(slow.received, fast.received);
     t.ok(slow.responses.length < 50, 'missed events arrive in few responses');
     await end();
   });
@@ -237,7 +237,7 @@ t.test('equal watches share their responses', async (t) => {
   store.txn(request(put('a', '2')), undefined);
   store.commit(2);
   t.equal(readers[0]?.responses[0], readers[1]?.responses[0]);
-  t.same(other.received, ['put a=1 2', 'put a=2 3 was 1']);
+  t.strictSame(other.received, ['put a=1 2', 'put a=2 3 was 1']);
   await end();
 });
 
@@ -259,7 +259,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
   await nextTurn();
   parts.goOn();
   await waitUntilSynced(store);
-  t.same(
+  t.strictSame(
     parts.responses.map(({ events, fragment }) => [events.length, fragment]),
     [
       [3, true],
@@ -269,7 +269,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
       [1, false],
     ],
   );
-  t.same(parts.received, whole.received);
+  t.strictSame(parts.received, whole.received);
   await end();
 });
 
@@ -285,9 +285,9 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   store.hub.watch({ key: bytes('a'), startRevision: 6 }, late);
   await waitUntilSynced(store);
   const message = 'etcdserver: mvcc: required revision has been compacted';
-  t.same(early.canceledWith, [{ compactRevision: 6, message }]);
-  t.same(early.responses, []);
-  t.same(late.received, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
+  t.strictSame(early.canceledWith, [{ compactRevision: 6, message }]);
+  t.strictSame(early.responses, []);
+  t.strictSame(late.received, ['delete a= 6', 'put a=6 7', 'put a=7 8', 'put a=8 9', 'put a=9 10']);
   await end();
 });
 
@@ -302,9 +302,9 @@ t.test('a watch whose history is compacted while it waits is cancelled, without 
   store.commit(2);
   reader.goOn();
   await waitUntilSynced(store);
-  t.same(reader.events, []);
+  t.strictSame(reader.events, []);
   t.equal(reader.canceledWith[0]?.compactRevision, 8);
-  t.same(store.hub.counts, { watches: 0, behind: 0 });
+  t.strictSame(store.hub.counts, { watches: 0, behind: 0 });
   await end();
 });
 
@@ -323,14 +323,14 @@ t.test(
     store.commit(1);
     watch.requestProgress();
     store.hub.tick();
-    t.same(
+    t.strictSame(
       idle.responses.map(({ header, events }) => [header.revision, events.length]),
       [[2, 0]],
     );
     t.equal(busy.responses.length, 1, 'a watch that got events gets no progress');
     requesting.goOn();
     await waitUntilSynced(store);
-    t.same(
+    t.strictSame(
       requesting.responses.map(({ header, events }) => [header.revision, events.length]),
       [
         [1, 0],
@@ -355,7 +355,7 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
   }
   await waitUntilSynced(store);
   await nextTurn();
-  t.same(reader.received, ['put a=3 4', 'put a=4 5']);
+  t.strictSame(reader.received, ['put a=3 4', 'put a=4 5']);
   await end();
 });
 
@@ -367,8 +367,8 @@ t.test('cancelled watches get no further events; all end when the store closes',
   store.txn(request(put('a', '1')), undefined);
   store.commit(1);
   await end();
-  t.same([gone.responses.length, gone.canceledWith.length], [0, 0]);
-  t.same(active.canceledWith, [{ compactRevision: 0, message: 'ended' }]);
+  t.strictSame([gone.responses.length, gone.canceledWith.length], [0, 0]);
+  t.strictSame(active.canceledWith, [{ compactRevision: 0, message: 'ended' }]);
 });
 
 t.test('watches continue after a restored snapshot', async (t) => {
@@ -385,7 +385,7 @@ t.test('watches continue after a restored snapshot', async (t) => {
   await store.restore(ahead.store.snapshot());
   await waitUntilSynced(store);
   const all = [1, 2, 3, 4, 5, 6, 7, 8].map((at) => `put a=${at} ${at + 1}`);
-  t.same(reader.received, all);
+  t.strictSame(reader.received, all);
   for (let at = 9; at < 12; at += 1) ahead.store.txn(request(put('a', `${at}`)), undefined);
   ahead.store.compact(11);
   ahead.store.commit(12);

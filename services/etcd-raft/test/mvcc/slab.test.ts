@@ -17,7 +17,7 @@ t.test('bodies stay readable when their slabs are packed, and when they move out
   const before = slabs.map((slab) => slab?.bytes);
   t.notOk(arena.packNext(), 'slabs that were just used stay as they are');
   while (arena.packNext());
-  t.same(
+  t.strictSame(
     slabs.map((slab, index) => slab?.bytes !== before[index]),
     [true, false, false],
     'neither the open slab nor incompressible data is packed',

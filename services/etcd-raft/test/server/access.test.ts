@@ -48,7 +48,11 @@ t.test('certificates of nodes, proxies, schedulers and members give no access ov
     await t.rejects(client.request(kvMethods.deleteRange, everything), denied);
     t.match(await streamError(client.open(watchMethod)), denied);
     t.match(await streamError(client.open(leaseKeepAliveMethod)), denied);
-    t.same((await client.request(healthMethods.check, {})).status, 'serving', 'any client may check health');
+    t.strictSame(
+      (await client.request(healthMethods.check, {})).status,
+      'serving',
+      'any client may check health',
+    );
   }
   t.equal((await member.request(kvMethods.range, everything)).count, 1, 'nothing was deleted');
 });
@@ -122,11 +126,11 @@ t.test('a node may only call the health check of both ports', async (t) => {
   const methods = [...gatewayCalls(server).map(({ path }) => path), ...wireMethods];
   for (const method of wireMethods)
     t.throws(() => wire.authorize?.(node, method), { code: 'permissionDenied' });
-  t.same(
+  t.strictSame(
     methods.filter((method) => refuseAccess(node, method) === undefined),
     ['/grpc.health.v1.Health/Check'],
   );
-  t.same(
+  t.strictSame(
     methods
       .filter((method) => refuseAccess(dashboard, method) === undefined)
       .map((name) => name.replace(/.*[/]/, '')),

@@ -29,9 +29,9 @@ function setUp() {
 t.test('the commit of a single write is sent immediately', async (t) => {
   const { news, sent, until } = setUp();
   news.send(commit(1));
-  t.same(sent, [], 'the commit index is not sent before the writers have their responses');
+  t.strictSame(sent, [], 'the commit index is not sent before the writers have their responses');
   await until(100);
-  t.same(sent, ['commit 1 at 0']);
+  t.strictSame(sent, ['commit 1 at 0']);
 });
 
 t.test('the commit index is sent with the next entries, or alone after the last write', async (t) => {
@@ -42,7 +42,7 @@ t.test('the commit index is sent with the next entries, or alone after the last 
   news.send(append(2));
   news.send(commit(3));
   await until(100);
-  t.same(sent, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
+  t.strictSame(sent, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
 });
 
 t.test('a ReadIndex reply never overtakes the commit index', async (t) => {
@@ -50,5 +50,5 @@ t.test('a ReadIndex reply never overtakes the commit index', async (t) => {
   news.send(commit(1));
   news.send({ ...envelope, type: 'readIndexReply', context: 1, index: 1 });
   await until(100);
-  t.same(sent, ['commit 1 at 0', 'readIndexReply 0 at 0']);
+  t.strictSame(sent, ['commit 1 at 0', 'readIndexReply 0 at 0']);
 });

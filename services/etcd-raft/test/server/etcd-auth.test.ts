@@ -42,7 +42,7 @@ t.test('with authentication, users can only do what was granted, at any member',
       t.throws(() => server.watch({ key: bytes('other') }, caller(token), sink), { message: denied });
       server.watch({ key, rangeEnd }, caller(token), sink).cancel();
       t.equal(await refused(server.auth.userList(caller(token))), denied);
-      t.same((await server.auth.userGet('alice', caller(token))).roles, ['app']);
+      t.strictSame((await server.auth.userGet('alice', caller(token))).roles, ['app']);
       t.equal(
         await refused(server.memberAdd({ peerUrls: ['https://d:1'], isLearner: true }, caller(token))),
         denied,
@@ -95,7 +95,7 @@ t.test('logins need the password; changing it revokes tokens; disabling auth all
     await auth.userChangePassword('root', 'other', caller(root));
     t.equal(await refused(auth.userList(caller(root))), 'etcdserver: invalid auth token');
     const { token } = await auth.authenticate('root', 'other', caller());
-    t.same((await auth.userList(caller(token))).users, ['root']);
+    t.strictSame((await auth.userList(caller(token))).users, ['root']);
     await auth.disable(caller(token));
     t.equal(
       await refused(auth.authenticate('root', 'other', caller())),

@@ -34,8 +34,8 @@ t.test('any member grants and renews leases; their keys are deleted with them in
     }
     const left = await server.leaseTimeToLive({ id, keys: true }, caller());
     // Whole seconds, as in etcd.
-    t.same([left.ttl, left.grantedTtl, left.keys.map(text)], [3, 4, ['x', 'y']]);
-    t.same((await server.leaseLeases(caller())).ids, [7n], 'the short lease has expired');
+    t.strictSame([left.ttl, left.grantedTtl, left.keys.map(text)], [3, 4, ['x', 'y']]);
+    t.strictSame((await server.leaseLeases(caller())).ids, [7n], 'the short lease has expired');
     const renewedMs = group.simulation.nowMs;
     const goneMs = await waitForDeletion(group, 'x');
     t.ok(goneMs - renewedMs >= 4_000 && goneMs - renewedMs < 4_000 + revokeDelayMs, `${goneMs - renewedMs}`);

@@ -30,7 +30,7 @@ t.test('members identify each other by name, and all compute the same ids', asyn
   const group = await startCluster(1);
   await group.run(async () => {
     const members = await listMembers(group);
-    t.same(members.map(({ name }) => name).sort(), memberNames);
+    t.strictSame(members.map(({ name }) => name).sort(), memberNames);
     for (const { id, clientUrls, isLearner } of members) {
       t.match(id, /^[0-9a-f]{16}$/);
       t.equal(isLearner, false);
@@ -53,7 +53,7 @@ t.test('clients get an address that they can reach', async (t) => {
       listen: { host: '0.0.0.0', port: 2380 },
       listenClient: { host, port: 2379 },
     });
-  t.same(['0.0.0.0', '::', '10.0.0.1'].map(advertisedFor), [
+  t.strictSame(['0.0.0.0', '::', '10.0.0.1'].map(advertisedFor), [
     { host: 'etcd-a', port: 2379 },
     { host: 'etcd-a', port: 2379 },
     { host: '10.0.0.1', port: 2379 },
@@ -171,7 +171,7 @@ t.test('a member that moved is reached at its new address', async (t) => {
     const id = await idOf(group, moved);
     await group.leader().memberUpdate({ id, peerUrls: urlOf('elsewhere') }, caller());
     const found = (await listMembers(group)).find((member) => member.id === id);
-    t.same([found?.peerUrls, found?.name], [urlOf('elsewhere'), moved]);
+    t.strictSame([found?.peerUrls, found?.name], [urlOf('elsewhere'), moved]);
     await group.leader().memberUpdate({ id, peerUrls: urlOf(moved) }, caller());
     await group.leader().txn(txnOf(put('k', '1')), caller());
     t.equal(await get(group.of(moved), 'k'), '1');

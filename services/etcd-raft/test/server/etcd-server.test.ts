@@ -114,7 +114,7 @@ t.test('without a majority a write is refused, and certainly not executed', asyn
     t.equal(await refused(group.of(survivor).txn(txnOf(put('k', '1')), caller())), 'etcdserver: no leader');
     t.equal(await refused(group.of(survivor).range({ key: bytes('k') }, caller())), 'etcdserver: no leader');
     const { kvs } = await group.of(survivor).range({ key: bytes('k'), serializable: true }, caller());
-    t.same(kvs, []);
+    t.strictSame(kvs, []);
     t.match(await group.of(survivor).status(caller()), { errors: ['etcdserver: no leader'] });
   });
 });
@@ -176,11 +176,11 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
     server.watch({ key: bytes('none'), progressNotify: true }, caller(), idle.sink);
     await server.txn(txnOf(put('k', '4')), caller());
     await group.until(() => past.events.length === 4);
-    t.same(
+    t.strictSame(
       past.events.map(({ kv }) => text(kv.value)),
       ['1', '2', '3', '4'],
     );
-    t.same(
+    t.strictSame(
       past.events.map(({ prevKv }) => text(prevKv?.value)),
       ['', '1', '2', '3'],
     );
@@ -224,7 +224,7 @@ t.test('watches move away from a partitioned member, and miss no events', async 
     await group.wait(1_000);
     await group.of(others[0] ?? '').txn(txnOf(put('k', 'after')), caller());
     await group.wait(3_000);
-    for (const [name, values] of seen) t.same(values, ['before', 'after'], name);
+    for (const [name, values] of seen) t.strictSame(values, ['before', 'after'], name);
   });
 });
 
@@ -270,11 +270,11 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     await group.until(hasConverged(group));
     const after = group.follower();
     t.equal(await get(after, 'k3'), '59');
-    t.same((await after.memberList({ linearizable: true }, caller())).members, members);
-    t.same((await after.auth.roleList(caller())).roles, ['reader']);
+    t.strictSame((await after.memberList({ linearizable: true }, caller())).members, members);
+    t.strictSame((await after.auth.roleList(caller())).roles, ['reader']);
     t.equal((await after.status(caller())).header.revision, before.header.revision);
     const left = await after.leaseTimeToLive({ id, keys: true }, caller());
-    t.same(left.keys.map(text), ['leased']);
+    t.strictSame(left.keys.map(text), ['leased']);
     t.ok(left.ttl > 590);
     await after.leaseRevoke(id, caller());
     t.equal(await get(after, 'leased'), undefined);
@@ -310,7 +310,7 @@ t.test(
           const options = { snapshotPath: '/saved', dataDirectory: '/data', name, initialCluster, log };
           const { revision, foreignPasswords } = await restoreSnapshot(world, options);
           t.equal(revision, header.revision);
-          t.same(foreignPasswords, []);
+          t.strictSame(foreignPasswords, []);
           await t.rejects(restoreSnapshot(world, options), /has a member in it already/);
           await world.disk.writeFileAtomic('/cut', saved.subarray(0, 400));
           const cut = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };
@@ -319,10 +319,10 @@ t.test(
         await restored.startAll(names);
         const server = restored.follower();
         t.equal(await get(server, 'a'), '1');
-        t.same((await server.leaseTimeToLive({ id, keys: true }, caller())).keys.map(text), ['a']);
-        t.same((await server.auth.roleList(caller())).roles, ['reader']);
+        t.strictSame((await server.leaseTimeToLive({ id, keys: true }, caller())).keys.map(text), ['a']);
+        t.strictSame((await server.auth.roleList(caller())).roles, ['reader']);
         const { members } = await server.memberList({ linearizable: true }, caller());
-        t.same(members.map(({ name }) => name).sort(), names);
+        t.strictSame(members.map(({ name }) => name).sort(), names);
         const after = await server.txn(txnOf(put('c', '3')), caller());
         t.equal(after.header.revision, header.revision + 1);
         for (const name of names) restored.crash(name);
@@ -358,13 +358,13 @@ t.test("a client finds the leader from the members' responses", async (t) => {
     t.equal((await store.range({ key: bytes('k') })).kvs[0]?.modRevision, header.revision);
     t.equal((await store.status()).role, 'leader');
     const { id } = await store.leaseGrant({ id: 0n, ttl: 60 });
-    t.same((await store.leaseKeepAlive(id)).ttl, 60);
+    t.strictSame((await store.leaseKeepAlive(id)).ttl, 60);
     await store.txn(decodeTxn(txnOf(put('leased', '1', id))));
     t.match(await store.leaseTimeToLive(id, { keys: true }), {
       grantedTtl: 60,
       keys: [Buffer.from('leased')],
     });
-    t.same((await store.leaseLeases()).ids, [id]);
+    t.strictSame((await store.leaseLeases()).ids, [id]);
     const watch = store.watch({ key: bytes('leased'), startRevision: header.revision });
     const types: string[] = [];
     const reading = (async () => {
@@ -375,7 +375,7 @@ t.test("a client finds the leader from the members' responses", async (t) => {
     })();
     await store.leaseRevoke(id);
     await reading;
-    t.same(types, ['put', 'delete']);
+    t.strictSame(types, ['put', 'delete']);
     t.equal((await store.leaseKeepAlive(id)).ttl, 0);
     await store.compact(header.revision, { physical: true });
     await store.close();

@@ -46,7 +46,7 @@ t.test('a lock has one holder, and passes to the next client on unlock or loss o
   events.push("b's lease ends");
   await member.request(leaseMethods.revoke, { id: second });
   await c;
-  t.same(events, ['a has it', 'a unlocks', 'b has it', "b's lease ends", 'c has it']);
+  t.strictSame(events, ['a has it', 'a unlocks', 'b has it', "b's lease ends", 'c has it']);
 });
 
 t.test('an election has one leader, and observers see each of them with its value', async (t) => {
@@ -73,7 +73,7 @@ t.test('an election has one leader, and observers see each of them with its valu
   await member.request(electionMethods.resign, { leader: alice });
   await waitForValue('bob');
   t.equal(text((await elected).leader?.name), 'office');
-  t.same(received, ['alice', 'alice, still', 'bob']);
+  t.strictSame(received, ['alice', 'alice, still', 'bob']);
   observer.on('error', () => undefined);
   observer.cancel();
 });
@@ -87,7 +87,7 @@ t.test('after its last keep-alive, a client gets the response before the stream 
   stream.write({ id });
   stream.end();
   t.match(await closed, [{ code: 0 }]);
-  t.same(responses, [60]);
+  t.strictSame(responses, [60]);
 });
 
 t.test('watches continue when their client sends no further requests', async (t) => {
@@ -159,7 +159,7 @@ t.test('watches with any id and start revision; unknown filters are ignored', as
   stream.write({ cancel: { watchId: int64Max } });
   t.match(await responses(1), [{ watchId: int64Max, canceled: true }]);
   const filters = Buffer.from('0a070a0169 2a020901'.replace(' ', ''), 'hex');
-  t.same(etcdMessages.watchRequest.decode(filters).create?.filters, ['noDelete']);
+  t.strictSame(etcdMessages.watchRequest.decode(filters).create?.filters, ['noDelete']);
   stream.on('error', () => undefined);
   stream.cancel();
 });

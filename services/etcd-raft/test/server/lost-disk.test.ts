@@ -181,8 +181,8 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
 }
 
 t.test('after a restore no revision repeats, and watchers read everything again', async (t) => {
-  t.same(await mistakesAfterRestore(3_110_215_400_000), []);
-  t.same(
+  t.strictSame(await mistakesAfterRestore(3_110_215_400_000), []);
+  t.strictSame(
     await mistakesAfterRestore(0),
     ['a revision repeats', 'the revision of a key goes back', 'the watcher keeps a key that is gone'],
     'the check notices a restore without a bump',

@@ -17,7 +17,7 @@ t.test('only its owner can read the files of a member', async (t) => {
     await backend.defragment();
     await backend.close();
     const modes = readdirSync(directory).map((name) => `${name} ${modeOf(`${directory}/${name}`)}`);
-    t.same(modes, ['member.json 600', 'state.mdb 600', 'state.mdb-lock 600']);
+    t.strictSame(modes, ['member.json 600', 'state.mdb 600', 'state.mdb-lock 600']);
     chmodSync(`${directory}/state.mdb`, 0o664);
   }
 });

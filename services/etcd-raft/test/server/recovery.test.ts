@@ -68,7 +68,7 @@ const rows = [
 for (const [title, snapshot, expected] of rows)
   t.test(title, async (t) => {
     for (const { log } of await restartsAfter(snapshot)) {
-      t.same({ firstIndex: log.firstIndex, lastIndex: log.lastIndex }, expected);
+      t.strictSame({ firstIndex: log.firstIndex, lastIndex: log.lastIndex }, expected);
       t.equal(log.termAt(snapshot.index), snapshot.term);
     }
   });

@@ -22,5 +22,5 @@ t.test('a snapshot of many chunks is intact, although the stream sends its messa
   });
   const file = Buffer.concat(queued);
   t.ok(file.length > 1_600_000);
-  t.same(createHash('sha256').update(file.subarray(0, -32)).digest(), file.subarray(-32));
+  t.strictSame(createHash('sha256').update(file.subarray(0, -32)).digest(), file.subarray(-32));
 });

@@ -45,15 +45,21 @@ function setUp() {
 t.test('a single write is sent to all followers immediately', async (t) => {
   const { spares, until } = setUp();
   for (const to of ['b', 'c']) spares.send(append(to, 1));
-  t.same(await until(1), ['b: entries 1 after 0, commit 0 at 0', 'c: entries 1 after 0, commit 0 at 0']);
+  t.strictSame(await until(1), [
+    'b: entries 1 after 0, commit 0 at 0',
+    'c: entries 1 after 0, commit 0 at 0',
+  ]);
 });
 
 t.test('a spare follower gets consecutive writes together, a moment later', async (t) => {
   const { spares, until } = setUp();
   for (const index of [1, 2, 3, 4]) spares.send(append('c', index));
   spares.send(append('b', 4));
-  t.same(await until(1), ['c: entries 1 after 0, commit 0 at 0', 'b: entries 4 after 3, commit 3 at 0']);
-  t.same(await until(10), ['c: entries 2,3,4 after 1, commit 3 at 2']);
+  t.strictSame(await until(1), [
+    'c: entries 1 after 0, commit 0 at 0',
+    'b: entries 4 after 3, commit 3 at 0',
+  ]);
+  t.strictSame(await until(10), ['c: entries 2,3,4 after 1, commit 3 at 2']);
 });
 
 t.test('of consecutive heartbeats only the last is sent, in its place among the entries', async (t) => {
@@ -61,7 +67,7 @@ t.test('of consecutive heartbeats only the last is sent, in its place among the 
   for (const round of [1, 2, 3]) spares.send(heartbeat('c', round));
   spares.send(append('c', 1));
   for (const round of [4, 5]) spares.send(heartbeat('c', round));
-  t.same(await until(10), [
+  t.strictSame(await until(10), [
     'c: heartbeat 1 at 0',
     'c: heartbeat 3 at 2',
     'c: entries 1 after 0, commit 0 at 2',
@@ -75,7 +81,7 @@ t.test('urgent messages stay in order, and large messages are sent without delay
   spares.send(append('c', 2));
   spares.send({ from: 'a', to: 'c', term: 1, type: 'timeoutNow' });
   spares.send(append('c', 3, 100_000));
-  t.same(await until(10), [
+  t.strictSame(await until(10), [
     'c: entries 1 after 0, commit 0 at 0',
     'c: entries 2 after 1, commit 1 at 0',
     'c: timeoutNow at 0',

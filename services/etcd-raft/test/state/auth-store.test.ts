@@ -122,7 +122,7 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
     'permissionDenied',
   );
   auth.apply({ type: 'roleDelete', role: 'app' });
-  t.same(auth.user('alice')?.roles, []);
+  t.strictSame(auth.user('alice')?.roles, []);
 });
 
 t.test('adjacent permission ranges cover a request that spans both; ranges with a gap do not', async (t) => {

@@ -18,9 +18,9 @@ t.test('a lease is granted once, within bounds, and returns its keys in order', 
   t.equal(leases.grant(0n, 60, 0)?.message, 'etcdserver: requested lease not found');
   for (const name of ['b', 'a', 'c', 'a']) leases.attach(key(name), 7n);
   leases.detach(key('c'), 7n);
-  t.same(leases.revoke(7n), [key('a'), key('b')]);
+  t.strictSame(leases.revoke(7n), [key('a'), key('b')]);
   t.match(leases.revoke(7n), { code: 'leaseNotFound' });
-  t.same(leases.ids(), []);
+  t.strictSame(leases.ids(), []);
 });
 
 t.test('leases and checkpoints survive a restart, and only the leader expires leases', async (t) => {
@@ -30,23 +30,23 @@ t.test('leases and checkpoints survive a restart, and only the leader expires le
   before.grant(2n, 5, 0);
   before.checkpoint([{ id: 0x7fffffffffffffffn, remainingTtl: 200 }], 0);
   const after = createLessor(meta);
-  t.same(after.ids(), [2n, 0x7fffffffffffffffn]);
+  t.strictSame(after.ids(), [2n, 0x7fffffffffffffffn]);
   t.match(after.get(0x7fffffffffffffffn), { ttl: 600, remainingTtl: 200 });
-  t.same(after.takeExpired(1e12), []);
+  t.strictSame(after.takeExpired(1e12), []);
   after.promote(1_000, 500);
   t.equal(after.remainingMs(2n, 1_000), 5_500, 'the lease is extended by one election timeout');
-  t.same(after.takeExpired(6_499), []);
-  t.same(after.takeExpired(6_500), [2n]);
-  t.same(after.takeExpired(6_500 + leaseLimits.revokeRetryMs - 1), [], 'no early retry');
-  t.same(after.takeExpired(6_500 + leaseLimits.revokeRetryMs), [2n], 'the revocation is retried');
-  t.same(after.takeExpired(201_500), [2n, 0x7fffffffffffffffn]);
+  t.strictSame(after.takeExpired(6_499), []);
+  t.strictSame(after.takeExpired(6_500), [2n]);
+  t.strictSame(after.takeExpired(6_500 + leaseLimits.revokeRetryMs - 1), [], 'no early retry');
+  t.strictSame(after.takeExpired(6_500 + leaseLimits.revokeRetryMs), [2n], 'the revocation is retried');
+  t.strictSame(after.takeExpired(201_500), [2n, 0x7fffffffffffffffn]);
 });
 
 t.test('a renewal counts from now, fails after expiry, and needs its checkpoint cleared', async (t) => {
   const leases = createLessor();
   leases.promote(0, 500);
   leases.grant(1n, 10, 0);
-  t.same(leases.renew(1n, 9_999), { ttl: 10 });
+  t.strictSame(leases.renew(1n, 9_999), { ttl: 10 });
   t.equal(leases.remainingMs(1n, 9_999), 10_000);
   t.equal(leases.renew(1n, 19_999), 'expired');
   t.equal(leases.renew(2n, 0), 'notFound');
@@ -54,7 +54,7 @@ t.test('a renewal counts from now, fails after expiry, and needs its checkpoint 
   leases.checkpoint([{ id: 3n, remainingTtl: 700 }], 300_000);
   t.equal(leases.renew(3n, 300_000), 'checkpointed');
   leases.checkpoint([{ id: 3n, remainingTtl: 0 }], 300_001);
-  t.same(leases.renew(3n, 300_002), { ttl: 1_000 });
+  t.strictSame(leases.renew(3n, 300_002), { ttl: 1_000 });
   leases.demote();
   t.equal(leases.renew(3n, 300_003), 'notFound');
 });
@@ -64,11 +64,11 @@ t.test('only leases longer than the interval are checkpointed, once per interval
   leases.promote(0, 0);
   leases.grant(1n, 300, 0);
   leases.grant(2n, 1_000, 0);
-  t.same(leases.takeCheckpoints(299_999), []);
+  t.strictSame(leases.takeCheckpoints(299_999), []);
   const due = leases.takeCheckpoints(300_000);
-  t.same(due, [{ id: 2n, remainingTtl: 700 }]);
+  t.strictSame(due, [{ id: 2n, remainingTtl: 700 }]);
   leases.checkpoint(due, 300_010);
-  t.same(leases.takeCheckpoints(600_010), [{ id: 2n, remainingTtl: 400 }]);
+  t.strictSame(leases.takeCheckpoints(600_010), [{ id: 2n, remainingTtl: 400 }]);
 });
 
 t.test('leases expire in order, a limited number at a time, also after renewals', async (t) => {

@@ -115,11 +115,11 @@ t.test('the same entries result in the same state, in any batches, and after a s
     applyAll(restored, commandsOf(seed, 50), 2, 10);
     await restored.restore(chunks);
     t.equal(restored.fingerprint(), interrupted.fingerprint());
-    t.same(restored.members.configuration, configuration);
+    t.strictSame(restored.members.configuration, configuration);
     applyAll(restored, commands.slice(150), 152, 3);
     t.equal(restored.fingerprint(), uninterrupted.fingerprint());
     for (const id of uninterrupted.lessor.ids())
-      t.same(restored.lessor.keys(id), uninterrupted.lessor.keys(id));
+      t.strictSame(restored.lessor.keys(id), uninterrupted.lessor.keys(id));
   }
 });
 
@@ -138,11 +138,11 @@ t.test('the state on disk has an index, and the configuration at that index', as
   const before = state.fingerprint();
   await state.store.close('over');
   const reopened = open(new LmdbBackend({ path }));
-  t.same(reopened.durable, { index: 202, configuration: { ...configuration, voters } });
+  t.strictSame(reopened.durable, { index: 202, configuration: { ...configuration, voters } });
   t.equal(reopened.appliedIndex, 202);
   t.equal(reopened.fingerprint(), before);
-  t.same(reopened.lessor.ids(), state.lessor.ids());
-  for (const id of state.lessor.ids()) t.same(reopened.lessor.keys(id), state.lessor.keys(id));
+  t.strictSame(reopened.lessor.ids(), state.lessor.ids());
+  for (const id of state.lessor.ids()) t.strictSame(reopened.lessor.keys(id), state.lessor.keys(id));
   t.equal(reopened.members.list.length, 2);
   t.ok(reopened.members.wasRemoved(ids[2] ?? ''));
   await reopened.store.close('over');
@@ -178,6 +178,6 @@ t.test('alarms block the affected operations, and are replicated', async (t) => 
   run(7, alarm('activate', 'corrupt'));
   t.equal(run(8, { type: 'compact', revision: 3 }), 'etcdserver: corrupt cluster');
   run(9, alarm('deactivate', 'none'));
-  t.same(state.alarms.list(), []);
+  t.strictSame(state.alarms.list(), []);
   t.equal(run(10, put('a')), 'txn');
 });

@@ -39,7 +39,7 @@ t.test("containerd's shorter or non-UTC timestamps are normalized", (t) => {
   ];
   const log = bytes(rows.map(([written]) => `${written} stderr F said\n`).join(''));
   const { entries } = parseEntries(log);
-  t.same(
+  t.strictSame(
     entries.map((entry) => [entry.time, entry.stream, text(entry.content)]),
     rows.map(([, time]) => [time, 'stderr', 'said\n']),
   );
@@ -54,7 +54,7 @@ t.test('tail counts lines, not log entries', (t) => {
     const contents = parseEntries(log.subarray(offset)).entries.map(({ content }) => text(content));
     return [contents.join(''), left];
   };
-  t.same(
+  t.strictSame(
     [0, 1, 2, 3, 5].map((count) => last(count)),
     [
       ['', undefined],
@@ -64,6 +64,6 @@ t.test('tail counts lines, not log entries', (t) => {
       ['a\nbb\ncc', 2],
     ],
   );
-  t.same(last(1, false), ['bb\ncc', undefined], 'the last line continues in the next file');
+  t.strictSame(last(1, false), ['bb\ncc', undefined], 'the last line continues in the next file');
   t.end();
 });

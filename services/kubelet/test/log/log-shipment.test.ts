@@ -112,7 +112,7 @@ t.test('a reader that resumes after any entry joins the same lines of both strea
       lines.push(...linesOf(joiner.take()?.payload));
       position = joiner.position;
     }
-    if (lines.join() !== expected.join()) t.same(lines, expected, `cut at ${cut}`);
+    if (lines.join() !== expected.join()) t.strictSame(lines, expected, `cut at ${cut}`);
   }
   t.pass('resuming works at every entry');
   t.end();
@@ -125,10 +125,10 @@ t.test("containerd's times, endless lines and damaged entries", (t) => {
     0,
   );
   const { payload, fromMs, toMs } = joiner.take() ?? {};
-  t.same(linesOf(payload), ['e zone', 'o ', 'o rest']);
-  t.same([fromMs, toMs], [Date.UTC(2026, 0, 2, 3, 4, 5, 670), Date.UTC(2026, 0, 2, 3, 4, 6)]);
+  t.strictSame(linesOf(payload), ['e zone', 'o ', 'o rest']);
+  t.strictSame([fromMs, toMs], [Date.UTC(2026, 0, 2, 3, 4, 5, 670), Date.UTC(2026, 0, 2, 3, 4, 6)]);
   joiner.read(entries('stdout', `${'x'.repeat(2 * lineBytesMax + 5)}\n`), 0);
-  t.same(
+  t.strictSame(
     linesOf(joiner.take()?.payload).map(({ length }) => length - 2),
     [lineBytesMax, lineBytesMax, 5],
   );
@@ -145,7 +145,7 @@ t.test('a long line is split into marked parts of whole characters, wherever rea
     parts.push(...linesOf(joiner.take()?.payload));
     position = joiner.position;
   }
-  t.same(
+  t.strictSame(
     parts.map((part) => part[0]),
     ['E', 'E', 'e'],
   );
@@ -163,7 +163,7 @@ t.test('lines arrive within 300 ms, and quiet logs are not read', async (t) => {
   await node.wait(3_600_000);
   await node.write('pod-7', 'awake\n');
   await node.wait(300);
-  t.same(collector.lines('pod-7'), ['o started', 'o awake']);
+  t.strictSame(collector.lines('pod-7'), ['o started', 'o awake']);
   t.equal(node.counts.reads, 1);
   await node.run(disconnect());
   t.equal(node.watches.size, 0);
@@ -177,12 +177,12 @@ t.test('a log that cannot be watched is polled, and an unfinished line waits for
   await node.wait(3_000);
   await node.write('web', ' done\nprompt>');
   await node.wait(300);
-  t.same(collector.lines('web'), ['o loading done']);
+  t.strictSame(collector.lines('web'), ['o loading done']);
   await node.wait(5_000);
   await node.write('web', 'last');
   node.setState('web', 'ended');
   await node.wait(300);
-  t.same(collector.lines('web'), ['o loading done', 'O prompt>', 'o last']);
+  t.strictSame(collector.lines('web'), ['o loading done', 'O prompt>', 'o last']);
 });
 
 t.test(
@@ -200,8 +200,8 @@ t.test(
     node.setState('web', 'removed');
     collector.connect(node.parts);
     await node.wait(300);
-    t.same(collector.lines('web'), ['o 1', 'o 2', 'o 7', 'o split over files']);
-    t.same(collector.messages.map(({ dropped }) => dropped).filter(Boolean), [4]);
+    t.strictSame(collector.lines('web'), ['o 1', 'o 2', 'o 7', 'o split over files']);
+    t.strictSame(collector.messages.map(({ dropped }) => dropped).filter(Boolean), [4]);
     t.equal(node.logs.size, 0, 'the log is released');
   },
 );
@@ -214,7 +214,7 @@ t.test('the backlog of a pod that floods its log does not delay other pods', asy
   await node.wait(250);
   await node.write('quiet', 'hello\n');
   await node.wait(300);
-  t.same(collector.lines('quiet'), ['o hello']);
+  t.strictSame(collector.lines('quiet'), ['o hello']);
   t.ok(collector.lines('flood').length < 4_000);
   await node.wait(1_000);
   t.equal(collector.lines('flood').length, 4_000);
@@ -257,12 +257,12 @@ t.test(
     const after = new RemovedLogs(world, log, `${directory}/removed`);
     await after.load();
     await after.trim();
-    t.same(
+    t.strictSame(
       after.list().map(({ origin }) => origin.pod),
       ['large', 'small'],
     );
-    t.same(readdirSync(`${directory}/removed/large/log`), ['1', '2']);
-    t.same(readdirSync(`${directory}/removed/small/log`), ['0']);
+    t.strictSame(readdirSync(`${directory}/removed/large/log`), ['1', '2']);
+    t.strictSame(readdirSync(`${directory}/removed/small/log`), ['0']);
     t.equal(
       Buffer.from(await world.disk.readFile(`${directory}/removed/large/log.removed`)).toString(),
       '1 2300\n',
@@ -276,8 +276,11 @@ t.test("a pod's owners include the Deployment of its ReplicaSet", (t) => {
     const pod: Pod = { ...shellPod('web', ''), metadata: { name: 'web', labels, ownerReferences } };
     return describePod(pod).owners;
   };
-  t.same(ownersOf('ReplicaSet', { 'pod-template-hash': '7d4f' }), ['replicaset/web-7d4f', 'deployment/web']);
-  t.same(ownersOf('ReplicaSet', {}), ['replicaset/web-7d4f']);
-  t.same(ownersOf('StatefulSet', { 'pod-template-hash': '7d4f' }), ['statefulset/web-7d4f']);
+  t.strictSame(ownersOf('ReplicaSet', { 'pod-template-hash': '7d4f' }), [
+    'replicaset/web-7d4f',
+    'deployment/web',
+  ]);
+  t.strictSame(ownersOf('ReplicaSet', {}), ['replicaset/web-7d4f']);
+  t.strictSame(ownersOf('StatefulSet', { 'pod-template-hash': '7d4f' }), ['statefulset/web-7d4f']);
   t.end();
 });

@@ -61,12 +61,12 @@ t.test('after a container exits, its log has the complete output, separated by s
   t.teardown(() => reader.close());
   const entries = await reader.next();
   const lines = entries.map(({ stream, content }) => `${stream} ${Buffer.from(content).toString()}`);
-  t.same(
+  t.strictSame(
     lines.filter((line) => line.startsWith('stdout')),
     ['stdout one\n', 'stdout three\n', 'stdout four'],
     'reopening /dev/stdout does not truncate the log',
   );
-  t.same(
+  t.strictSame(
     lines.filter((line) => line.startsWith('stderr')),
     ['stderr two\n'],
   );
@@ -109,7 +109,7 @@ t.test('a new log writer removes the pipes of a container that exited as the old
   appendFileSync(`${directory}/piped`, '');
   await writer.ensure();
   await waitUntilDrained(directory);
-  t.same(readdirSync(directory), ['log', 'piped']);
+  t.strictSame(readdirSync(directory), ['log', 'piped']);
 });
 
 t.test('a full log is rotated; readers follow, and the oldest files are deleted', async (t) => {
@@ -118,7 +118,7 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   const { directory, ended } = run(`seq -f '%099g' ${lines}`);
   await ended;
   await waitUntilDrained(directory);
-  t.same(readdirSync(`${directory}/log`), ['0', '1']);
+  t.strictSame(readdirSync(`${directory}/log`), ['0', '1']);
   const reader = new LogReader(world, `${directory}/log`);
   let count = 0;
   for (let found = await reader.next(); found.length > 0; found = await reader.next())
@@ -130,7 +130,7 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   await reader.close();
   t.equal(count, lines);
   const last = (await logTail(world, `${directory}/log`, lines - 1)).split('\n');
-  t.same([Number(last[0]), last.length], [2, lines]);
+  t.strictSame([Number(last[0]), last.length], [2, lines]);
   const written = 4_000;
   const more = run(`seq -f '%016000g' ${written}`);
   await more.ended;

@@ -45,7 +45,7 @@ t.test('the previous run is found, even if the next one starts meanwhile', async
     ContainerStatus: async () => exited,
   };
   const previous = await queryLogs({ runtime, waitingOf: () => waiting }, 'crashes', { previous: 'true' });
-  t.same(previous, { text: 'first\n', error: undefined });
+  t.strictSame(previous, { text: 'first\n', error: undefined });
 });
 
 interface Reply {
@@ -130,7 +130,11 @@ t.test('kubectl logs and its options', async (t) => {
     () => main(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff',
   );
   const previous = await queryLogs(dependenciesOf(kubelet), 'crashes', { previous: 'true' });
-  t.same(previous, { text: 'first\n', error: undefined }, 'during a back-off, the last run is previous');
+  t.strictSame(
+    previous,
+    { text: 'first\n', error: undefined },
+    'during a back-off, the last run is previous',
+  );
   t.equal(
     (await queryLogs(dependenciesOf(kubelet), 'calm', { previous: 'true' })).error,
     'previous terminated container "main" in pod "calm" not found',

@@ -28,9 +28,9 @@ t.test('a host port is used by one pod only', async (t) => {
   kubelet.add('two', withHostPort({ hostIP: '127.0.0.1' }));
   kubelet.add('udp', withHostPort({ protocol: 'UDP' }));
   await kubelet.pass(1_000);
-  t.same(outcome(kubelet, 'one'), running);
-  t.same(outcome(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
-  t.same(outcome(kubelet, 'udp'), running);
+  t.strictSame(outcome(kubelet, 'one'), running);
+  t.strictSame(outcome(kubelet, 'two'), rejected('NodePorts', 'Predicate NodePorts failed'));
+  t.strictSame(outcome(kubelet, 'udp'), running);
   t.ok(kubelet.events().includes('NodePorts: Predicate NodePorts failed'));
   t.notOk(kubelet.runtime.calls.some((line) => line.includes('two')));
   kubelet.remove('one', 0);
@@ -38,7 +38,7 @@ t.test('a host port is used by one pod only', async (t) => {
   t.equal(kubelet.pod('two')?.status?.phase, 'Failed', 'a rejected pod stays Failed');
   kubelet.add('next', withHostPort({}));
   await kubelet.pass(1_000);
-  t.same(outcome(kubelet, 'next'), running, 'the port is free');
+  t.strictSame(outcome(kubelet, 'next'), running, 'the port is free');
 });
 
 t.test("a pod's requests must fit into the capacity that the other pods leave free", async (t) => {
@@ -51,21 +51,21 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   kubelet.add('critical', { ...withRequests({ cpu: '1' }), priority: 2_000_000_000 });
   await kubelet.pass(1_000);
   const messagePrefix = "Node didn't have enough resource:";
-  t.same(
+  t.strictSame(
     outcome(kubelet, 'cpu'),
     rejected('OutOfcpu', `${messagePrefix} cpu, requested: 1000, used: 1500, capacity: 2000`),
   );
-  t.same(
+  t.strictSame(
     outcome(kubelet, 'memory'),
     rejected('OutOfmemory', `${messagePrefix} memory, requested: ${2 ** 31}, used: 0, capacity: ${2 ** 30}`),
   );
-  t.same(outcome(kubelet, 'critical'), running);
+  t.strictSame(outcome(kubelet, 'critical'), running);
   kubelet.add('third', {});
   await kubelet.pass(1_000);
   kubelet.add('fourth', {});
   await kubelet.pass(1_000);
-  t.same(outcome(kubelet, 'third'), running, 'a pod without requests fits on a full node');
-  t.same(
+  t.strictSame(outcome(kubelet, 'third'), running, 'a pod without requests fits on a full node');
+  t.strictSame(
     outcome(kubelet, 'fourth'),
     rejected('OutOfpods', `${messagePrefix} pods, requested: 1, used: 3, capacity: 3`),
   );
@@ -80,7 +80,7 @@ t.test('terminated pods do not count', async (t) => {
   t.equal(kubelet.pod('one')?.status?.phase, 'Succeeded');
   kubelet.add('two', withRequests({ cpu: '2' }));
   await kubelet.pass(1_000);
-  t.same(outcome(kubelet, 'two'), running);
+  t.strictSame(outcome(kubelet, 'two'), running);
 });
 
 t.test('the latest labels of the node must match the selector', async (t) => {
@@ -95,14 +95,14 @@ t.test('the latest labels of the node must match the selector', async (t) => {
   label('slow');
   kubelet.add('one', { nodeSelector: { disk: 'fast' } });
   await kubelet.pass(1_000);
-  t.same(outcome(kubelet, 'one'), rejected('NodeAffinity', 'Predicate NodeAffinity failed'));
+  t.strictSame(outcome(kubelet, 'one'), rejected('NodeAffinity', 'Predicate NodeAffinity failed'));
   label('fast');
   kubelet.add('two', { nodeSelector: { disk: 'fast' } });
   await kubelet.pass(1_000);
-  t.same(outcome(kubelet, 'two'), running);
+  t.strictSame(outcome(kubelet, 'two'), running);
   label('slow');
   await kubelet.pass(60_000);
-  t.same(outcome(kubelet, 'two'), running, 'a running pod stays');
+  t.strictSame(outcome(kubelet, 'two'), running, 'a running pod stays');
 });
 
 t.test('running pods stay on their node after a restart of the kubelet', async (t) => {

@@ -122,7 +122,7 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
       ['finish debug', 'check main'],
     ],
   ];
-  for (const [name, spec, runs, plan] of rows) t.same(planAsText(spec, runs), plan, name);
+  for (const [name, spec, runs, plan] of rows) t.strictSame(planAsText(spec, runs), plan, name);
   const starting = planAsText(init, ['one 0 exited', 'side 0 running'], ['side']);
-  t.same(starting, ['check side'], 'the next init container waits for the startup probe of a sidecar');
+  t.strictSame(starting, ['check side'], 'the next init container waits for the startup probe of a sidecar');
 });

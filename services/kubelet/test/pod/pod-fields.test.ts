@@ -234,7 +234,7 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
     ...Object.keys({ ...refused, ...unenforced }),
     ...withoutEffect,
   ];
-  t.same(
+  t.strictSame(
     listed.filter((name) => !all.has(name)),
     [],
     'the tables only have fields that exist',
@@ -254,8 +254,8 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
       await reconcile(name, trackReads(spec, type, reads));
     await world.timers.sleep(20);
   }
-  t.same(unread(), [], 'fields that nothing reads', { events: Object.fromEntries(events) });
-  t.same(
+  t.strictSame(unread(), [], 'fields that nothing reads', { events: Object.fromEntries(events) });
+  t.strictSame(
     withoutEffect.filter((name) => reads.has(name)),
     [],
     'fields that are listed as without effect, but are read',

@@ -39,7 +39,7 @@ t.test('init containers run in sequence and sidecars keep running; then the othe
   });
   await kubelet.pass(20_000);
   const starts = kubelet.runtime.calls.filter((line) => line.includes(' start '));
-  t.same(
+  t.strictSame(
     starts.map((line) => line.split(' ')[2]),
     ['one_0', 'side_0', 'two_0', 'main_0'],
   );
@@ -116,7 +116,7 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
       Math.round((Number(ms) - fromMs) / 1000),
       Math.round(Number(grace) / 1000),
     ]);
-  t.same(stops, [
+  t.strictSame(stops, [
     ['main_0', 0, 10],
     ['b_0', 4, 6],
     ['a_0', 7, 3],
@@ -207,7 +207,7 @@ t.test('preStop uses up the grace period, but at least two seconds are left', as
   const gracePeriods = kubelet.runtime.calls
     .filter((line) => line.includes(' stop '))
     .map((line) => line.split(' ')[3]);
-  t.same(gracePeriods, ['7000', '2000']);
+  t.strictSame(gracePeriods, ['7000', '2000']);
   kubelet.stop();
 });
 
@@ -245,7 +245,7 @@ t.test('events of a container start, in order', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('web', {});
   await kubelet.pass(1_000);
-  t.same(kubelet.events(), [
+  t.strictSame(kubelet.events(), [
     'Pulled: Container image "web" already present on machine',
     'Created: Created container: main',
     'Started: Started container main',
@@ -379,7 +379,7 @@ t.test('the resources of a pod and of an init container are resized if the node 
   }
   kubelet.restart();
   await kubelet.pass(1_000);
-  t.same(
+  t.strictSame(
     kubelet.runtime.calls
       .join()
       .match(/update \w+ cpu \d+/g)

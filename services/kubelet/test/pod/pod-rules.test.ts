@@ -53,5 +53,5 @@ t.test('invalid rules are rejected with their line number', async (t) => {
     '- match: { name: db }': /needs a behaviour/,
   };
   for (const [text, message] of Object.entries(cases)) t.throws(() => parsePodRules(text), { message });
-  t.same(parsePodRules('# none\n'), []);
+  t.strictSame(parsePodRules('# none\n'), []);
 });

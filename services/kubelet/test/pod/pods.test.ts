@@ -43,9 +43,9 @@ t.test('a restarted kubelet finds running containers, and reports how the others
   t.equal(api.pod('ends')?.status?.phase, 'Failed');
   t.equal(main(api.pod('ends'))?.restartCount, 0);
   const after = await second.runtime.ListContainers('uid-lives');
-  t.same(after, before, 'the same run, not started again');
+  t.strictSame(after, before, 'the same run, not started again');
   t.equal(main(api.pod('lives'))?.restartCount, 0);
-  t.same(main(api.pod('lives'))?.state?.running, started);
+  t.strictSame(main(api.pod('lives'))?.state?.running, started);
 });
 
 t.test('container starts are counted and measured', async (t) => {
@@ -139,7 +139,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     api.putPod(shellPod('never', 'true', {}, { image: 'absent', imagePullPolicy: 'Never' }));
     api.putPod(shellPod('absent', 'true', {}, { image: 'absent' }));
     const waiting = (name: string) => () => main(api.pod(name))?.state?.waiting;
-    t.same(await eventually('never', waiting('never')), {
+    t.strictSame(await eventually('never', waiting('never')), {
       reason: 'ErrImageNeverPull',
       message: 'Container image "absent" is not present with pull policy of Never',
     });

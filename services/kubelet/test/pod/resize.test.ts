@@ -140,7 +140,7 @@ t.test('resize feasibility, cgroup values and the next step are computed from th
     message: /memory, requested: 100, used: 1, capacity: 100/,
   });
   const container: Container = { name: 'c', resources: { limits: { cpu: '500m', memory: '1Gi' } } };
-  t.same(linuxResources(container), {
+  t.strictSame(linuxResources(container), {
     cpuPeriod: 100_000,
     cpuQuota: 50_000,
     cpuShares: 512,

@@ -18,5 +18,5 @@ t.test('close() waits for running work; later work neither starts nor settles', 
   finish();
   await Promise.all([slow, closed]);
   await Promise.race([late, new Promise((done) => setImmediate(done))]);
-  t.same(seen, ['begun before', 'closed']);
+  t.strictSame(seen, ['begun before', 'closed']);
 });

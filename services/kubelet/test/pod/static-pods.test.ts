@@ -62,7 +62,7 @@ t.test(
     await write('notes.txt', 'not for us');
     statics.start();
     await advance(3_000);
-    t.same(changes, [key]);
+    t.strictSame(changes, [key]);
     const pod = statics.get(key);
     t.match(pod, {
       metadata: { name: 'web-node-1', namespace: 'default', labels: { app: 'web' } },
@@ -105,7 +105,7 @@ t.test('a deleted mirror pod is created again without a restart, with the status
   await advance(5_000);
   t.ok(api.pod(name));
   t.equal(api.pod(name)?.metadata.deletionTimestamp, undefined);
-  t.same(changes, [key], 'the static pod has not changed');
+  t.strictSame(changes, [key], 'the static pod has not changed');
   statics.stop();
   pods.stop();
 });
@@ -157,7 +157,7 @@ t.test(
     pods.start();
     statics.start();
     await pass(10_000);
-    t.same(
+    t.strictSame(
       changes,
       ['absent/refused', 'default/web', 'default/plain', 'default/upper'].map((pod) => `${pod}-node-1`),
     );
@@ -211,7 +211,7 @@ t.test(
       const world = { ...options.world, kubernetesVersion: { minor, isStrict } };
       const read = new StaticPodFolder({ ...options, world }).read('/manifests');
       await pass(1_000);
-      t.same([(await read).size, warnings.length], [pods, warned]);
+      t.strictSame([(await read).size, warnings.length], [pods, warned]);
     }
     t.match(warnings[1], 'static pods may not reference secrets');
   },

@@ -98,8 +98,8 @@ const terminated = (name: string, attempt: number, exitCode: number) => ({
 t.test('the status of a pod before any container has started', async (t) => {
   const result = status(pod(), {});
   t.equal(result.phase, 'Pending');
-  t.same(conditionLines(result), unreadyConditions('c'));
-  t.same(result.containerStatuses, [
+  t.strictSame(conditionLines(result), unreadyConditions('c'));
+  t.strictSame(result.containerStatuses, [
     {
       name: 'c',
       image: 'busybox',
@@ -116,7 +116,7 @@ t.test('the status of a pod before any container has started', async (t) => {
 t.test('in a cluster with both IP families, the status has both addresses', async (t) => {
   const more = { additionalPodIps: ['fd00:1::2'], additionalHostIps: ['fd00:1::1'] };
   const { podIP, podIPs, hostIPs } = status(pod(), {}, more);
-  t.same(
+  t.strictSame(
     [podIP, podIPs, hostIPs],
     ['10.0.0.2', [{ ip: '10.0.0.2' }, { ip: 'fd00:1::2' }], [{ ip: '10.0.0.1' }, { ip: 'fd00:1::1' }]],
   );
@@ -126,7 +126,7 @@ t.test('in a cluster with both IP families, the status has both addresses', asyn
 
 t.test('the status of a running pod', async (t) => {
   const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
-  t.same(result, {
+  t.strictSame(result, {
     qosClass: 'BestEffort',
     phase: 'Running',
     conditions: healthyConditions.map((line) => {
@@ -169,7 +169,7 @@ t.test('the status of a container in CrashLoopBackOff', async (t) => {
   const waiting = { reason: 'CrashLoopBackOff', message };
   const result = status(pod(), { c: { runs: [run('c', 2, 1), run('c', 1, 1)], waiting } });
   t.equal(result.phase, 'Running');
-  t.same(conditionLines(result), unreadyConditions('c'));
+  t.strictSame(conditionLines(result), unreadyConditions('c'));
   t.match(result.containerStatuses?.[0], {
     ready: false,
     started: false,
@@ -184,9 +184,9 @@ t.test('the status of a container whose image is missing', async (t) => {
     const waiting = { reason, message: 'why' };
     const result = status(pod(), { c: { waiting } });
     t.equal(result.phase, 'Pending', reason);
-    t.same(conditionLines(result), unreadyConditions('c'));
-    t.same(result.containerStatuses?.[0]?.state, { waiting });
-    t.same(result.containerStatuses?.[0]?.lastState, {});
+    t.strictSame(conditionLines(result), unreadyConditions('c'));
+    t.strictSame(result.containerStatuses?.[0]?.state, { waiting });
+    t.strictSame(result.containerStatuses?.[0]?.lastState, {});
   }
 });
 
@@ -203,8 +203,8 @@ t.test('the status of exited containers depends on the restart policy', async (t
   for (const [policy, exitCode, phase, conditions] of table) {
     const result = status(pod({ policy }), { c: { runs: [run('c', 0, exitCode)] } });
     t.equal(result.phase, phase, `${policy} ${exitCode}`);
-    t.same(conditionLines(result), conditions, `${policy} ${exitCode}`);
-    t.same(result.containerStatuses?.[0]?.state, terminated('c', 0, exitCode));
+    t.strictSame(conditionLines(result), conditions, `${policy} ${exitCode}`);
+    t.strictSame(result.containerStatuses?.[0]?.state, terminated('c', 0, exitCode));
     t.equal(result.containerStatuses?.[0]?.ready, false);
   }
 });
@@ -216,7 +216,7 @@ t.test('one of two containers has exited', async (t) => {
     b: { ...startedAndReady, runs: [run('b', 0)] },
   });
   t.equal(result.phase, 'Running');
-  t.same(conditionLines(result), unreadyConditions('a'));
+  t.strictSame(conditionLines(result), unreadyConditions('a'));
 });
 
 t.test('init containers run first', async (t) => {
@@ -234,7 +234,7 @@ t.test('init containers run first', async (t) => {
     'Initialized=False ContainersNotInitialized (containers with incomplete status: [j])',
   );
   t.match(result.initContainerStatuses?.[0], { ready: true, state: terminated('i', 0, 0) });
-  t.same(result.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
+  t.strictSame(result.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
   const failed = status(pod({ init, policy: 'Never' }), { i: { runs: [run('i', 0, 1)] } });
   t.equal(failed.phase, 'Failed');
 });
@@ -242,14 +242,14 @@ t.test('init containers run first', async (t) => {
 t.test('a sidecar that exits later makes the pod unready, not uninitialized', async (t) => {
   const init = [{ name: 's', image: 'busybox', restartPolicy: 'Always' }];
   const c = { ...startedAndReady, runs: [run('c', 0)] };
-  t.same(
+  t.strictSame(
     conditionLines(status(pod({ init }), { s: { ...startedAndReady, runs: [run('s', 0)] }, c })),
     healthyConditions,
   );
   for (const policy of ['Always', 'Never']) {
     const result = status(pod({ init, policy }), { s: { runs: [run('s', 0, 1)] }, c });
     t.equal(result.phase, 'Running', policy);
-    t.same(conditionLines(result), unreadyConditions('s'), policy);
+    t.strictSame(conditionLines(result), unreadyConditions('s'), policy);
   }
 });
 
@@ -257,7 +257,7 @@ t.test('the status of a pod that its kubelet has terminated', async (t) => {
   const failed = { reason: 'DeadlineExceeded', message: 'too long' };
   const result = status(pod(), { c: { runs: [run('c', 0, 143)] } }, { failed });
   t.match(result, { phase: 'Failed', reason: 'DeadlineExceeded', message: 'too long' });
-  t.same(conditionLines(result), finishedConditions('PodFailed'));
+  t.strictSame(conditionLines(result), finishedConditions('PodFailed'));
 });
 
 t.test('a condition keeps its transition time while its status stays the same', async (t) => {
@@ -288,8 +288,8 @@ t.test('status changes by others are kept, and outdated ones of the kubelet are 
   const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
   const patched = strategicMergePatch(podKind.schema, known, { status: statusPatch(result) });
   const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
-  t.same(podIPs, result.podIPs);
-  t.same(hostIPs, result.hostIPs);
+  t.strictSame(podIPs, result.podIPs);
+  t.strictSame(hostIPs, result.hostIPs);
   const others = conditions?.filter(({ type }) => type === gate.type);
   t.strictSame(others, [gate]);
   t.strictSame(
@@ -305,5 +305,8 @@ t.test('durations are written in the format of Go', async (t) => {
 
 t.test('a status and its conditions name the generation that they describe', async (t) => {
   const found = status({ ...pod(), metadata: { name: 'p', generation: 3 } }, {});
-  t.same(new Set([found, ...(found.conditions ?? [])].map((part) => part.observedGeneration)), new Set([3]));
+  t.strictSame(
+    new Set([found, ...(found.conditions ?? [])].map((part) => part.observedGeneration)),
+    new Set([3]),
+  );
 });

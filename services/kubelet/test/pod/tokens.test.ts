@@ -54,7 +54,7 @@ t.test('a token is requested once, bound to the pod, and renewed after 80% of it
   const source = { audience: 'vault', expirationSeconds: 1000 };
   t.equal(tokens.refreshInMs('pod-uid'), Number.POSITIVE_INFINITY, 'no token, nothing to renew');
   t.equal(await tokens.get(pod, source), 'token-1');
-  t.same(api.requests[0], {
+  t.strictSame(api.requests[0], {
     path: '/api/v1/namespaces/team/serviceaccounts/runner/token',
     body: {
       apiVersion: 'authentication.k8s.io/v1',

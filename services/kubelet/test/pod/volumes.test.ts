@@ -83,12 +83,12 @@ t.test('a ConfigMap volume has a link for each key, and is replaced as a whole',
     raw: new Uint8Array([0, 255]),
   });
   const volumePath = await mount(volume);
-  t.same(
+  t.strictSame(
     (await readdir(volumePath)).filter((name) => !name.startsWith('..')),
     ['color', 'raw', 'size'],
   );
   t.equal(await readlink(`${volumePath}/color`), '..data/color');
-  t.same([...(await readFile(`${volumePath}/raw`))], [0, 255]);
+  t.strictSame([...(await readFile(`${volumePath}/raw`))], [0, 255]);
   const first = await readlink(`${volumePath}/..data`);
   await mount(volume);
   t.equal(await readlink(`${volumePath}/..data`), first, 'nothing changed, nothing is touched');
@@ -96,7 +96,7 @@ t.test('a ConfigMap volume has a link for each key, and is replaced as a whole',
   await mount(volume);
   t.equal(await readFile(`${volumePath}/color`, 'utf8'), 'blue');
   t.not(await readlink(`${volumePath}/..data`), first);
-  t.same(
+  t.strictSame(
     (await readdir(volumePath)).length,
     3,
     `the previous version and the removed keys are gone: ${await readdir(volumePath)}`,
@@ -151,12 +151,12 @@ t.test('volumes can be mounted inside a ConfigMap volume, also after it has chan
     t.ok((await stat(`${path}/var/cache`)).isDirectory());
     t.ok((await stat(`${path}/more.conf`)).isFile());
     t.equal(await readFile(`${path}/sky`, 'utf8'), color);
-    t.same(
+    t.strictSame(
       (await readdir(path)).filter((name) => !name.startsWith('..')),
       ['more.conf', 'sky', 'var'],
     );
   }
-  t.same(
+  t.strictSame(
     (await readdir(`${directory}/volumes/more`)).filter((name) => !name.startsWith('..')),
     ['sky'],
   );
@@ -171,8 +171,8 @@ t.test('items select keys and set file modes; a missing key or source is an erro
   ];
   const volumePath = await mount({ name: 'v', secret: { secretName: 'db', items, defaultMode: 0o640 } });
   const mode = async (path: string) => (await stat(`${volumePath}/${path}`)).mode & 0o777;
-  t.same([await mode('a/name'), await mode('a/word')], [0o640, 0o400]);
-  t.same(await readdir(`${volumePath}/a`), ['name', 'word']);
+  t.strictSame([await mode('a/name'), await mode('a/word')], [0o640, 0o400]);
+  t.strictSame(await readdir(`${volumePath}/a`), ['name', 'word']);
   const all = await mount({ name: 'all', secret: { secretName: 'db', items: [] } });
   t.equal(await readFile(`${all}/user`, 'utf8'), 'u', 'an empty list of items means all keys');
   const dotted = await mount({
@@ -195,7 +195,7 @@ t.test('items select keys and set file modes; a missing key or source is an erro
       message: new RegExp(`^MountVolume.SetUp failed for volume "w" : ${why}`),
     });
   const optional = await mount({ name: 'o', configMap: { name: 'none', optional: true } });
-  t.same(
+  t.strictSame(
     (await readdir(optional)).filter((name) => !name.startsWith('..')),
     [],
   );
@@ -223,7 +223,7 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
   };
   const volumePath = await mount({ name: 'p', projected }, { app: 'web' });
   const read = (name: string) => readFile(`${volumePath}/${name}`, 'utf8');
-  t.same(await Promise.all(['ca.crt', 'token', 'labels', 'cpu', 'memory'].map(read)), [
+  t.strictSame(await Promise.all(['ca.crt', 'token', 'labels', 'cpu', 'memory'].map(read)), [
     'CA',
     'token for vault',
     'app="web"',
@@ -310,12 +310,20 @@ t.test('PVCs of the local provisioner are accessible to pods, but not to other h
   }
   await claim('old/pvc-2');
   const older = ['old', 'old/pvc-1', 'old/pvc-2', 'old/pvc-postgres'];
-  t.same(await Promise.all(older.map(mode)), [0o700, 0o777, 0o777, 0o700], 'the folder of an older version');
+  t.strictSame(
+    await Promise.all(older.map(mode)),
+    [0o700, 0o777, 0o777, 0o700],
+    'the folder of an older version',
+  );
   await chmod(`${directory}/old/pvc-2`, 0o755);
   await claim('old/pvc-2');
   t.equal(await mode('old/pvc-2'), 0o755, 'a mode that a pod chose stays');
   await claim('shared/pvc-3');
-  t.same([await mode('shared'), await mode('shared/pvc-3')], [0o755, 0o755], 'a folder with other files');
+  t.strictSame(
+    [await mode('shared'), await mode('shared/pvc-3')],
+    [0o755, 0o755],
+    'a folder with other files',
+  );
 });
 
 t.test('PVCs of the local provisioner follow a moved or copied data folder', async (t) => {
@@ -358,13 +366,13 @@ t.test(
     }
     t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
     await new NodeLogs().update([], [sandbox], [run]);
-    t.same((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
+    t.strictSame((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
     const read = varLogReader(world, () => logFiles([sandbox], [run]));
-    t.same(await read('pods'), ['default_web_u/'], 'the /logs endpoint needs no collector');
-    t.same(await read(''), ['containers/', 'pods/']);
+    t.strictSame(await read('pods'), ['default_web_u/'], 'the /logs endpoint needs no collector');
+    t.strictSame(await read(''), ['containers/', 'pods/']);
     t.equal(await read('pods/default_web'), undefined);
     await writeFile(`${logPath}/11`, `${'x'.repeat(8 * 2 ** 20)}\nlast\n`);
-    t.same([...((await read('pods/default_web_u/main/3.log')) ?? [])], [...bytes('last\n')]);
+    t.strictSame([...((await read('pods/default_web_u/main/3.log')) ?? [])], [...bytes('last\n')]);
   },
 );
 
@@ -392,9 +400,9 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
       [{ readonly: true }],
       'volumes that the kubelet fills are always read-only',
     );
-  t.same(mountsFor({}), [{ containerPath: '/m', hostPath: '/host' }]);
-  t.same(mountsFor({ subPath: 'a/b' }), [{ containerPath: '/m', hostPath: '/host/a/b' }]);
-  t.same(mountsFor({ subPathExpr: '$(POD)/x' }), [{ containerPath: '/m', hostPath: '/host/web/x' }]);
+  t.strictSame(mountsFor({}), [{ containerPath: '/m', hostPath: '/host' }]);
+  t.strictSame(mountsFor({ subPath: 'a/b' }), [{ containerPath: '/m', hostPath: '/host/a/b' }]);
+  t.strictSame(mountsFor({ subPathExpr: '$(POD)/x' }), [{ containerPath: '/m', hostPath: '/host/web/x' }]);
   t.throws(() => mountsFor({ subPathExpr: '$(POD)/$(NONE)' }), { message: 'missing value for NONE' });
   t.match(mountsFor({ mountPath: 'relative' }), [{ containerPath: '/relative' }]);
   t.match(mountsFor({}, { persistentVolumeClaim: { readOnly: true } }), [{ readonly: true }]);

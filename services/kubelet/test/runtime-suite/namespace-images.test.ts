@@ -64,7 +64,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.equal(first.rootfs, second.rootfs);
     t.equal(registry.count(/GET .*blobs/), 3);
     t.equal(readFileSync(`${first.rootfs}/etc/name`, 'utf8'), 'app');
-    t.same(await nodeB.present(app), first);
+    t.strictSame(await nodeB.present(app), first);
   });
 
   await t.test('all nodes know the credentials of a pull, until one succeeds without any', async (t) => {
@@ -77,7 +77,7 @@ t.test('all nodes of a machine share images', async (t) => {
     const [first, second] = [await nodeA.present(app), await nodeB.pull(other, undefined)];
     const inode = (root = '') => lstatSync(`${root}/data`).ino;
     t.equal(inode(first?.rootfs), inode(second.rootfs));
-    t.same(readdirSync(`${second.rootfs}/etc`), []);
+    t.strictSame(readdirSync(`${second.rootfs}/etc`), []);
     t.equal(readFileSync(`${first?.rootfs}/etc/name`, 'utf8'), 'app');
     t.equal(countUnpacked(), 3, 'the base, and two images');
   });
@@ -100,7 +100,7 @@ t.test('all nodes of a machine share images', async (t) => {
     };
     const { rootfs } = await nodeA.pull(`${registry.host}/slow`, undefined);
     registry.instead = () => false;
-    t.same(readdirSync(rootfs ?? '').sort(), ['lower', 'upper']);
+    t.strictSame(readdirSync(rootfs ?? '').sort(), ['lower', 'upper']);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${registry.host}/slow:latest`);
     await nodeB.collect(diskNeverFull);
@@ -140,7 +140,7 @@ t.test('all nodes of a machine share images', async (t) => {
     await nodeA.collect(diskNeverFull);
     t.equal((await store.list()).length, 3);
     await nodeA.collect(async () => true);
-    t.same(
+    t.strictSame(
       (await store.list()).map(({ name }) => name),
       ['docker.io/library/mine:1'],
     );
@@ -172,7 +172,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.notOk((await pull('kubelab/echo')).unreachable, 'a built-in image needs no registry');
 
     setHosts(`server = ${closed}\n[host.${open}]`);
-    t.same(readdirSync((await pull('busybox:1.36')).rootfs ?? ''), ['real'], 'from a mirror');
+    t.strictSame(readdirSync((await pull('busybox:1.36')).rootfs ?? ''), ['real'], 'from a mirror');
     t.match(await pull('busybox:2'), { isStandIn: true, unreachable: /not found; .*connection refused/ });
 
     setHosts(`server = ${open}`);
@@ -208,7 +208,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.ok(await nodeA.present(incomplete), 'the image is still unpacked');
     rmSync(join(rootfs, '..'), { recursive: true });
     t.equal(await nodeA.present(incomplete), undefined);
-    t.same(await nodeA.pull(incomplete, undefined), await nodeB.present(incomplete));
+    t.strictSame(await nodeA.pull(incomplete, undefined), await nodeB.present(incomplete));
   });
 
   await t.test('damaged and incomplete images do not stop the clean-up', async (t) => {

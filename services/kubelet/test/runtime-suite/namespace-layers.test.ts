@@ -87,7 +87,7 @@ testWithNamespaces('an image writes nothing outside of itself, whatever its link
       { name: 'upwards/.wh..wh..opq' },
     ],
   ]);
-  t.same(readdirSync(outside), ['file']);
+  t.strictSame(readdirSync(outside), ['file']);
   t.equal(readFileSync(join(outside, 'file'), 'utf8'), 'the machine’s');
   t.equal(text(join(outside, 'new')), 'inside', 'links resolve inside the image');
   t.equal(text(join(outside, 'other')), 'inside');
@@ -128,14 +128,14 @@ testWithNamespaces(
       ],
       [{ name: 'server', text: 'newer' }],
     ]);
-    t.same(readdirSync(root).sort(), ['again', 'marked', 'pipe', 'server']);
+    t.strictSame(readdirSync(root).sort(), ['again', 'marked', 'pipe', 'server']);
     t.ok(lstatSync(join(root, 'pipe')).isFIFO());
-    t.same([text('server'), text('again')], ['newer', 'program'], 'the other name keeps the old file');
+    t.strictSame([text('server'), text('again')], ['newer', 'program'], 'the other name keeps the old file');
     t.equal(lstatSync(join(root, 'again')).mode & 0o7777, 0o4755);
     // Node.js reads no extended attributes; tar writes their names into its archive.
     const options = ['--create', '--xattrs', '--xattrs-include=*', '--format=posix', `--directory=${root}`];
     const archive = execFileSync('tar', [...options, 'again', 'marked'], { encoding: 'latin1' });
-    t.same(archive.match(/(?<=SCHILY\.xattr\.)[\w.]+/g), ['security.capability']);
+    t.strictSame(archive.match(/(?<=SCHILY\.xattr\.)[\w.]+/g), ['security.capability']);
   },
 );
 
@@ -170,9 +170,9 @@ testWithNamespaces('an upper layer replaces entries of another type, and applies
   t.equal(readlinkSync(join(root, 'linked')), 'data');
   t.equal(text('file/b'), 'b');
   t.ok(lstatSync(join(root, 'link')).isDirectory());
-  t.same(readdirSync(join(root, 'merged')), ['a', 'b']);
-  t.same(readdirSync(join(root, 'data')), ['kept']);
-  t.same(readdirSync(join(root, 'opaque')), ['new'], 'a whiteout affects only lower layers');
+  t.strictSame(readdirSync(join(root, 'merged')), ['a', 'b']);
+  t.strictSame(readdirSync(join(root, 'data')), ['kept']);
+  t.strictSame(readdirSync(join(root, 'opaque')), ['new'], 'a whiteout affects only lower layers');
 });
 
 testWithNamespaces('modes do not depend on the umask, and a linked tree equals its original', async (t) => {
@@ -189,7 +189,7 @@ testWithNamespaces('modes do not depend on the umask, and a linked tree equals i
     ],
   ]);
   const modeOf = (path: string) => lstatSync(join(root, path)).mode & 0o7777;
-  t.same(['', 'implied', 'owned', 'pipe'].map(modeOf), [0o755, 0o755, 0o2750, 0o644]);
+  t.strictSame(['', 'implied', 'owned', 'pipe'].map(modeOf), [0o755, 0o755, 0o2750, 0o644]);
   const list = (cwd: string) => {
     const options = { cwd, encoding: 'latin1' } as const;
     const formats = ['-type', 'd', '-printf', '%p %m %U:%G %Ts\\0', '-o', '-printf', '%p %i %m %U:%G\\0'];
@@ -199,8 +199,8 @@ testWithNamespaces('modes do not depend on the umask, and a linked tree equals i
   const original = list(root);
   mkdirSync(`${root}-linked`);
   await linkTree(world, { from: root, to: `${root}-linked` });
-  t.same(list(`${root}-linked`), original);
-  t.same(list(root), original);
+  t.strictSame(list(`${root}-linked`), original);
+  t.strictSame(list(root), original);
 });
 
 t.test('the error explains a file owner outside the mapped id range', async (t) => {

@@ -263,7 +263,7 @@ t.test('a node of the namespace runtime', async (t) => {
       })),
     });
     for (const index of targets.keys()) await pod.terminated(`link-${index}`);
-    t.same(readdirSync(outside), []);
+    t.strictSame(readdirSync(outside), []);
     await node.dropPods();
   });
 
@@ -306,7 +306,7 @@ t.test('a node of the namespace runtime', async (t) => {
         await world.timers.sleep(25);
       await node.restart();
       t.equal((await exitingPod.terminated()).exitCode, 3);
-      t.same(await node.kubelet.runtime.ListContainers('uid-lives'), before, 'the same run');
+      t.strictSame(await node.kubelet.runtime.ListContainers('uid-lives'), before, 'the same run');
       t.equal(runningPod.status()?.restartCount, 0);
       t.equal(runningPod.status()?.state?.running?.startedAt, startedAt);
       t.equal(await runningPod.exec('echo', 'reachable'), 'reachable\n');
@@ -413,9 +413,9 @@ t.test('a node of the namespace runtime', async (t) => {
 
   await t.test('nothing is mounted on the machine, and nothing is left after the node stops', async (t) => {
     const whileRunning = hostResourcesOf(node.directory);
-    t.same(whileRunning.mounts, []);
+    t.strictSame(whileRunning.mounts, []);
     t.ok(whileRunning.processes.length > 0 && whileRunning.links.length > 0);
     await node.end();
-    t.same(hostResourcesOf(node.directory), noResources);
+    t.strictSame(hostResourcesOf(node.directory), noResources);
   });
 });

@@ -225,7 +225,7 @@ t.test('packets between pods', async (t) => {
           );
         }),
       );
-      t.same(mismatches.flat(), []);
+      t.strictSame(mismatches.flat(), []);
     });
 
   await t.test('the node reaches its pods, whatever the policies are', async (t) => {
@@ -244,9 +244,9 @@ t.test('packets between pods', async (t) => {
     const request = (waitMs: number) =>
       probe(child, [{ address: addressOf(second), port: 80, protocol: 'TCP', waitMs }]);
     await apply(index, (pod) => pod !== second);
-    t.same(await request(blockedTimeoutMs), [false]);
+    t.strictSame(await request(blockedTimeoutMs), [false]);
     await apply(index);
-    t.same(await request(allowedTimeoutMs), [true]);
+    t.strictSame(await request(allowedTimeoutMs), [true]);
   });
 
   await t.test('faults between pods', async (t) => {

@@ -64,7 +64,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
       })),
     );
   const between = { from: { namespace: 'x', name: 'a' }, to: { namespace: 'x' } };
-  t.same(await request(a, [b, c], { isKept: true }), [true, true]);
+  t.strictSame(await request(a, [b, c], { isKept: true }), [true, true]);
 
   const delayMs = 150;
   const thirdOfDelay = { ...between, delayMs: delayMs / 3 };
@@ -73,7 +73,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
     { id: 'd2', fault: { kind: 'podDelay', ...thirdOfDelay } },
     { id: 'd3', fault: { kind: 'podLink', ...thirdOfDelay } },
   );
-  t.same(
+  t.strictSame(
     proxies.flatMap((proxy) => proxy.list()[0]?.warnings),
     [],
   );
@@ -83,7 +83,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
     [b, { protocol: 'UDP' }],
   ] as const) {
     const startedMs = performance.now();
-    t.same(await request(a, [target], options), [true]);
+    t.strictSame(await request(a, [target], options), [true]);
     t.ok(
       performance.now() - startedMs > 1.5 * delayMs,
       `delays add up in both directions: ${JSON.stringify(options)}`,
@@ -91,20 +91,24 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
   }
 
   await setFaults({ id: 'f2', fault: { kind: 'podPartition', ...between } });
-  t.same(await request(a, [other], {}), [true], 'a partition spares other pods');
-  t.same(await request(b, [c], {}), [true], 'pods on the same side still connect');
-  t.same(await request(b, [a], { protocol: 'UDP', waitMs: blockedTimeoutMs }), [false]);
-  t.same(
+  t.strictSame(await request(a, [other], {}), [true], 'a partition spares other pods');
+  t.strictSame(await request(b, [c], {}), [true], 'pods on the same side still connect');
+  t.strictSame(await request(b, [a], { protocol: 'UDP', waitMs: blockedTimeoutMs }), [false]);
+  t.strictSame(
     await request(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }),
     [false, false],
     'established connections stop',
   );
   await setFaults();
-  t.same(await request(a, [b, c], { isKept: true }), [true, true], 'the connections resume after healing');
+  t.strictSame(
+    await request(a, [b, c], { isKept: true }),
+    [true, true],
+    'the connections resume after healing',
+  );
 
   await setFaults({ id: 'f3', fault: { kind: 'podPartition', ...between, oneWay: true } });
-  t.same(await request(b, [a], { isKept: true }), [true], 'one way: the other side connects');
-  t.same(await request(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
+  t.strictSame(await request(b, [a], { isKept: true }), [true], 'one way: the other side connects');
+  t.strictSame(await request(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
 
   await setFaults();
   const kernelState = await runScript(world, 'nft list tables; ip -o link; ip rule', []);

@@ -28,7 +28,7 @@ t.test('entries of an archive are found, however the stream is split', async (t)
   ]);
   for (const chunkBytes of [1, 511, 512, 4096, archive.length]) {
     const { entries, passed } = await entriesOf(archive, chunkBytes);
-    t.same(
+    t.strictSame(
       entries.map(({ path, type, sizeBytes }) => [path, type, sizeBytes]),
       [
         ['', 'directory', 0],
@@ -46,7 +46,11 @@ t.test('entries of an archive are found, however the stream is split', async (t)
 t.test('an archive may end right after the data of its last file', async (t) => {
   const archive = tarArchive([{ name: 'a', text: 'abc' }]);
   for (const bytes of [515, 600, 1024, 1100])
-    t.same((await entriesOf(archive.subarray(0, bytes))).passed, archive.subarray(0, 1024), `${bytes} bytes`);
+    t.strictSame(
+      (await entriesOf(archive.subarray(0, bytes))).passed,
+      archive.subarray(0, 1024),
+      `${bytes} bytes`,
+    );
   await t.rejects(entriesOf(archive.subarray(0, 514)), /ends in the middle/);
 });
 

@@ -35,7 +35,7 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   kubelet.add('slow', image('web'));
   kubelet.add('gone', image('other'));
   await kubelet.pass(20_000);
-  t.same(waitingState(kubelet, 'slow'), {
+  t.strictSame(waitingState(kubelet, 'slow'), {
     reason: 'ContainerCreating',
     message: 'Still pulling image "web": 45.1 of 150.0 MB',
   });
@@ -44,7 +44,7 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
   t.equal(kubelet.pod('gone'), undefined);
   await kubelet.pass(30_000);
   t.ok(main(kubelet.pod('slow'))?.ready);
-  t.same(
+  t.strictSame(
     kubelet.events().filter((event) => /"web"/.test(event)),
     [
       'Pulling: Pulling image "web"',
@@ -75,7 +75,7 @@ t.test('a built-in stand-in image is used only after a pull was tried, and an ev
   t.ok(main(kubelet.pod('never'))?.ready);
   t.match(waitingState(kubelet, 'none'), { reason: /ErrImagePull|ImagePullBackOff/ });
   const events = kubelet.events().filter((event) => /^(Image|Pulled)/.test(event));
-  t.same(events.sort(), [
+  t.strictSame(events.sort(), [
     'ImageNotUpdated: Using the present image "busybox:stored", because its registry cannot be reached: no such host',
     'ImageStandIn: Programs of this machine stand in for image "busybox:1", because it is not on this machine, and the pull policy is Never',
     `ImageStandIn: Programs of this machine stand in for image "${pinned}", because its registry cannot be reached: no such host`,
@@ -103,7 +103,7 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
   kubelet.add('app', { ...image('r.io/app'), ...withPullSecrets('old', 'new', 'absent') });
   await kubelet.pass(3_000);
   t.ok(main(kubelet.pod('app'))?.ready);
-  t.same(pulls, ['old', 'new']);
+  t.strictSame(pulls, ['old', 'new']);
   t.ok(kubelet.events().some((event) => /^FailedToRetrieveImagePullSecret: .*\(absent\)/.test(event)));
   kubelet.add('public', { ...image('other.io/app'), ...withPullSecrets('new') });
   await kubelet.pass(500);
@@ -126,7 +126,7 @@ t.test(
     });
     kubelet.add('a', image('web', { imagePullPolicy: 'Always' }));
     await kubelet.pass(5_000);
-    t.same(waitingState(kubelet, 'a'), {
+    t.strictSame(waitingState(kubelet, 'a'), {
       reason: 'ImagePullBackOff',
       message: 'Back-off pulling image "web": ErrImagePull: no such host',
     });
@@ -157,12 +157,12 @@ t.test('an invalid image name or a corrupt image is reported without a pull', as
       /^Failed to apply default image tag "Web:latest": couldn't parse image name "Web:latest": .*lowercase$/,
   });
   t.match(waitingState(kubelet, 'damaged'), { reason: 'ImageInspectError', message: /is damaged/ });
-  t.same(pulls, []);
+  t.strictSame(pulls, []);
   kubelet.stop();
 });
 
 t.test('durations have the format of Go', async (t) => {
-  t.same([532.4, 2_100, 45_000, 62_500].map(duration), ['532ms', '2.1s', '45s', '1m2.5s']);
+  t.strictSame([532.4, 2_100, 45_000, 62_500].map(duration), ['532ms', '2.1s', '45s', '1m2.5s']);
 });
 
 t.test('a cached private image needs credentials if the user chose Kubernetes 1.35 or later', async (t) => {
@@ -187,7 +187,7 @@ t.test('a cached private image needs credentials if the user chose Kubernetes 1.
     kubelet.add('other', image('r.io/app'));
     await kubelet.pass(3_000);
     const ready = ['owner', 'other'].map((name) => main(kubelet.pod(name))?.ready);
-    t.same([...ready, kubelet.api.reasons().includes('NotEnforced')], [true, runs, warns]);
+    t.strictSame([...ready, kubelet.api.reasons().includes('NotEnforced')], [true, runs, warns]);
     kubelet.stop();
   }
 });

@@ -38,8 +38,8 @@ t.test('only pods that use the DNS servers of the cluster get KUBELAB_DNS', asyn
   const names = new PodDnsSetup(world, servers);
   const { KUBELAB_DNS = '{}' } = names.variables(sandbox('/x', dnsConfig));
   t.match(JSON.parse(KUBELAB_DNS), { servers: ['10.96.0.10', '127.0.0.1:10053'], options: ['ndots:5'] });
-  t.same(names.variables(sandbox('/x', { ...dnsConfig, servers: ['192.0.2.1'] })), {});
-  t.same(names.variables(sandbox('/x', undefined)), {});
+  t.strictSame(names.variables(sandbox('/x', { ...dnsConfig, servers: ['192.0.2.1'] })), {});
+  t.strictSame(names.variables(sandbox('/x', undefined)), {});
 });
 
 t.test('/etc/hosts says whether it has the pod’s names or those of the node', async (t) => {
@@ -53,7 +53,7 @@ t.test('/etc/hosts says whether it has the pod’s names or those of the node', 
 
 t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be mounted', async (t) => {
   const names = new PodDnsSetup(world, { service: [], endpoints: [] });
-  t.same(await names.command(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
+  t.strictSame(await names.command(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
 });
 
 t.test('every program uses the resolv.conf of the pod, if mount namespaces are allowed', async (t) => {
@@ -110,7 +110,7 @@ t.test('Node.js programs find cluster names with the search list', async (t) => 
     env,
   });
   const address = { address: '127.0.0.77', family: 4 };
-  t.same(JSON.parse(stdout), [
+  t.strictSame(JSON.parse(stdout), [
     ['127.0.0.77', 4],
     [[address]],
     ['127.0.0.77', 4],
@@ -140,7 +140,7 @@ t.test('names with many dots are tried as they are first, then with the search l
       lookup(name, (error, address) => console.log(name, error?.message ?? address));`;
   const args = ['--require', `${directory}/machine.cjs`, '--require', preload, '-e', code];
   const { stdout } = await run(process.execPath, args, { env });
-  t.same(stdout.trim().split('\n').sort(), [
+  t.strictSame(stdout.trim().split('\n').sort(), [
     'a.example 127.0.0.78',
     'b.example not found: b.example',
     'db.shop.svc 127.0.0.77',

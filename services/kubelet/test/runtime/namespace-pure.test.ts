@@ -71,7 +71,7 @@ t.test('references select a manifest of an OCI layout', async (t) => {
     'the digest counts, also without tags',
   );
   t.equal(digestOf([manifest('sha256:a', '1')], 'tool:1@sha256:b'), undefined);
-  t.same(['a/b:1', 'host:5000/a', 'a', 'a:1@sha256:00'].map(imageTag), ['1', 'latest', 'latest', '1']);
+  t.strictSame(['a/b:1', 'host:5000/a', 'a', 'a:1@sha256:00'].map(imageTag), ['1', 'latest', 'latest', '1']);
 });
 
 t.test('files that other users cannot read are hidden, except those that containers need', async (t) => {
@@ -86,8 +86,8 @@ t.test('files that other users cannot read are hidden, except those that contain
     programs: [`${top}/opt`, `${top}/missing`],
     needed: [`${top}/opt/node/bin`],
   });
-  t.same(found.files, [`${top}/etc/a key`]);
-  t.same(found.directories, [`${top}/etc/ssl`, `${top}/opt/secrets`]);
+  t.strictSame(found.files, [`${top}/etc/a key`]);
+  t.strictSame(found.directories, [`${top}/etc/ssl`, `${top}/opt/secrets`]);
 });
 
 t.test('each node has distinct interface and cgroup names', async (t) => {
@@ -115,7 +115,7 @@ t.test('the user of a container is resolved from passwd and group in its image',
     gid: 102,
     groups: [102, 9, 103, 104],
   });
-  t.same(
+  t.strictSame(
     (await resolveUser({ supplementalGroupsPolicy: 'Strict', supplementalGroups: [9] })).groups,
     [102, 9],
   );

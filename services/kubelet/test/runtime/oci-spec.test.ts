@@ -66,7 +66,7 @@ function specOf(more: Partial<SpecInput> = {}) {
 
 t.test('the process has the image’s settings unless the pod replaces them', async (t) => {
   const { args, env, cwd } = specOf().process;
-  t.same(
+  t.strictSame(
     [args, cwd, env.filter((entry) => /^[AB]=/.test(entry))],
     [['run', 'x'], '/srv', ['A=pod', 'B=image']],
   );
@@ -92,8 +92,8 @@ t.test('a container joins the namespaces that its pod has', async (t) => {
 t.test('with a single id, a user namespace maps it to the user of the container', async (t) => {
   const specForUid = (uid: number) =>
     specOf({ hasSingleId: true, identity: { uid, gid: uid, groups: [uid, 7], home: '/' } });
-  t.same(specForUid(999).linux.uidMappings, [{ containerID: 999, hostID: 0, size: 1 }]);
-  t.same(specForUid(999).process.user.additionalGids, [], 'the kernel refuses to change groups');
+  t.strictSame(specForUid(999).linux.uidMappings, [{ containerID: 999, hostID: 0, size: 1 }]);
+  t.strictSame(specForUid(999).process.user.additionalGids, [], 'the kernel refuses to change groups');
   t.equal(specForUid(0).linux.uidMappings, undefined);
 });
 
@@ -102,8 +102,8 @@ t.test('terminals belong to the group tty, unless its id is too high for devpts'
     specOf({ sandbox: { ...sandboxOf({ hostUsers: false }), ip } })
       .mounts.find(({ type }) => type === 'devpts')
       ?.options.filter((option) => option.startsWith('gid='));
-  t.same(devptsGidOptions('10.64.127.255'), [`gid=${2 ** 31 - 65_536 + 5}`]);
-  t.same(devptsGidOptions('10.64.128.2'), []);
+  t.strictSame(devptsGidOptions('10.64.127.255'), [`gid=${2 ** 31 - 65_536 + 5}`]);
+  t.strictSame(devptsGidOptions('10.64.128.2'), []);
 });
 
 t.test('an id that the pod’s user namespace lacks is refused with the range', async (t) => {
@@ -122,10 +122,10 @@ t.test('default capabilities, and the effect of add and drop', async (t) => {
   t.notOk(capabilitiesFor([], []).includes('CAP_MKNOD'));
   t.ok(capabilitiesFor(['cap_sys_time'], []).includes('CAP_SYS_TIME'));
   t.notOk(capabilitiesFor([], ['CHOWN']).includes('CAP_CHOWN'));
-  t.same(capabilitiesFor(['NET_ADMIN', 'CHOWN', 'SYS_RESOURCE'], ['ALL', 'CHOWN']), ['CAP_NET_ADMIN']);
-  t.same(capabilitiesFor(['ALL'], ['ALL']), []);
-  t.same(capabilitiesFor(['ALL'], ['CHOWN']), available.slice(1));
-  t.same(capabilitiesFor([], ['ALL'], true), available);
+  t.strictSame(capabilitiesFor(['NET_ADMIN', 'CHOWN', 'SYS_RESOURCE'], ['ALL', 'CHOWN']), ['CAP_NET_ADMIN']);
+  t.strictSame(capabilitiesFor(['ALL'], ['ALL']), []);
+  t.strictSame(capabilitiesFor(['ALL'], ['CHOWN']), available.slice(1));
+  t.strictSame(capabilitiesFor([], ['ALL'], true), available);
 });
 
 t.test('volumes are mounted in order of depth, at the targets of the image’s links', async (t) => {
@@ -145,13 +145,13 @@ t.test('volumes are mounted in order of depth, at the targets of the image’s l
     })
       .mounts.filter(({ source }) => !source.startsWith('/pod/'))
       .map(({ source, destination }) => `${source}:${destination}`);
-  t.same(mountsFor(['/var/run/link', '/var/run/', '/dev']), [
+  t.strictSame(mountsFor(['/var/run/link', '/var/run/', '/dev']), [
     '/volume:/run',
     '/volume:/dev',
     '/volume:/run/link',
   ]);
   const imageVolumes = ['/data', '/more'].map((path) => ({ path, content: path }));
-  t.same(mountsFor(['/data', '/dev/shm'], { imageVolumes }), [
+  t.strictSame(mountsFor(['/data', '/dev/shm'], { imageVolumes }), [
     '/volume:/data',
     '/c/stage/1:/more',
     '/volume:/dev/shm',
@@ -169,11 +169,11 @@ t.test('sysctls of the machine’s namespaces are refused, and a pod’s own rep
     sandboxWithSysctl('vm.swappiness'),
   ])
     t.match(refusalOfSysctls(pod), /forbidden sysctl/);
-  t.same(sysctlsOf(sandboxWithSysctl(portStartSysctl), 65_537), [
+  t.strictSame(sysctlsOf(sandboxWithSysctl(portStartSysctl), 65_537), [
     ['net/ipv4/ip_unprivileged_port_start', '5'],
     ['net/ipv4/ping_group_range', '0 65536'],
   ]);
-  t.same(sysctlsOf(sandboxOf({ hostNetwork: true }), 1), []);
+  t.strictSame(sysctlsOf(sandboxOf({ hostNetwork: true }), 1), []);
 });
 
 t.test('the built-in runtime refuses features of crun and runc, and says how to install them', async (t) => {

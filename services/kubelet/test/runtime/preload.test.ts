@@ -32,7 +32,7 @@ t.test(
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     const seen = (await text(child.stdout)).trim().split('\n').sort();
-    t.same(seen, [
+    t.strictSame(seen, [
       '127.0.0.1 127.0.0.1',
       '127.64.9.3 127.64.9.2',
       '127.96.9.8 127.9.9.9',
@@ -57,5 +57,5 @@ t.test('servers without a host listen at the address of their pod', async (t) =>
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   const seen = (await text(child.stdout)).trim().split('\n').sort();
-  t.same(seen, ['0 127.64.9.2', '1 127.64.9.2', '2 127.64.9.2', '3 127.0.0.1']);
+  t.strictSame(seen, ['0 127.64.9.2', '1 127.64.9.2', '2 127.64.9.2', '3 127.0.0.1']);
 });

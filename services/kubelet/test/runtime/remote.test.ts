@@ -197,7 +197,7 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
   for (const image of Object.keys(images)) await create(image, { runAsGroup: 5 });
   await create('named', { runAsUser: 9, runAsGroup: 5 });
   await create('named', {});
-  t.same(users, [
+  t.strictSame(users, [
     [7, 5],
     ['web', 5],
     [0, 5],
@@ -263,7 +263,7 @@ t.test('names of sysctls are sent with dots', async (t) => {
   const spec = { containers: [], securityContext: { sysctls: names.map((name) => ({ name, value: '1' })) } };
   const linux = linuxSandbox({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
   const sent = toSandboxConfig({ ...pod, linux }, { node: '', logDirectory: '', attempt: 0 }).linux?.sysctls;
-  t.same(
+  t.strictSame(
     sent?.map(({ key }) => key),
     ['kernel.shm_rmid_forced', 'net.ipv4.conf.eth0/7.rp_filter', 'net.ipv4.conf.eth0/8.rp_filter'],
   );
@@ -314,17 +314,17 @@ t.test('on a full disk, unused images are removed, the least recently used first
     stop();
   });
   await runtime.CollectImages(async () => true);
-  t.same(removed, [], 'all images are too new');
+  t.strictSame(removed, [], 'all images are too new');
   nowMs = 300_000;
   await runtime.CollectImages(async () => false);
-  t.same(removed, [], 'there is room');
+  t.strictSame(removed, [], 'there is room');
   used = 'sha256:none';
   nowMs = 500_000;
   await t.rejects(
     runtime.CollectImages(async () => removed.length < 3),
     /busy/,
   );
-  t.same(removed, ['sha256:b', 'sha256:c', 'sha256:a'], 'one failure does not stop the other removals');
+  t.strictSame(removed, ['sha256:b', 'sha256:c', 'sha256:a'], 'one failure does not stop the other removals');
 });
 
 t.test('a node whose runtime was removed can be ended, with a message', async (t) => {

@@ -69,7 +69,7 @@ t.test(
     const api = apiWith('process', 'runc', 'kata');
     const kubelet = await startKubeletOn(open('process'), freshDirectory(), api);
     t.teardown(() => kubelet.destroy());
-    t.same(handlers, ['', 'process', 'runc']);
+    t.strictSame(handlers, ['', 'process', 'runc']);
     for (const runtimeClassName of ['process', 'runc', 'kata', 'gone'])
       api.putPod(shellPod(runtimeClassName, 'exec sleep 60', { runtimeClassName }));
     await eventually('the pod with a known handler runs', isRunning(api, 'process'));
@@ -116,8 +116,8 @@ t.test('a node runs containers, and processes for pods with the handler `process
     await stopAllPods(world, { dataDirectory: `${directory}/node` });
     await world.disk.remove(directory);
   });
-  t.same(handlers, ['', 'namespace', 'runc', 'process']);
-  t.same(recursiveHandlers, ['', 'namespace', 'runc']);
+  t.strictSame(handlers, ['', 'namespace', 'runc', 'process']);
+  t.strictSame(recursiveHandlers, ['', 'namespace', 'runc']);
   const names = ['default', 'namespace', 'process'];
   for (const name of names) {
     const spec = name === 'default' ? {} : { runtimeClassName: name };
@@ -136,7 +136,7 @@ t.test('a node runs containers, and processes for pods with the handler `process
   await eventually('a later pod runs', isRunning(api, 'later'));
   const addresses = [...names, 'later'].map((name) => api.pod(name)?.status?.podIP);
   t.equal(new Set(addresses).size, 4, 'addresses of both runtimes are taken');
-  t.same(
+  t.strictSame(
     names.map((name) => main(api.pod(name))?.restartCount),
     [0, 0, 0],
     'a restarted kubelet keeps the pods of both runtimes',

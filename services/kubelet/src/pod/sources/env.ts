@@ -225,15 +225,16 @@ export function serviceEnv(pod: Pod, services: readonly Service[]): Record<strin
     const [first] = spec?.ports ?? [];
     if (ip === '' || ip === 'None' || first === undefined) continue;
     const name = metadata.name.toUpperCase().replaceAll('-', '_');
+    const host = ip.includes(':') ? `[${ip}]` : ip;
     env[`${name}_SERVICE_HOST`] = ip;
     env[`${name}_SERVICE_PORT`] = String(first.port);
-    env[`${name}_PORT`] = `${(first.protocol ?? 'TCP').toLowerCase()}://${ip}:${first.port}`;
+    env[`${name}_PORT`] = `${(first.protocol ?? 'TCP').toLowerCase()}://${host}:${first.port}`;
     for (const port of spec?.ports ?? []) {
       const protocol = (port.protocol ?? 'TCP').toLowerCase();
       const prefix = `${name}_PORT_${port.port}_${protocol.toUpperCase()}`;
       if (port.name !== undefined && port.name !== '')
         env[`${name}_SERVICE_PORT_${port.name.toUpperCase().replaceAll('-', '_')}`] = String(port.port);
-      env[prefix] = `${protocol}://${ip}:${port.port}`;
+      env[prefix] = `${protocol}://${host}:${port.port}`;
       env[`${prefix}_PROTO`] = protocol;
       env[`${prefix}_PORT`] = String(port.port);
       env[`${prefix}_ADDR`] = ip;

@@ -150,7 +150,10 @@ t.test('a paused component does not respond until its helper resumes it', async 
   const { pid } = await sendRequest(port, 'debug.status');
   await sendRequest(port, 'debug.process', { action: 'pause' });
   await until(async () => (await tryGetStatus(port)) === undefined);
-  t.strictSame(await sendRequest(port + holdPortOffset, 'debug.status'), { held: 'asleep' });
+  t.strictSame(await sendRequest(port + holdPortOffset, 'debug.status'), {
+    held: 'asleep',
+    notAfter: undefined,
+  });
   await t.rejects(sendRequest(port + holdPortOffset, 'debug.process', { action: 'start' }), {
     code: 'invalidArgument',
   });

@@ -44,7 +44,7 @@ const frames: fc.Arbitrary<Frame> = fc.oneof(
 t.test('frames are decoded as they were encoded, however many are sent together', async () => {
   fc.assert(
     fc.property(fc.array(frames, { minLength: 1, maxLength: 20 }), (sent) => {
-      t.strictSame(decode(encode(...sent)), sent);
+      t.strictSame(decode(encode(...sent)), structuredClone(sent));
     }),
     { numRuns: 200 },
   );

@@ -18,7 +18,7 @@ export const pod = (spec = '', container = '', metadata = 'name: a') =>
   `{spec: {${spec && `${spec}, `}containers: [{${container && `${container}, `}name: c, image: i}], schedulerName: none,
         automountServiceAccountToken: false}, metadata: {${metadata}}}`;
 
-export const dryRunPod = (...parts: Parameters<typeof pod>) => `POST v1/pods?dryRun=All ${pod(...parts)}`;
+export const tryPod = (...parts: Parameters<typeof pod>) => `POST v1/pods?dryRun=All ${pod(...parts)}`;
 
 /** Gives the user all verbs on the resources. */
 export const grant = (user: string, resources: string) =>

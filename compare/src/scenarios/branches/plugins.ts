@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { dryRunPod, grant, mirrorAnnotation, pod, pvcSpec, request, requests } from './parts.js';
+import { grant, mirrorAnnotation, pod, pvcSpec, request, requests, tryPod } from './parts.js';
 
 const priorityClasses = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const ingressClasses = '/apis/networking.k8s.io/v1/ingressclasses';
@@ -43,7 +43,7 @@ export const pluginScenarios: readonly Scenario[] = [
     POST v1/persistentvolumeclaims?dryRun=All {metadata: {name: a}, spec: {storageClassName: '', ${pvcSpec('1')}}}
     POST ${priorityClasses} {metadata: {name: $NS-b}, value: 5, globalDefault: true}
     POST ${priorityClasses} {metadata: {name: $NS-a}, value: 5, globalDefault: true}
-    ${dryRunPod()}
+    ${tryPod()}
     DELETE ${priorityClasses}/$NS-a
     DELETE ${priorityClasses}/system-cluster-critical
     DELETE ${priorityClasses}/system-node-critical?dryRun=All
@@ -58,18 +58,18 @@ export const pluginScenarios: readonly Scenario[] = [
     `
     POST v1/serviceaccounts {metadata: {name: a, annotations: {kubernetes.io/enforce-mountable-secrets: 'True'}}, secrets: [{name: a}]}
     settle
-    ${dryRunPod('serviceAccountName: a, volumes: [{name: v, secret: {secretName: b}}]')}
-    ${dryRunPod('serviceAccountName: a, volumes: [{name: v, projected: {sources: [{secret: {name: b}}]}}]')}
-    ${dryRunPod('serviceAccountName: a', fromSecret)}
-    ${dryRunPod('serviceAccountName: a', 'envFrom: [{secretRef: {name: b}}]')}
-    ${dryRunPod(`serviceAccountName: a, initContainers: [{name: i, image: i, ${fromSecret}}]`)}
-    ${dryRunPod('serviceAccountName: a, imagePullSecrets: [{name: b}]')}
+    ${tryPod('serviceAccountName: a, volumes: [{name: v, secret: {secretName: b}}]')}
+    ${tryPod('serviceAccountName: a, volumes: [{name: v, projected: {sources: [{secret: {name: b}}]}}]')}
+    ${tryPod('serviceAccountName: a', fromSecret)}
+    ${tryPod('serviceAccountName: a', 'envFrom: [{secretRef: {name: b}}]')}
+    ${tryPod(`serviceAccountName: a, initContainers: [{name: i, image: i, ${fromSecret}}]`)}
+    ${tryPod('serviceAccountName: a, imagePullSecrets: [{name: b}]')}
     POST v1/pods quiet ${pod('serviceAccount: a', '', 'name: b')}
     MERGE v1/pods/b/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i, ${fromSecret}}]}}
-    ${dryRunPod('serviceAccountName: absent', '', '')}
-    ${dryRunPod('nodeName: a, serviceAccountName: a', '', `name: a, ${mirrorAnnotation}`)}
-    ${dryRunPod('nodeName: a, volumes: [{name: v, projected: {sources: [{serviceAccountToken: {path: a}}]}}]', '', `name: a, ${mirrorAnnotation}`)}
-    ${dryRunPod('nodeName: a, volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', '', `name: a, ${mirrorAnnotation}`)}
+    ${tryPod('serviceAccountName: absent', '', '')}
+    ${tryPod('nodeName: a, serviceAccountName: a', '', `name: a, ${mirrorAnnotation}`)}
+    ${tryPod('nodeName: a, volumes: [{name: v, projected: {sources: [{serviceAccountToken: {path: a}}]}}]', '', `name: a, ${mirrorAnnotation}`)}
+    ${tryPod('nodeName: a, volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', '', `name: a, ${mirrorAnnotation}`)}
     DELETE v1/serviceaccounts/a
     settle
     MERGE v1/pods/b/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i}]}}`,
@@ -81,15 +81,15 @@ export const pluginScenarios: readonly Scenario[] = [
       scheduling: {tolerations: [{key: a, operator: Exists}, {key: b, value: c, effect: NoExecute, tolerationSeconds: 5}]}}
     POST /apis/node.k8s.io/v1/runtimeclasses quiet {metadata: {name: $NS-plain}, handler: a}
     settle
-    ${dryRunPod('overhead: {cpu: 2}, runtimeClassName: $NS')}
-    ${dryRunPod('overhead: {cpu: 1, memory: 1024}, runtimeClassName: $NS')}
-    ${dryRunPod('overhead: {cpu: 1}, runtimeClassName: $NS-plain')}
-    ${dryRunPod('overhead: {cpu: 1}, hostname: A')}
-    ${dryRunPod('tolerations: [{operator: Exists}], runtimeClassName: $NS')}
-    ${dryRunPod('tolerations: [{key: a, value: b}, {key: c}, {key: c}], runtimeClassName: $NS')}
-    ${dryRunPod('tolerations: [{key: b, value: c}], runtimeClassName: $NS')}
-    ${dryRunPod('tolerations: [{key: b, operator: Equal, value: c, effect: NoExecute, tolerationSeconds: 4}], runtimeClassName: $NS')}
-    ${dryRunPod('tolerations: [{key: c}, {key: c}], runtimeClassName: $NS-plain')}
+    ${tryPod('overhead: {cpu: 2}, runtimeClassName: $NS')}
+    ${tryPod('overhead: {cpu: 1, memory: 1024}, runtimeClassName: $NS')}
+    ${tryPod('overhead: {cpu: 1}, runtimeClassName: $NS-plain')}
+    ${tryPod('overhead: {cpu: 1}, hostname: A')}
+    ${tryPod('tolerations: [{operator: Exists}], runtimeClassName: $NS')}
+    ${tryPod('tolerations: [{key: a, value: b}, {key: c}, {key: c}], runtimeClassName: $NS')}
+    ${tryPod('tolerations: [{key: b, value: c}], runtimeClassName: $NS')}
+    ${tryPod('tolerations: [{key: b, operator: Equal, value: c, effect: NoExecute, tolerationSeconds: 4}], runtimeClassName: $NS')}
+    ${tryPod('tolerations: [{key: c}, {key: c}], runtimeClassName: $NS-plain')}
     POST /api/v1/nodes?dryRun=All {metadata: {name: a}, spec: {taints: [{key: node.kubernetes.io/not-ready, effect: NoExecute}]}}`,
   ),
   scripted(
@@ -100,10 +100,10 @@ export const pluginScenarios: readonly Scenario[] = [
     POST v1/limitranges quiet {metadata: {name: a}, spec: {limits: [{type: Pod, max: {cpu: 3}}, {type: PersistentVolumeClaim,
       min: {storage: 1Mi}, max: {storage: 1Gi}}]}}
     settle
-    ${dryRunPod(`initContainers: [{name: i, image: i, restartPolicy: Always, ${cpu(2)}}]`, cpu(2))}
-    ${dryRunPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
-    ${dryRunPod(cpu(4))}
-    ${dryRunPod()}
+    ${tryPod(`initContainers: [{name: i, image: i, restartPolicy: Always, ${cpu(2)}}]`, cpu(2))}
+    ${tryPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
+    ${tryPod(cpu(4))}
+    ${tryPod()}
     MERGE v1/pods/old quiet {metadata: {labels: {a: b}}}
     STRATEGIC v1/pods/old/resize {spec: {containers: [{name: c, resources: {requests: {cpu: 8}}}]}}
     MERGE v1/persistentvolumeclaims/old quiet {metadata: {labels: {a: b}}}
@@ -113,9 +113,9 @@ export const pluginScenarios: readonly Scenario[] = [
     MERGE v1/limitranges/a quiet {spec: {limits: [{type: Container, max: {cpu: 1}, default: {memory: 1Gi},
       maxLimitRequestRatio: {cpu: 3}}]}}
     settle
-    ${dryRunPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
-    ${dryRunPod('', 'resources: {limits: {cpu: 270m}, requests: {cpu: 90m}}')}
-    ${dryRunPod('', 'resources: {limits: {cpu: 1}, requests: {cpu: 0}}')}
+    ${tryPod(`initContainers: [{name: i, image: i, ${cpu(2)}}]`, cpu(2))}
+    ${tryPod('', 'resources: {limits: {cpu: 270m}, requests: {cpu: 90m}}')}
+    ${tryPod('', 'resources: {limits: {cpu: 1}, requests: {cpu: 0}}')}
     STRATEGIC v1/pods/old/resize {spec: {containers: [{name: c, resources: {requests: {cpu: 500m}, limits: {cpu: 1}}}]}}`,
   ),
   scripted(
@@ -142,9 +142,9 @@ export const pluginScenarios: readonly Scenario[] = [
     POST v1/resourcequotas quiet {metadata: {name: b}, spec: {hard: {pods: 0}, scopes: [BestEffort]}}
     settle
     settle
-    ${dryRunPod('', 'resources: {limits: {a.io/gpu: 1, cpu: 1}}')}
-    ${dryRunPod('runtimeClassName: $NS', cpu(1))}
-    ${dryRunPod('', cpu(0))}
+    ${tryPod('', 'resources: {limits: {a.io/gpu: 1, cpu: 1}}')}
+    ${tryPod('runtimeClassName: $NS', cpu(1))}
+    ${tryPod('', cpu(0))}
     POST v1/events?dryRun=All {metadata: {name: a}, involvedObject: {namespace: $NS}}
     POST v1/persistentvolumeclaims {metadata: {name: a}, spec: {${pvcSpec('1500m')}}}
     POST v1/services?dryRun=All {metadata: {name: a}, spec: {type: NodePort, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
@@ -169,14 +169,14 @@ export const pluginScenarios: readonly Scenario[] = [
     MERGE v1/pods/a quiet {spec: {activeDeadlineSeconds: 1000}}
     MERGE v1/pods/a/ephemeralcontainers quiet {}
     MERGE v1/pods/a/ephemeralcontainers quiet {spec: {ephemeralContainers: [{name: e, image: i}]}}
-    ${dryRunPod('hostUsers: false', 'securityContext: {procMount: Unmasked}')}
-    ${dryRunPod('', 'lifecycle: {preStop: {httpGet: {host: a, port: 1}}}')}
-    ${dryRunPod('securityContext: {sysctls: [{name: net.ipv4.tcp_rmem, value: a}], seLinuxOptions: {type: container_engine_t}}')}
+    ${tryPod('hostUsers: false', 'securityContext: {procMount: Unmasked}')}
+    ${tryPod('', 'lifecycle: {preStop: {httpGet: {host: a, port: 1}}}')}
+    ${tryPod('securityContext: {sysctls: [{name: net.ipv4.tcp_rmem, value: a}], seLinuxOptions: {type: container_engine_t}}')}
     MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: restricted}}}
     settle
-    ${dryRunPod('os: {name: windows}')}
-    ${dryRunPod('hostUsers: false, securityContext: {runAsUser: 0}')}
-    ${dryRunPod('volumes: [{name: a, nfs: {server: a, path: /a}}]', 'securityContext: {runAsNonRoot: false, capabilities: {drop: [all]}}')}`,
+    ${tryPod('os: {name: windows}')}
+    ${tryPod('hostUsers: false, securityContext: {runAsUser: 0}')}
+    ${tryPod('volumes: [{name: a, nfs: {server: a, path: /a}}]', 'securityContext: {runAsNonRoot: false, capabilities: {drop: [all]}}')}`,
   ),
   runAlone(
     scripted(

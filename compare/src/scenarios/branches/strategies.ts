@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
-import { dryRunPod, mirrorAnnotation, pod, rbac } from './parts.js';
+import { mirrorAnnotation, pod, rbac, tryPod } from './parts.js';
 
 const flow = '/apis/flowcontrol.apiserver.k8s.io/v1';
 const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
@@ -111,9 +111,9 @@ export const strategyScenarios: readonly Scenario[] = [
       name: a, uid: a}]}}
     MERGE v1/pods/a/status quiet {status: {conditions: [{type: A, status: 'True', observedGeneration: 1}]}}
     MERGE v1/pods/a/status {status: {conditions: [{type: A, status: 'False'}]}}
-    ${dryRunPod('resources: {limits: {cpu: 1}}', cpuResources)}
-    ${dryRunPod('resources: {limits: {cpu: 1}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}')}
-    ${dryRunPod('resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 4Mi}}')}
+    ${tryPod('resources: {limits: {cpu: 1}}', cpuResources)}
+    ${tryPod('resources: {limits: {cpu: 1}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}')}
+    ${tryPod('resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 4Mi}}')}
     POST v1/pods/gated/binding {metadata: {name: gated}, target: {name: a}}
     POST v1/pods/a/binding {metadata: {name: a, uid: a}, target: {name: a}}
     POST v1/pods/a/binding {metadata: {name: a}, target: {kind: Pod}}

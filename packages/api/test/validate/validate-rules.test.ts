@@ -3,7 +3,7 @@ import { findResourceByName } from '../../src/index.js';
 import { findings } from '../support.js';
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-const jobPodTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
+const jobPod = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const selector = { matchLabels: { a: 'b' } };
 const target = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' };
 const storage = { resources: { requests: { storage: '1Gi' } } };
@@ -91,7 +91,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ['ds', { spec: { selector, template } }, []],
   [
     'ds',
-    { spec: { selector, template: jobPodTemplate } },
+    { spec: { selector, template: jobPod } },
     [
       'spec.template.metadata.labels: Invalid value: null: `selector` does not match template `labels`',
       'spec.template.spec.restartPolicy: Unsupported value: "Never": supported values: "Always"',
@@ -116,7 +116,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     { spec: { selector: { a: 'c' }, template } },
     ['spec.template.metadata.labels: Invalid value: {"a":"b"}: `selector` does not match template `labels`'],
   ],
-  ['job', { spec: { template: jobPodTemplate } }, []],
+  ['job', { spec: { template: jobPod } }, []],
   [
     'job',
     { spec: { template } },
@@ -124,12 +124,12 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ],
   [
     'job',
-    { spec: { template: jobPodTemplate, completionMode: 'Indexed', parallelism: 2 } },
+    { spec: { template: jobPod, completionMode: 'Indexed', parallelism: 2 } },
     ['spec.completions: Required value: when completion mode is Indexed'],
   ],
   [
     'job',
-    { spec: { template: jobPodTemplate, backoffLimit: -1, ttlSecondsAfterFinished: -2 } },
+    { spec: { template: jobPod, backoffLimit: -1, ttlSecondsAfterFinished: -2 } },
     [
       'spec.backoffLimit: Invalid value: -1: must be greater than or equal to 0',
       'spec.ttlSecondsAfterFinished: Invalid value: -2: must be greater than or equal to 0',
@@ -143,18 +143,14 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       'spec.template.spec.containers: Required value',
     ],
   ],
-  [
-    'cj',
-    { spec: { schedule: '*/5 1-3,5 * jan mon-fri', jobTemplate: { spec: { template: jobPodTemplate } } } },
-    [],
-  ],
+  ['cj', { spec: { schedule: '*/5 1-3,5 * jan mon-fri', jobTemplate: { spec: { template: jobPod } } } }, []],
   [
     'cj',
     {
       spec: {
         schedule: '@hourly',
         timeZone: 'Europe/Berlin',
-        jobTemplate: { spec: { template: jobPodTemplate } },
+        jobTemplate: { spec: { template: jobPod } },
       },
     },
     [],
@@ -165,7 +161,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       spec: {
         schedule: '61 * * * *',
         timeZone: 'Nowhere/X',
-        jobTemplate: { spec: { template: jobPodTemplate } },
+        jobTemplate: { spec: { template: jobPod } },
       },
     },
     [
@@ -179,7 +175,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       spec: {
         schedule: '* * *',
         concurrencyPolicy: 'X',
-        jobTemplate: { spec: { template: jobPodTemplate } },
+        jobTemplate: { spec: { template: jobPod } },
       },
     },
     [
@@ -191,7 +187,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'cj',
     {
       metadata: { name: 'a'.repeat(53) },
-      spec: { schedule: '@daily', jobTemplate: { spec: { template: jobPodTemplate } } },
+      spec: { schedule: '@daily', jobTemplate: { spec: { template: jobPod } } },
     },
     [`metadata.name: Invalid value: "${'a'.repeat(53)}": must be no more than 52 characters`],
   ],
@@ -231,7 +227,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'job',
     {
       spec: {
-        template: { spec: { ...jobPodTemplate.spec, restartPolicy: 'OnFailure' } },
+        template: { spec: { ...jobPod.spec, restartPolicy: 'OnFailure' } },
         podFailurePolicy: { rules: [] },
         maxFailedIndexes: 1,
       },

@@ -1,6 +1,6 @@
 import { type Pod, podKind } from '@kubelab/api';
 import { Client, EventRecorder, Informer, keyOf, runWorkers, WorkQueue } from '@kubelab/client';
-import { silentTelemetry } from '@kubelab/telemetry';
+import { silentTelemetry, type Tracer } from '@kubelab/telemetry';
 import { createSimulation, type Simulation, type World } from '@kubelab/world';
 import { NodeShutdown } from '../src/node/shutdown.js';
 import { Backoff } from '../src/pod/containers/backoff.js';
@@ -76,6 +76,7 @@ export function virtualKubelet(
   allocatable: Readonly<Record<string, string>> = { cpu: '2' },
   kubernetesVersion?: World['kubernetesVersion'],
   isStrict = false,
+  tracer?: Tracer,
 ): VirtualKubelet {
   const simulation = createSimulation({ seed: 1 });
   const world = { ...simulation.world('node-1'), kubernetesVersion, isStrict };
@@ -92,7 +93,7 @@ export function virtualKubelet(
   const events = new EventRecorder({ world, log, client, component: 'kubelet' });
   const backoff = new Backoff(10_000);
   const services = { list: () => [] };
-  const shared = { world, log, client, runtime, events, pods, services, queue, backoff };
+  const shared = { world, log, client, runtime, events, pods, services, queue, backoff, tracer };
   const rejects = () => shutdown.begun;
   const options = { ...shared, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, rejects };
   let manager = new PodManager(options);

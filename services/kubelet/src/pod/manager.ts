@@ -139,6 +139,8 @@ export class PodManager {
     if (pod.metadata.deletionTimestamp !== undefined) return this.#terminate(pod, memory, sandbox);
     if (isTerminal(pod, memory)) {
       this.#allocations.release(pod.metadata.uid);
+      if (sandbox !== undefined && memory.mounted !== undefined && memory.failed === undefined)
+        await this.#finishContainers({ pod, memory, sandbox, volumes: memory.mounted.directories });
       memory.mounted = undefined;
       if (sandbox !== undefined) await runtime.StopPodSandbox(sandbox.id);
       if (hasDisk(sandbox)) await removeMemoryVolumes(this.#options.world, sandbox.uid);
@@ -318,6 +320,14 @@ export class PodManager {
       if (action.do === 'complete') await this.#stopper.stopAll(pod, sandbox);
       else waitMs = Math.min(waitMs, await this.#containers.perform(prepared, action));
     return waitMs;
+  }
+
+  /** Handles exits between the last plan and the status write that made the pod terminal. */
+  async #finishContainers(prepared: PreparedPod): Promise<void> {
+    const { pod, memory, sandbox } = prepared;
+    const runs = await listRuns(this.#options.runtime, sandbox);
+    for (const action of planPod(pod, viewsOf(pod, memory, runs), sandbox.attempt))
+      if (action.do === 'finish') await this.#containers.perform(prepared, action);
   }
 
   /** Kills the containers if a rule restarts all of them. Returns the runs after that. */

@@ -1,4 +1,6 @@
 import { newestVersion, oldestVersion, type Pod } from '@kubelab/api';
+import { silentTelemetry } from '@kubelab/telemetry';
+import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
@@ -121,6 +123,20 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
     ['b_0', 4, 6],
     ['a_0', 7, 3],
   ]);
+  kubelet.stop();
+});
+
+t.test('an exit is recorded even if the first status of the pod is already Failed', async (t) => {
+  const { tracer } = silentTelemetry(createRealWorld({ host: 'test' }), 'kubelet', 'node-1');
+  const steps = t.capture(tracer, 'step');
+  const kubelet = virtualKubelet(undefined, undefined, false, tracer);
+  const start = kubelet.runtime.StartContainer.bind(kubelet.runtime);
+  kubelet.runtime.StartContainer = (id) => start(id).then(() => kubelet.world.timers.sleep(2_000));
+  const exit = { ...hollowAnnotation('run-duration', '1s'), ...hollowAnnotation('exit-code', '3') };
+  kubelet.add('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exit);
+  await kubelet.pass(5_000);
+  t.equal(kubelet.pod('job')?.status?.phase, 'Failed');
+  t.equal(steps().filter(({ args }) => args[0].kind === 'container.crashed').length, 1);
   kubelet.stop();
 });
 

@@ -123,7 +123,7 @@ privilegedTest('a runtime that fails is skipped, and doctor prints the reason', 
   t.match(stored(), { ociRuntime: /^(runc|built-in)$/ });
 });
 
-privilegedTest('doctor answers where control groups are not mounted, and leaves no file', async (t) => {
+privilegedTest('doctor works without mounted cgroups, and leaves no file', async (t) => {
   const { directory, inside, kubelab } = await createMachine(t);
   await inside('umount', '--lazy', '/sys/fs/cgroup');
   const { code, stdout, stderr } = await kubelab('doctor');

@@ -94,7 +94,7 @@ export type SetUpEvent =
   | { readonly is: 'task'; readonly id: string; readonly task: CallerTask }
   | { readonly is: 'open'; readonly exercise: OpenExercise };
 
-/** What the dashboard or the CLI provides to start an exercise. */
+/** The dependencies that the dashboard or the CLI provides to start an exercise. */
 export interface ExerciseCaller {
   /** Calls a unary method of chaos-0. */
   call(method: string, head: object): Promise<unknown>;

@@ -30,7 +30,7 @@ export interface SelfTestOptions {
   readonly terminal: boolean;
 }
 
-/** What a node on this machine supports, besides running containers. */
+/** The features that a node on this machine supports, besides running containers. */
 export interface NodeCapabilities {
   /** The conditions that the Node would have. */
   readonly conditions: readonly RuntimeCondition[];

@@ -22,7 +22,7 @@ const headBytes = 160;
 const loggerFields = /^\{"level":"\w+","time":"([^"]+)"/;
 
 export interface LogPart {
-  /** Whose logs this part stores. */
+  /** The source of the stored logs. */
   readonly of: 'components' | 'pods';
   readonly log: SegmentLog<LinesHead>;
 }

@@ -44,7 +44,10 @@ if (suite === 'swarm') {
 const failed = await runTests([file], { jobs: 1, limitSeconds: limitSeconds * repetitions, env });
 process.exit(failed.length === 0 ? 0 : 1);
 
-/** If no image can be pulled, the base image is built here. */
+/**
+ * Checks that Docker is running. Unless BASE_IMAGE is set, builds the base image locally, so that the tests
+ * need no registry.
+ */
 function prepareContainers() {
   if (spawnSync('docker', ['info'], { stdio: 'ignore' }).status !== 0)
     fail(

@@ -1,4 +1,5 @@
-// `npm run generate`: writes the committed files that follow from the lists of kinds, components and commands.
+// `npm run generate`: writes the committed files that are generated from the lists of kinds, components and
+// commands.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { prepare, root } from './prepare.mjs';

@@ -1,4 +1,5 @@
-// Installs the packages that a cluster's build needs, unless they are there already, as in a base image.
+// Installs the npm packages needed to build a cluster. Does nothing if they are already installed, as in the
+// Docker base image.
 import { install } from './prepare.mjs';
 
 install({ development: false });

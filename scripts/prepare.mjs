@@ -31,7 +31,7 @@ export function prepareCluster() {
   if (!outputs.every((path) => existsSync(join(root, path)))) rmSync(join(root, stamp), { force: true });
   runIfStale(stamp, hash, () => {
     printStatus('building ...');
-    // The worker is outdated too. prepare() or `kubelab site` builds it again.
+    // The in-browser cluster's worker bundle is outdated too. prepare() or `kubelab site` builds it again.
     rmSync(join(root, 'tab/dist/worker'), { recursive: true, force: true });
     runBuild('cluster');
   });
@@ -71,8 +71,8 @@ export function install({ development = true } = {}) {
   runIfStale(installedStamp, `${installationKey()}${installsAll ? '' : ' product'}`, () => {
     printStatus(`installing ${installsAll ? 'development ' : ''}packages ...`);
     // Not `npm ci`: it refuses a lock file that lacks optional binaries of other platforms, which some
-    // registries mirror late.
-    // Scripts are off, because the only one is `prepare`, which would compile.
+    // registries mirror late. Lifecycle scripts are disabled, because the only script is `prepare`, which
+    // would compile.
     const args = ['install', '--no-save', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'];
     // With NODE_ENV=production, npm omits development packages by default.
     if (installsAll) args.push('--include=dev');
@@ -114,7 +114,9 @@ export function entry(workspace) {
   return join(root, workspace === 'cli' ? 'dist/kubelab.mjs' : `${workspace}/dist/src/main.js`);
 }
 
-/** The range is that of Vite and Rolldown, and `engines` of package.json repeats it. */
+/**
+ * Requires a Node.js version that Vite and Rolldown support. `engines` in package.json states the same range.
+ */
 function requireNode() {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   if ((major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major > 22) return;

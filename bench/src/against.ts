@@ -13,9 +13,12 @@ import { median } from './median.js';
 import { BenchCluster } from './workloads/bench-cluster.js';
 import { measureComponents } from './workloads/main.js';
 
-/** Components save their compiled code ten seconds after their start (scripts/build/load-program.cjs). */
+/**
+ * How long the unmeasured warm-up cluster runs. Components write their compile cache 10 s after they start
+ * (scripts/build/load-program.cjs).
+ */
 const warmUpMs = 12_000;
-/** Components collect their startup garbage after 30 s. */
+/** The wait before idle usage is measured. Components run a garbage collection 30 s after they start. */
 const settleMs = 35_000;
 const idleMs = 15_000;
 
@@ -23,14 +26,14 @@ interface Options {
   readonly root: string;
   readonly commit: string;
   readonly rounds: number;
-  /** The name of one part. Default: all. */
+  /** A key of `parts`, to run only that benchmark. Default: all benchmarks. */
   readonly only: string | undefined;
-  /** Builds each side's base image with its scripts/build-base.sh, for machines without a registry. */
+  /** Builds each checkout's base image with its scripts/build-base.sh, for machines without a registry. */
   readonly buildsBase: boolean;
   readonly json: boolean;
 }
 
-/** Values by the title of their row. Lower is always better. */
+/** Measured values, keyed by the row title in the report. Lower is always better. */
 type Metrics = ReadonlyMap<string, number>;
 
 /** Prepares a checkout, and returns the function that measures one round. */
@@ -63,7 +66,10 @@ function chooseParts(only: string | undefined): Part[] {
     .map(([, part]) => part);
 }
 
-/** Clones another commit to a temporary folder, and measures it and this checkout in alternating runs. */
+/**
+ * Compares the performance of this checkout with a baseline commit, in alternating runs. The baseline is
+ * cloned into a temporary folder.
+ */
 export async function benchAgainst(options: Options): Promise<void> {
   const { root, commit, rounds, json } = options;
   const chosen = chooseParts(options.only);
@@ -78,6 +84,7 @@ export async function benchAgainst(options: Options): Promise<void> {
         { measure: await prepare(folder, options), results: baselineResults },
       ];
       for (let round = 0; round < rounds; round += 1) {
+        // Reverses the array in place, so that a different checkout runs first in each round.
         for (const { measure, results } of sides.reverse()) {
           results[round] = new Map([...(results[round] ?? []), ...(await measure())]);
         }
@@ -127,6 +134,7 @@ function measureProcesses(checkout: string): Promise<Metrics> {
 }
 
 interface Result extends ReturnType<typeof machine> {
+  /** The baseline commit. */
   readonly against: string;
   readonly rows: readonly { title: string; ours: readonly number[]; theirs: readonly number[] }[];
 }

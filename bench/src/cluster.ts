@@ -21,7 +21,7 @@ export async function startMs(root: string): Promise<number> {
 
 /** Kills the Raft leader and returns the milliseconds until kubectl can write again. */
 export async function measureFailoverMs(cluster: TestCluster, round: number): Promise<number> {
-  // Not `kubelab kill leader`, which returns only when another member leads.
+  // Sends the signal directly, because `kubelab kill leader` blocks until a new leader is elected.
   const leader = await cluster.withRole('etcd-raft', 'leader');
   if (leader.pid === null) throw new Error('the leader has no process');
   process.kill(leader.pid, 'SIGKILL');

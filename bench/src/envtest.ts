@@ -21,8 +21,8 @@ interface Round {
 }
 
 /**
- * Starts and stops the programs as envtest does. The configurations run alternately. The first round is not
- * counted.
+ * Measures the start time, stop time and memory of etcd and the apiserver, launched as controller-runtime's
+ * envtest launches them. The configurations run alternately. The first round is a warm-up and is not counted.
  */
 export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOptions): Promise<void> {
   const tempDirectory = mkdtempSync(join(tmpdir(), 'kubelab-bench-'));

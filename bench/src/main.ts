@@ -1,3 +1,5 @@
+// The entry point of `npm run bench`: parses the flags and runs the selected benchmark.
+
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';

@@ -3,7 +3,10 @@ import { censusOf, type HeapSnapshot, heapGrowth } from '../src/memory/heap-cens
 
 const strings = ['', 'Cache', 'Map', '#entries', 'table'];
 
-/** The root has a Cache, whose field `#entries` is a Map, and a weak edge to the Map's table. */
+/**
+ * Builds a V8 heap snapshot with the path root -> Cache -> Map (field `#entries`) -> table. The root also has
+ * a weak edge to the table, which must be ignored.
+ */
 function snapshotWith(tableBytes: number): HeapSnapshot {
   const meta = {
     node_fields: ['type', 'name', 'self_size', 'edge_count'],
@@ -11,12 +14,14 @@ function snapshotWith(tableBytes: number): HeapSnapshot {
     edge_fields: ['type', 'name_or_index', 'to_node'],
     edge_types: [['internal', 'property', 'weak']],
   } as const;
+  // The root, Cache, Map and table, with the columns of `node_fields`. Names are indexes into `strings`.
   const nodes = [
     [0, 0, 0, 2],
     [1, 1, 16, 1],
     [1, 2, 32, 1],
     [0, 0, tableBytes, 0],
   ];
+  // The columns are those of `edge_fields`. `to_node` is the target's offset: 4 times its node index.
   const edges = [
     [2, 0, 12],
     [0, 0, 4],

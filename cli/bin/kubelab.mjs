@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// The `kubelab` command. This is a source file, because npm cannot link a command whose file is
-// only compiled after the installation.
+// The `kubelab` command. This wrapper is checked in, because npm links commands at install time, before dist/
+// has been built.
 import { existsSync } from 'node:fs';
 
 const main = new URL('../../dist/kubelab.mjs', import.meta.url);

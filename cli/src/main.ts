@@ -31,6 +31,7 @@ const root = resolve(dirname(entry), '../../..');
 const workingDirectory = process.env.INIT_CWD ?? process.cwd();
 const dataDirectory = defaultDataDirectory({ root, home: homedir(), exists: existsSync });
 const world = createRealWorld({ host: 'kubelab' });
+/** The environment variables that are passed on to the cluster's components. */
 const inheritedVariables = [
   // For image pulls.
   'HTTP_PROXY',
@@ -92,7 +93,7 @@ async function readStdin(): Promise<Uint8Array> {
 let lines: AsyncIterator<string> | undefined;
 
 async function readLine(): Promise<string | undefined> {
-  // Not as a terminal: otherwise readline would handle Ctrl-C itself.
+  // Set `terminal: false`, because otherwise readline would handle Ctrl-C itself.
   lines ??= createInterface({ input: process.stdin, terminal: false })[Symbol.asyncIterator]();
   const { done, value } = await lines.next();
   return done === true ? undefined : value;
@@ -107,8 +108,8 @@ function resolvePath(given: string): string {
 }
 
 /**
- * The wrappers mount the checkout, whose examples the user can edit. Elsewhere, the image's examples are
- * used.
+ * Returns the path of an example file. If a wrapper has mounted the checkout into the container, uses the
+ * checkout's examples, which the user can edit. Otherwise uses the examples shipped with kubelab.
  */
 function example(name: string): string {
   const { KUBELAB_SHARED_DIRECTORY: shared, KUBELAB_HOST_DIRECTORY: checkout } = process.env;
@@ -116,6 +117,7 @@ function example(name: string): string {
   return relative(workingDirectory, join(isMounted ? mountPoint : root, 'examples', name));
 }
 
+/** The real environment in which the `kubelab` executable runs its commands. */
 const host: CommandHost = {
   world,
   terminal: {
@@ -172,8 +174,8 @@ process.stderr.on('error', () => outputFailed(1));
 async function main(): Promise<void> {
   installContainerNameLookup();
   try {
-    // Exits explicitly, because a cluster started in the background is a child process
-    // that would keep this one alive.
+    // Exits explicitly, because a cluster started in the background is a child process that would keep the
+    // CLI process alive.
     const code = await createProgram(host, (exitCode) => process.exit(exitCode)).run(process.argv.slice(2));
     // Writes to a pipe are asynchronous. Without this, long output would be truncated.
     await new Promise<void>((flushed) => void process.stdout.write('', () => flushed()));

@@ -15,8 +15,8 @@ import { refuseTestsInContainer } from './flags/not-in-container.js';
 import type { CommandHost } from './host/command-host.js';
 
 /**
- * Creates the command line. run() returns the exit code.
- * The code of a command is loaded when it runs, which halves the time of short commands such as `status`.
+ * Creates the `kubelab` commander program with all its subcommands. run() returns the exit code. The code of
+ * a command is loaded when it runs, which halves the time of short commands such as `status`.
  */
 export function createProgram(baseHost: CommandHost, exit: (code: number) => void) {
   const program = withPlainHelp(new Command('kubelab'))
@@ -91,7 +91,10 @@ async function withRemedies(host: CommandHost, choice: ClusterChoice, cause: unk
   return new UsageError(adaptQuotedCommands(host, directory, error.message), error.exitCode);
 }
 
-/** Hints such as `'kubelab resume node-1'` get the option that selects the same cluster. */
+/**
+ * Hints such as `'kubelab resume node-1'` in progress messages are rewritten to include the `--name` or
+ * `--data` option of the selected cluster.
+ */
 function withHints(host: CommandHost, data: () => string): CommandHost {
   const { terminal } = host;
   const progress = (line: string) => terminal.progress(adaptQuotedCommands(host, data(), line));

@@ -40,7 +40,10 @@ export interface TabHost
   readonly addresses: ReadonlyMap<string, Address>;
 }
 
-/** Runs the commands that need no processes. Returns the exit code. */
+/**
+ * The `kubelab` CLI for a simulated cluster in a browser tab. It offers only the commands that start no
+ * processes. Returns the exit code.
+ */
 export async function kubelabInTab(host: TabHost, args: readonly string[]): Promise<number> {
   let exitCode = 0;
   const program = createTabProgram(host, async (work) => {

@@ -14,7 +14,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 const objects = (name: AddonName) => readAddonObjects(world.disk, root, name);
 
 t.test(
-  'every object has the label of its add-on, every image an exact tag, every volume its files',
+  'add-on objects have the add-on label, exact image tags, and the ConfigMap keys that they mount',
   async (t) => {
     for (const name of addonNames) {
       const all = await objects(name);

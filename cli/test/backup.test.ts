@@ -56,7 +56,7 @@ t.test('a backup is a tar archive whose parts can be read back', async (t) => {
   );
 });
 
-t.test('every changed or missing byte is noticed, as are foreign and newer files', async (t) => {
+t.test('corrupted, truncated, non-backup and newer-format files are rejected', async (t) => {
   const bytes = await archiveOf(entry('volumes/a', 'directory'));
   const readError = (content: Buffer) =>
     readArchive(fileOf(content)).then(
@@ -83,10 +83,10 @@ t.test('every changed or missing byte is noticed, as are foreign and newer files
     [top, entry('volumes/a/etc', 'symlink'), entry('volumes/a/etc/new', 'file')],
     [top, entry('volumes/b', 'directory'), top],
   ])
-    t.match(await readError(await archiveOf(...entries)), /is damaged/, 'the checksum alone is not enough');
+    t.match(await readError(await archiveOf(...entries)), /is damaged/, 'invalid entries are rejected despite a valid checksum');
 });
 
-t.test('the file is private, and an earlier one stays if the new one is not finished', async (t) => {
+t.test('a backup file has mode 0600, and a failed write preserves the previous file', async (t) => {
   const folder = t.testdir();
   const path = `${folder}/lab.tar`;
   writeFileSync(path, 'earlier', { mode: 0o644 });
@@ -269,6 +269,7 @@ const onNode = (name: string) => ({
   },
 });
 const running = { phase: 'Running', podIP: '10.244.1.5', conditions: [{ type: 'Ready', status: 'True' }] };
+/** The objects in a backup of a two-node Docker Compose cluster. */
 const fromCompose = {
   'core/configmaps/default/kube-root-ca.crt': { data: { 'ca.crt': 'old' } },
   'core/secrets/default/token': { type: 'kubernetes.io/service-account-token', data: { token: 'b2xk' } },
@@ -365,7 +366,7 @@ t.test('only a Compose cluster that replaces a lost cluster adopts the version o
       .after;
   t.equal(minorAfterRestore('1.36-lenient', 'new'), 34);
   t.equal(minorAfterRestore('1.36-lenient', 'old'), 36, 'its own backup from before an upgrade');
-  t.equal(minorAfterRestore('1.36', 'new'), 36, 'a named version');
+  t.equal(minorAfterRestore('1.36', 'new'), 36, 'an explicitly chosen version is kept');
   t.equal(minorAfterRestore('1.36-lenient', 'new', false), 36, 'processes');
   keys.put('/kubelab/format', storeRecord(37));
   t.throws(() => minorAfterRestore('1.36-lenient', 'new'), /start it with KUBELAB_KUBERNETES_VERSION=1.37/);

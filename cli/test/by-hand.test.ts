@@ -1,3 +1,6 @@
+// Tests `kubelab by-hand`, with which the user starts a cluster's components one at a time
+// (docs/start/by-hand.md).
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -24,6 +27,7 @@ const up = { isAdded: true, pid: 100, answer: { ready: true, role: 'serving' } }
 const down = { isAdded: true };
 const base = { 'etcd-raft-0': up, 'apiserver-0': up };
 
+/** Describes a cluster that has only the given components. */
 function facts(given: Readonly<Record<string, Partial<ComponentFacts>>>): Facts {
   const absent = { isAdded: false, isLearner: false, isStatic: false };
   return {

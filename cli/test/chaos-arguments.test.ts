@@ -2,6 +2,7 @@ import type { Fault, FaultOptions } from '@kubelab/chaos';
 import t from 'tap';
 import { ignoredFlags, parseFaultArguments } from '../src/features/faults/chaos-arguments.js';
 
+/** Each case has the arguments of `kubelab chaos inject`, its flags, and the expected fault. */
 const rows: readonly (readonly [string, FaultOptions, Fault])[] = [
   ['kill leader', {}, { kind: 'kill', target: 'leader' }],
   ['power-off node-of/shop/role=primary', {}, { kind: 'powerOff', target: 'node-of/shop/role=primary' }],
@@ -112,7 +113,7 @@ t.test('a wrong argument gives an error with the expected value, and exit code 2
     t.throws(() => parseFaultArguments(words.split(' '), options), { message, exitCode: 2 }, words);
 });
 
-t.test('a flag that does not apply is a warning for released forms, and an error for new ones', async (t) => {
+t.test('an inapplicable flag is an error, except in older fault syntax, where it is only reported', async (t) => {
   t.strictSame(ignoredFlags(['disk', 'node-1'], { full: true, wholeNode: true, duration: '1s' }), [
     '--whole-node',
   ]);

@@ -1,3 +1,5 @@
+// Tests how `kubelab check` binds a planned fault, such as "kill the leader", to a specific etcd member.
+
 import { describeFault, parseFault } from '@kubelab/chaos';
 import t from 'tap';
 import { bindFault } from '../src/features/check/plan.js';
@@ -5,7 +7,7 @@ import { bindFault } from '../src/features/check/plan.js';
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const planned = { atMs: 0, forMs: 1_000, target: 'leader' };
 
-t.test('a planned fault becomes a fault of the engine, and a text for the report', async (t) => {
+t.test('a planned fault is converted to a chaos engine fault and a description for the report', async (t) => {
   for (const [kind, direction, suffix, text] of [
     ['kill', 'in', '', 'kill etcd-raft-1'],
     ['pause', 'out', '', 'pause etcd-raft-1'],

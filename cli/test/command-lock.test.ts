@@ -1,3 +1,6 @@
+// Tests the lock that prevents commands such as `backup`, `restore` and `add` from running on one cluster at
+// the same time.
+
 import { type KnownCluster, supervisorAddress } from '@kubelab/supervisor/cluster';
 import { lockHandler, lockMethod } from '@kubelab/supervisor/service';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -19,6 +22,7 @@ const processes: KnownCluster = {
 };
 const containers: KnownCluster = { tls, cluster: { ...processes.cluster, containers: true } };
 
+/** Simulates a CLI and a supervisor. `lines` collects the CLI's output and each command's result. */
 function setUp(of: KnownCluster) {
   const simulation = createSimulation({ seed: 1 });
   const contextOf = (name: string) => {
@@ -52,7 +56,7 @@ function setUp(of: KnownCluster) {
 const refusal = "the cluster is in use by 'kubelab backup'. Try again when it has finished";
 
 for (const [name, known] of Object.entries({ processes, containers }))
-  t.test(`with ${name}, a second command waits for its turn or is refused`, async (t) => {
+  t.test(`with ${name}, a second command waits for the lock or is refused`, async (t) => {
     const { lines, sleep, serve, command, run } = setUp(known);
     await run(async () => {
       await serve();
@@ -64,7 +68,7 @@ for (const [name, known] of Object.entries({ processes, containers }))
     t.strictSame(lines, [refusal, "waiting for 'kubelab backup'", 'backup done', 'add done']);
   });
 
-t.test('a command starts without the supervisor, and keeps the lock across its restart', async (t) => {
+t.test('a command starts without the supervisor, and keeps the lock across supervisor restarts', async (t) => {
   const { lines, sleep, serve, command, run } = setUp(containers);
   await run(async () => {
     await command('backup', 0, async () => {

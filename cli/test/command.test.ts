@@ -1,3 +1,5 @@
+// Runs the built `kubelab` executable to test its help texts and usage errors.
+
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';

@@ -1,3 +1,6 @@
+// Tests how CLI commands find and address a Docker Compose cluster, without running Docker. The tests share
+// their directories and run in order.
+
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +34,9 @@ t.setTimeout(120_000);
 
 const main = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
 const folder = t.testdir({ out: {} });
+/** The data directory on the host. */
 const out = join(folder, 'out');
+/** The data directory as the CLI's container sees it. */
 const state = join(folder, 'state');
 const world = createRealWorld({ host: 'test' });
 const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
@@ -137,7 +142,7 @@ t.test('commands prefer a running cluster (processes first), then the one starte
     t.teardown(() => server.close(0));
     return server;
   };
-  // The supervisors listen on free ports, which the clusters' files then name.
+  // The supervisors listen on free ports, which are then written to each cluster's cluster.json.
   const [processSupervisor, composeSupervisor] = [await serve(out), await serve(`${out}/compose`)];
   const port = processSupervisor.address.port - ports(0).supervisor.port;
   const published = { prefix: '', ports: { 6495: composeSupervisor.address.port }, address: '127.0.0.1' };

@@ -23,9 +23,10 @@ import { envAddition } from '../src/features/compose/compose-env.js';
 import { parseTopologyServices, topologyFile } from '../src/features/compose/topology-file.js';
 import { dockerStepsFor } from '../src/features/reconfigure/docker-steps.js';
 
-/* e2e/containers/reconfigure.ts tests the same with Docker. */
+/* Tests adding and removing components of a Compose cluster, without Docker. e2e/containers/reconfigure.ts covers the same changes with real Docker. */
 
 const world = createRealWorld({ host: 'test' });
+/** The topology that docker-compose.yml defines. */
 const file = { nodes: 2, members: 3 };
 const published = { prefix: '2', ports: {}, address: '127.0.0.1', folder: './.kubelab' };
 const defaults: ClusterOptions = {
@@ -89,7 +90,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   const shrunk = applyChanges(grown, remove('node-1'), remove('etcd-raft-3'), add('kubelet', { cpu: '2' }));
   const second = parseCompose(topologyFile(file, shrunk, parseTopologyServices(file, first))).services;
   t.match(second['etcd-raft-3'], { profiles: ['removed'], image: String });
-  t.strictSame(second.supervisor, services.supervisor, 'the supervisor stays');
+  t.strictSame(second.supervisor, services.supervisor, 'the supervisor service is unchanged');
   t.ok(second['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');
 });
 
@@ -126,7 +127,7 @@ t.test(".env gets a COMPOSE_FILE line that keeps the user's compose files", asyn
   t.equal(
     line(`${generatedLine}KUBELAB_PORT_PREFIX=2\n`),
     `docker-compose.yml:${topologyPath}`,
-    'repeated below the prefix',
+    'the line is added again after KUBELAB_PORT_PREFIX, which it uses',
   );
   t.match(envAddition('A=1', ':', []), /^\n#/);
 });
@@ -258,7 +259,7 @@ t.test('the steps for Docker are repeated until the wrapper has run them', async
   const { cluster, places, open, read } = await mockCliContainer(t);
   const docker = await open();
   await t.rejects(docker.noting(() => Promise.reject(new Error('refused'))));
-  t.strictSame(readdirSync(places.machineCopy), ['pki'], 'a refusal leaves nothing');
+  t.strictSame(readdirSync(places.machineCopy), ['pki'], 'a refused change leaves no file of pending work');
 
   await writeCluster(world, applyChanges(cluster, add('kubelet'), remove('node-1')));
   for (const attempt of ['first', 'second']) {

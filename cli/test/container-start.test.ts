@@ -1,3 +1,6 @@
+// Tests the script that starts a component in its container. A fake `node` prints the arguments and MALLOC_
+// variables that it receives.
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -28,7 +28,7 @@ import t from 'tap';
 import { createSlowStartReporter } from '../src/actions/compose/supervise-containers.js';
 import { containerFindings } from '../src/features/lifecycle/doctor-containers.js';
 
-/* The components are real processes that do no work. ManagedProcess restarts them in place of Docker. */
+/* Tests the supervisor of a Docker Compose cluster. The components are real processes that do no work. ManagedProcess restarts them in place of Docker. */
 
 t.setTimeout(120_000);
 
@@ -43,7 +43,10 @@ const connect = (options: ConnectOptions) =>
 const world = { ...real, network: { listen: real.network.listen.bind(real.network), connect } };
 const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
 
-/** Finds a free port whose hold port also is a valid port. */
+/**
+ * Finds a free port that is low enough for the component's second port, at `holdPortOffset` above it, to be
+ * valid too.
+ */
 async function freePort(): Promise<number> {
   const server = createServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -173,7 +176,7 @@ t.test('`kubelab stop` leaves pods running, and --whole-node stops them even aft
   while (!podsStopped()) await world.timers.sleep(10);
   t.strictSame(await control('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
   await supervisor.untilReady();
-  t.match((await client.status()).components, [{ restarts: 1 }, { restarts: 0 }], 'start does not count');
+  t.match((await client.status()).components, [{ restarts: 1 }, { restarts: 0 }], 'a manual start does not count as a restart');
 });
 
 t.test('an expired certificate is shown, and `kubelab renew` replaces it', async (t) => {
@@ -185,7 +188,7 @@ t.test('an expired certificate is shown, and `kubelab renew` replaces it', async
   t.strictSame(reissued, ['node-1']);
 });
 
-t.test('faults caused with Docker are distinguished, with the command that undoes each', async (t) => {
+t.test('a container paused or stopped through Docker is reported with the command that undoes it', async (t) => {
   const container = docker.get('kube-proxy-1');
   container?.pause();
   // Hides the load in /proc: on an overloaded machine, a paused container may only be busy.

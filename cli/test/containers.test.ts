@@ -1,3 +1,6 @@
+// Tests `kubelab set-up-containers`, which prepares the certificates and kubeconfig of a Docker Compose
+// cluster.
+
 import { execFile } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { chownSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';

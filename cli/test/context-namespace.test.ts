@@ -1,13 +1,17 @@
 import t from 'tap';
 import { selectNamespace } from '../src/features/kubeconfig/context-namespace.js';
 
+/**
+ * A kubeconfig with one context. In the test, the server `here` is the kubelab cluster, and `there` is
+ * another cluster.
+ */
 const config = (server: string, namespace?: string) => ({
   'current-context': server,
   contexts: [{ name: server, context: { cluster: server, namespace } }],
   clusters: [{ name: server, cluster: { server } }],
 });
 
-t.test('only a context of this cluster chooses the namespace', async (t) => {
+t.test('the namespace of kubectl\'s current context is used only if the context points to this cluster', async (t) => {
   t.equal(
     selectNamespace([undefined, config('here', 'shop'), config('there', 'prod')], config('here')),
     'shop',

@@ -23,7 +23,7 @@ t.test('`kubelab kill` accepts an instance, a kind or a role, like faults', asyn
   t.equal(resolveTargets('leader', [...components, former]).length, 1, 'a stale leader is not counted too');
 });
 
-t.test('commands without an effect say so, others say how to undo them', async (t) => {
+t.test('control commands report when they have no effect, and otherwise print how to undo them', async (t) => {
   const alreadyRunning = 'node-1 is already running: nothing to do';
   t.equal(noOpMessage('start', { name: 'node-1', before: 'running' }), alreadyRunning);
   t.match(noOpMessage('start', { name: 'node-1', before: 'paused' }), /'kubelab resume node-1'/);
@@ -36,7 +36,10 @@ t.test('commands without an effect say so, others say how to undo them', async (
   t.equal(undo('start'), undefined);
 });
 
-/** A store with one key, which has no leader between the given times. */
+/**
+ * A fake etcd store with one key. The first write between `fromMs` and `toMs` fails as if its connection had
+ * dropped.
+ */
 function storeWithOutage(
   world: { clock: { monotonicMs(): number } },
   fromMs: number,
@@ -64,7 +67,7 @@ function storeWithOutage(
   };
 }
 
-t.test('writes during a kill are counted; one without a response is sent again', async (t) => {
+t.test('writes during a kill are counted; a write without a response is retried', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const probe = new WriteProbe(storeWithOutage(world, 300, 600) as Store, world);
@@ -82,7 +85,7 @@ t.test('writes during a kill are counted; one without a response is sent again',
   t.match(writesLine({ ...writes, failed: 2, lost: true }), /: 2 failed, an acknowledged write is LOST/);
 });
 
-t.test('a kill can be reported while the store has no majority', async (t) => {
+t.test('a kill can be reported while etcd has no quorum', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   let isDown = true;

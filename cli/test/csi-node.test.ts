@@ -23,7 +23,7 @@ import { type NodePlugin, nodeCalls, nodeCapability } from '@kubelab/wire/csi';
 import { clientOf, exchangeOf, GrpcError } from '@kubelab/wire/grpc';
 import t from 'tap';
 
-/* The kubelet's volume manager with its real permissions, and a third party's driver in memory. */
+/* Tests the kubelet's volume manager, with a node's real API permissions, against an in-memory third-party CSI driver. */
 
 const claimKind = knownKind('', 'v1', 'PersistentVolumeClaim');
 const volumeKind = knownKind('', 'v1', 'PersistentVolume');
@@ -214,7 +214,7 @@ async function attach(node: TestNode): Promise<void> {
   await node.advance(1_000);
 }
 
-t.test('a plugin is registered while its socket exists, and learns why it is refused', async (t) => {
+t.test('a plugin is registered while its socket exists, and is notified of a registration error', async (t) => {
   const node = await TestNode.start(t);
   const drivers = async () => {
     node.manager.rescan();
@@ -237,7 +237,7 @@ t.test('a plugin is registered while its socket exists, and learns why it is ref
 });
 
 t.test(
-  'a volume is staged once it is attached, and unstaged after its last pod, also by the next kubelet',
+  'a volume is staged once attached, and unstaged after its last pod, even across a kubelet restart',
   async (t) => {
     const node = await TestNode.start(t, { podInfoOnMount: true });
     await bind(node);

@@ -1,6 +1,10 @@
 import t from 'tap';
 import { defaultDataDirectory } from '../src/cluster/data-directory.js';
 
+/**
+ * The default data directory for each way of installing kubelab: a checkout, an npm or pnpm dependency, a
+ * global install, and npx. `root` is the package's folder, and `files` are the files that exist.
+ */
 const cases: [root: string, files: string[], expected: string][] = [
   ['/home/ann/kubelab', [], '/home/ann/kubelab/.kubelab'],
   ['/home/ann/shop/node_modules/kubelab', ['/home/ann/shop/package.json'], '/home/ann/shop/.kubelab'],

@@ -59,7 +59,9 @@ export function isHealthy(url: string, options: RequestOptions = {}): Promise<bo
   );
 }
 
-/** Writes the files of envtest, with separate authorities for the server, its clients and tokens. */
+/**
+ * Writes the certificate files that envtest would, with separate CAs for the server, its clients and tokens.
+ */
 async function writeCertificates(directory: string) {
   const validity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
   const servers = await createAuthority('servers', validity());
@@ -86,7 +88,10 @@ async function writeCertificates(directory: string) {
   return { ...admin, caPem: servers.certPem };
 }
 
-/** Drives the programs of a folder as controller-runtime's envtest does. They may be Kubernetes' own. */
+/**
+ * Starts `etcd` and `kube-apiserver` from the folder `assets` in the same way as controller-runtime's
+ * envtest. The folder may hold kubelab's replacements or the upstream binaries.
+ */
 export async function createEnvironment(assets: string) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab envtest-'));
   const admin = await writeCertificates(directory);
@@ -116,7 +121,7 @@ export async function createEnvironment(assets: string) {
       if (/^\s*--unsafe-no-fsync\b/m.test(help('etcd'))) args.push('--unsafe-no-fsync=true');
       return start('etcd', args, `${etcdUrl}/health`);
     },
-    /** `extraFlags` follows envtest's default flags. */
+    /** `extraFlags` are appended to envtest's default flags. */
     startApiserver: async (extraFlags: readonly string[] = [], env: object = {}): Promise<Program> => {
       const port = await freePort();
       const server = `https://127.0.0.1:${port}`;

@@ -1,3 +1,6 @@
+// Tests `kubelab envtest`, which writes drop-in `etcd`, `kube-apiserver` and `kubectl` executables for
+// controller-runtime's envtest.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,8 +28,8 @@ const pod = (name: string, privileged = false) => ({
 });
 const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: 'gone', uid: 'gone' }];
 
-// ENVTEST_PROGRAMS may name a folder with the real programs, which pass this test too.
-t.test('the programs behave as envtest expects', async (t) => {
+// ENVTEST_PROGRAMS may name a folder with the upstream binaries, which pass this test too.
+t.test('the etcd and kube-apiserver replacements behave as envtest expects', async (t) => {
   const { call, directory, startEtcd, startApiserver, stop } = await createEnvironment(
     process.env.ENVTEST_PROGRAMS ?? assets,
   );
@@ -157,7 +160,7 @@ t.test('environment variables add controllers and nodes', async (t) => {
   );
 });
 
-t.test('a program exits when its suite is killed', async () => {
+t.test('the etcd replacement exits when the test suite that started it is killed', async () => {
   const url = `http://127.0.0.1:${await freePort()}`;
   const etcd = [join(assets, 'etcd'), `--listen-client-urls=${url}`, `--data-dir=${home}/etcd`];
   const suite = spawn('/bin/sh', ['-c', '"$@" & wait', 'sh', ...etcd], { stdio: 'ignore' });
@@ -178,7 +181,7 @@ t.test('the command prefers an installed kubectl, and overwrites no other progra
   t.match(envtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), { status: 2, stderr: /'gc'.*garbage-collector/ });
 });
 
-t.test("flags are read as Kubernetes' programs read them", async (t) => {
+t.test("flags are parsed in the same way as by the upstream kube-apiserver", async (t) => {
   const warnings: string[] = [];
   const warn = (message: string) => void warnings.push(message);
   const read = (line: string) => new GoFlags(apiserverFlags, line.split(' '), warn);

@@ -1,4 +1,4 @@
-/** Builds small applications for the tests of plans and installations. */
+/** Fixtures that build small applications, for testing how failover tests are planned and installed. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
@@ -18,7 +18,10 @@ export function manifest(id: string, spec?: object, metadata: object = {}): Kube
   return { apiVersion: version.reverse().join('/'), kind, metadata: { name, ...metadata }, spec };
 }
 
-/** A Deployment and its Service. */
+/**
+ * A Deployment and its Service. `calls` is the address of a Service that the Deployment depends on, passed in
+ * an environment variable.
+ */
 export function tier(name: string, { port = 80, calls = '', service = {} } = {}): KubeObject[] {
   const labels = { app: name };
   const containers = [{ name, image: 'kubelab/app', env: [{ name: 'UPSTREAM', value: calls }] }];
@@ -33,7 +36,10 @@ export function documents(objects: readonly object[]): string {
   return objects.map((object) => `---\n${JSON.stringify(object)}\n`).join('');
 }
 
-/** The host works in a new folder with these files. Its PATH has only the subfolder bin. */
+/**
+ * Returns a CommandHost whose working directory is a temporary folder with these files. Its PATH contains
+ * only the subfolder `bin`.
+ */
 export function hostWith(t: Test, files: Files): CommandHost {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-app-'));
   t.teardown(() => rmSync(folder, { recursive: true }));

@@ -1,3 +1,6 @@
+// Tests how a strict failover test derives its temporary cluster (nodes, labels, StorageClasses) from the
+// application's manifests.
+
 import { createRealWorld } from '@kubelab/world';
 import { listOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
@@ -45,6 +48,7 @@ const withNodeAffinity = (key: string, operator: string, values: readonly string
     nodeAffinity: required({ nodeSelectorTerms: [{ matchExpressions: [{ key, operator, values }] }] }),
   },
 });
+/** Returns the planned nodes, without the last node, which is reserved for the test client. */
 const workersOf = async (...manifests: object[]) =>
   listOf(strictConfig(await read(manifests), machine).nodes).slice(0, -1);
 
@@ -81,6 +85,7 @@ t.test('a temporary cluster has the nodes that the placement rules need, and a s
 });
 
 t.test('nodes get the labels and the capacity that the workloads need', async (t) => {
+  // Concatenates each planned node's value for the label `key`, with `-` for a node that lacks the label.
   const values = async (key: string, ...manifests: object[]) =>
     (await workersOf(...manifests)).map((node) => valueAt(node, 'labels', key) ?? '-').join('');
   const inPool = (pool: string) => workload(1, { nodeSelector: { pool } }, { name: pool });
@@ -107,7 +112,7 @@ t.test("pods that tolerate every taint avoid the client's node", async (t) => {
   t.equal(affinityOf({ tolerations: [{ key: clientKey, operator: 'Exists' }] }), undefined);
 });
 
-t.test('PVCs get disks under the class names of the manifests', async (t) => {
+t.test('a substitute StorageClass is planned for each class name that the manifests need', async (t) => {
   const claim = (storageClassName?: string, mode = 'ReadWriteOnce') => ({
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -165,7 +170,7 @@ t.test('settings that contradict strict mode are refused', async (t) => {
   t.throws(() => withOverrides(test, { timings: 'kubelab' }), { message: /omit --timings/, exitCode: 2 });
 });
 
-t.test('every component has to confirm that it is strict', async (t) => {
+t.test('a strict test requires the components to report that they run in strict mode', async (t) => {
   const proxy = { name: 'kube-proxy-1', kind: 'kube-proxy', state: 'running', strict: true } as const;
   const added = { name: 'node-3', kind: 'kubelet', state: 'running' } as const;
   t.equal(requireStrict([proxy, { ...added, kind: 'dashboard' }], 'up'), undefined);

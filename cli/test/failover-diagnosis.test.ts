@@ -1,3 +1,7 @@
+// Tests how a failed failover test case is diagnosed. Times are in seconds, and the fault starts at 10. A pod
+// history such as `0 ready, 16, 71 ready` lists state changes: ready at 0, not ready at 16, ready again at
+// 71.
+
 import t from 'tap';
 import { diagnoseScene, failsBetween, pod, type Scene, webEvents, workload } from './failover-evidence.js';
 
@@ -51,7 +55,10 @@ const losesWritesFrom = (from: number): Scene => {
   };
 };
 
-/** A question mark stands for a cause that is not stated as a fact. */
+/**
+ * Each case has the expected cause ids and the evidence. A trailing `?` marks a cause that is reported as
+ * likely or unknown, rather than as observed.
+ */
 const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   [
     'no-shutdown-delay',
@@ -191,7 +198,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       client: failsBetween(35, 72),
     },
   ],
-  // Events may be lost.
+  // If the Events were lost, the same causes are still found, but with less certainty.
   ['readiness-checks-dependency?', { ...frozenBackend, events: [], client: failsBetween(16.5, 72) }],
   [
     'liveness-checks-dependency?',
@@ -239,7 +246,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'single-replica? overload?',
     { ...frozenBackend, overload: 'load 30', client: failsBetween(10, 100, 'timeout') },
   ],
-  // Risky settings are no cause if the errors came at another time.
+  // Risky settings are not blamed if the timing of the errors does not match them.
   [
     'unknown?',
     {
@@ -252,7 +259,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   ['undecided?', { ...freeze, rule: 'decided' }],
 ];
 
-t.test('the observations decide the cause', async (t) => {
+t.test('each set of evidence is diagnosed with the expected cause', async (t) => {
   for (const [expected, scene] of scenes) {
     const causes = diagnoseScene(scene).causes?.map(({ id, certainty }) =>
       certainty === 'observed' ? id : `${id}?`,
@@ -261,7 +268,7 @@ t.test('the observations decide the cause', async (t) => {
   }
 });
 
-t.test("the evidence quotes the pod's log, and dates lost writes", async (t) => {
+t.test("the evidence quotes the pod's log, and says when the lost writes were made", async (t) => {
   t.match(diagnoseScene(crashLoop).causes?.[0]?.evidence, 'web-a logged "FATAL: stale lock file"');
   t.match(diagnoseScene(losesWritesFrom(8)).causes?.[0]?.evidence, 'between 2.0 s before and 0 ms before');
 });

@@ -1,5 +1,5 @@
-// Builds the evidence of a failed test case. Times are seconds: the fault starts at 10, and the case ends at
-// 100.
+// Fixtures that fake the evidence of a failed failover test case, for testing its diagnosis. Times are
+// seconds: the fault starts at 10, and the case ends at 100.
 import type { Container } from '@kubelab/api';
 import { ClientLog } from '../src/features/failover/client/log.js';
 import { metricsOf } from '../src/features/failover/client/metrics.js';
@@ -23,7 +23,10 @@ export interface Scene extends Partial<Evidence> {
   readonly rule: RuleName;
   /** The pods that the fault targets. Default: web-a. */
   readonly hit?: readonly string[];
-  /** The client's line after `kubelab`, ten times a second. Undefined is a success, and '' is no line. */
+  /**
+   * Called for every tenth of a second. Returns the test client's log line without its `kubelab` prefix.
+   * Undefined logs a success, and '' logs nothing.
+   */
   readonly client?: (seconds: number) => string | undefined;
 }
 
@@ -51,7 +54,11 @@ export function workload(
   };
 }
 
-/** `web-a` runs on `node-a`. `history` is like `0 ready, 10 ready terminating, 11 terminating exit=0`. */
+/**
+ * The name determines the owner and the node: `web-a` belongs to `web` and runs on `node-a`. `history` lists
+ * state changes, each as a time followed by flags, such as `0 ready, 10 ready terminating, 11 terminating
+ * exit=0`.
+ */
 export function pod(name: string, history = '0 ready', fields: Partial<PodRecord> = {}): PodRecord {
   const [owner = '', suffix] = name.split('-');
   const changes = history.split(', ').map((text) => {
@@ -90,7 +97,10 @@ export function webEvents(seconds: number, reason: string, message: string): Eve
   }));
 }
 
-/** Each `every`th operation that ends in the period fails. */
+/**
+ * A client whose operations fail between the times `from` and `to`. If `every` is 2, only every second
+ * operation fails.
+ */
 export function failsBetween(from: number, to: number, text = 'ECONNREFUSED', every = 1): Scene['client'] {
   return (seconds) =>
     seconds > from && seconds <= to && Math.round(seconds * 10) % every === 0 ? `fail ${text}` : undefined;

@@ -1,3 +1,5 @@
+// Tests the parsing and validation of failover test files.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,7 +17,7 @@ const probe = 'client: { http: "http://web/" }\n';
 const read = (text: string) => readFailoverTest(disk, { path, text }, { isNewCluster: true });
 const errorOf = (reading: Promise<unknown>) => reading.catch((error: unknown) => error);
 
-t.test('three lines describe the whole suite, whose faults outlast the limits', async (t) => {
+t.test('a minimal file runs all suite faults, and each fault lasts longer than its outage limit', async (t) => {
   const { cases } = await read(`${application}${probe}expect: { freeze: { outage: 2m } }`);
   t.strictSame(
     cases.map(({ name }) => name),
@@ -70,7 +72,7 @@ t.test('a mistake is reported with its line and cause', async (t) => {
   });
 });
 
-t.test("a folder with Helm's output, saved by PowerShell", async (t) => {
+t.test("Helm output that PowerShell saved as UTF-16 is read, and test hooks are skipped", async (t) => {
   const pod = (name: string, hook: string) =>
     `---\r\napiVersion: v1\r\nkind: Pod\r\nmetadata: { name: ${name}, annotations: { helm.sh/hook: "${hook}" } }\r\n`;
   const folder = t.testdir({

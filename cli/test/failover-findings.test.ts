@@ -1,3 +1,6 @@
+// Tests how a failover test checks that its faults hit the application, and which notes it adds to the
+// report.
+
 import { deploymentKind, type Pod } from '@kubelab/api';
 import { parseFault } from '@kubelab/chaos';
 import { readScenarioFile } from '@kubelab/chaos-engine/scenario';
@@ -33,7 +36,7 @@ function podOn(nodeName: string, owner: string, metadata = {}): Pod {
 
 const client = podOn('node-2', 'Job/client', { labels: { [clientKey]: 'true' } });
 
-t.test('a node fault must hit the application, and spare the client', async (t) => {
+t.test('a node fault must hit the application, but not the test client', async (t) => {
   const pods = [
     podOn('node-1', 'ReplicaSet/web-abc'),
     client,
@@ -60,7 +63,7 @@ t.test('a node fault must hit the application, and spare the client', async (t) 
   t.match(faultDefect({ text: '', hits: 0 }, pods, application), /hit nothing/);
 });
 
-t.test('the fault of a step must last, and spare the client', async (t) => {
+t.test('a step\'s fault must not be healed immediately, and must not hit the test client', async (t) => {
   const record = (fields = {}) => ({
     text: '',
     fault: parseFault({ kind: 'pause', target: 'pod/a', ...fields }),
@@ -80,7 +83,7 @@ t.test('the fault of a step must last, and spare the client', async (t) => {
   );
 });
 
-t.test('a recovery by healing differs from a failover', async (t) => {
+t.test('a note is added if the client recovers only after healing, or starts failing after healing', async (t) => {
   const held = [
     { fromMs: 0, toMs: 4_000 },
     { fromMs: 2_000, toMs: 52_000 },
@@ -97,14 +100,14 @@ t.test('a recovery by healing differs from a failover', async (t) => {
   t.match(note(56_000, undefined, 70_000), /began after the target of the fault returned/);
 });
 
-t.test('a fault outside the manifests counts if the client notices it', async (t) => {
+t.test('a fault on a pod outside the manifests is valid only if it affects the client', async (t) => {
   const misses = [{ text: 'missed', fromMs: 10_000, toMs: 20_000 }];
   const errorAt = (fromMs: number) => [{ fromMs, toMs: fromMs + 100, isDisturbed: true, isOpen: false }];
   t.strictSame(unnoticedMisses(misses, errorAt(15_000)), []);
   t.strictSame(unnoticedMisses(misses, errorAt(5_000)), ['missed']);
 });
 
-t.test('credentials stay out of reports, and long reads stay in the log', async (t) => {
+t.test('credentials are redacted from reports, without truncating long `read` lines in the client log', async (t) => {
   const [step] = await stepsOf('{ patch: { object: secret/db, merge: { stringData: { a: hunter2 } } } }');
   t.equal(withoutPatchValues(`line 1: ${step?.text}: denied`, step), 'line 1: patch Secret db: denied');
   const state = { waiting: { reason: 'RunContainerError', message: 'exec: "cli hunter2": not found' } };

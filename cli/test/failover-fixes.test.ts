@@ -1,3 +1,5 @@
+// Tests the manifest patches that a failed failover test suggests, and their verification with `--try-fixes`.
+
 import { UsageError } from '@kubelab/terminal';
 import { valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
@@ -25,6 +27,10 @@ const cases = [
   diagnoseScene({ ...singleReplica, fault: 'power-off' }),
   diagnoseScene({ ...singleReplica, fault: 'freeze' }),
 ];
+/**
+ * A second problem, a TCP readiness probe that misses a hang, which appears only after the single replica is
+ * fixed.
+ */
 const masked = diagnoseScene({
   fault: 'freeze',
   rule: 'recovers',
@@ -44,7 +50,7 @@ const reportOf = (fixes: Fixes): TestReport => ({
 const cluster = { install: async () => {}, run: async (id: string) => passed(id), progress: () => {} };
 
 t.test(
-  'a problem revealed by one patch adds another, and all cases rerun with the final patches',
+  'a problem revealed by one patch adds a second patch, and all cases rerun with the final patches',
   async (t) => {
     const calls: string[] = [];
     let hasTcpProbe = true;
@@ -82,7 +88,7 @@ t.test('a patch is verified only if all of its cases pass', async (t) => {
   t.match(markdownReport(reportOf(refused)), /\(not tested\).*did not finish: exceeded quota/s);
 });
 
-t.test('an autoscaler keeps the added replica', async (t) => {
+t.test('a patch that adds a replica also raises the autoscaler\'s minReplicas', async (t) => {
   const spec = { scaleTargetRef: { kind: 'Deployment', name: 'web' }, maxReplicas: 5 };
   const autoscaler = {
     apiVersion: 'autoscaling/v2',

@@ -1,4 +1,5 @@
-// Installs applications in virtual time, against a map of objects in place of a cluster.
+// Tests how a failover test installs its application. The tests run in virtual time against a fake API that
+// stores objects in a map.
 
 import { execFileSync } from 'node:child_process';
 import { type KubeObject, podKind, statusErrors } from '@kubelab/api';
@@ -25,13 +26,13 @@ type Response = readonly [code: number, body: unknown];
 interface Setup {
   readonly manifests: readonly KubeObject[];
   readonly pods?: readonly object[];
-  /** Replaces the usual response. */
+  /** Overrides the fake API's response to a request, unless it returns undefined. */
   readonly intercept?: (request: string, body: string) => Response | undefined;
 }
 
 interface Fixture {
   readonly session: Session;
-  /** By RESOURCE/NAME. Jobs complete at once, unless they have pods. */
+  /** The fake API's objects, by RESOURCE/NAME. Jobs complete at once, unless they have pods. */
   readonly stored: Map<string, object>;
   readonly events: string[];
 }
@@ -170,7 +171,7 @@ t.test('unpacking does not count as setup time, and an invalid image stops the w
   t.equal(await outcome('InvalidImageName', 'no such format'), 'no such format');
 });
 
-t.test('the probe fits the admission rules, and takes nothing from the quota', (t) => {
+t.test('the probe pod satisfies LimitRanges and PodSecurity, and the quota is raised by its usage', (t) => {
   const setup: Setup = {
     manifests: [
       manifest('v1/ResourceQuota/a', { hard: { pods: 3, 'limits.cpu': 1, memory: '1Gi', services: 2 } }),
@@ -199,7 +200,7 @@ t.test('the probe fits the admission rules, and takes nothing from the quota', (
   });
 });
 
-t.test('similar images differ by a typing error, a registry or a tag', async (t) => {
+t.test('images that differ only by a typo, a registry or a tag are suggested as similar', async (t) => {
   const available = ['kubelab/app', 'kubelab/web', 'localhost/shop:dev'];
   t.strictSame(similarImages('kubelab/ap:latest', available), ['kubelab/app']);
   t.strictSame(similarImages('shop:1', available), ['localhost/shop:dev']);

@@ -1,3 +1,7 @@
+// Tests the metrics that a failover test computes from its client's log. In that log, `ok`, `fail` and
+// `unknown` are operation outcomes, `write=a` names a written value, and `read a b` lists the values that the
+// client read back.
+
 import t from 'tap';
 import { observationsOf } from '../src/features/failover/client/evidence.js';
 import { limitsFor, unmetLimits } from '../src/features/failover/client/limits.js';
@@ -12,7 +16,9 @@ import { unexpectedValueNotes } from '../src/features/failover/run/findings.js';
 
 const fault = { text: 'a fault', fromMs: 1_500, toMs: 6_000 };
 
-/** Each line begins with its time in seconds. The log arrives byte by byte, with CRLF and no final break. */
+/**
+ * Each line begins with its time in seconds. The log arrives byte by byte, with CRLF and no trailing newline.
+ */
 function logOf(...lines: string[]): ClientLog {
   const stamped = lines.map((line) =>
     line.replace(/^\S+/, (seconds) => `${new Date(Number(seconds) * 1_000).toISOString()} kubelab`),
@@ -23,7 +29,7 @@ function logOf(...lines: string[]): ClientLog {
   return log;
 }
 
-t.test('the metrics of a failover that loses a write', async (t) => {
+t.test('all metrics are computed for a failover that loses one write', async (t) => {
   const log = logOf(
     '0 fail starting',
     '1 ok write=a ms=900',
@@ -68,12 +74,12 @@ t.test('a client that hangs has an outage until the end, and meets no limit', as
   t.equal(unmetLimits(metrics, { errorRate: 1, latency: 1e9, recovery: 1e9, lostWrites: 9 }).length, 4);
 });
 
-t.test('each fault has its own time to recover', async (t) => {
+t.test('recovery time is measured separately for each fault', async (t) => {
   const log = logOf('1 ok', '2 fail', '3 ok', '4 ok', '5 ok', '6 ok', '7 ok', '10 ok');
   t.equal(metricsOf(log, [fault, { fromMs: 7_200, toMs: 8_000 }], 10_000).recoveryMs, 2_800);
 });
 
-t.test('only a read after the fault and after the last write counts', async (t) => {
+t.test('lost writes are determined only from a read after the fault and after the last write', async (t) => {
   const lost = (...lines: string[]) => metricsOf(logOf('1 ok write=a', ...lines), [fault], 9_000).lostWrites;
   t.equal(lost(), null);
   t.equal(lost('2 read a'), null);
@@ -82,7 +88,7 @@ t.test('only a read after the fault and after the last write counts', async (t) 
   t.equal(lost('9 read'), 1);
 });
 
-t.test('the final read is judged, and may span several lines', async (t) => {
+t.test('only the final read is checked for lost writes, and it may span several lines', async (t) => {
   const lost = (...lines: string[]) =>
     metricsOf(logOf('1 ok write=a', '1 ok write=b', '1 ok write=c', ...lines), [fault], 9_000).lostWrites;
   t.equal(lost('7 read a b c', '7 read'), 3);
@@ -141,7 +147,7 @@ t.test('a stall adds nothing to the number of failed operations', async (t) => {
   );
 });
 
-t.test('health needs three recent seconds of successes', async (t) => {
+t.test('a client is healthy only if its last three seconds were successful', async (t) => {
   const { operations } = logOf('0 fail', '1 ok', '2 ok', '3 ok', '4 ok');
   t.equal(isHealthy(operations, { fromMs: 0, toMs: 4_100 }), true);
   t.equal(isHealthy(operations, { fromMs: 2_000, toMs: 4_100 }), false);
@@ -150,7 +156,7 @@ t.test('health needs three recent seconds of successes', async (t) => {
   t.equal(isHealthy([], { fromMs: 0, toMs: 9_000 }), false);
 });
 
-t.test('malformed and excessive output is a defect', async (t) => {
+t.test('malformed or oversized client output is reported as a defect of the log', async (t) => {
   for (const line of ['failed', 'ok wrote=b', 'ok write=', 'ok write=a', 'ok ms=fast', 'ok ms=']) {
     t.match(logOf('1 ok write=a', `2 ${line}`).defect, /^line 2 /, line);
   }
@@ -162,7 +168,7 @@ t.test('malformed and excessive output is a defect', async (t) => {
   );
 });
 
-t.test('a stall is evidence of an outage', async (t) => {
+t.test('a stall is recorded as a failure in each second that it overlaps', async (t) => {
   const observations = observationsOf(
     logOf('0.5 ok', '2.5 ok', '3.5 ok').operations,
     { fromMs: 0, toMs: 3_500 },
@@ -230,7 +236,7 @@ t.test("the client's output is escaped in HTML and XML", async (t) => {
   t.match(junitReport(report), 'tests="2" failures="1" errors="1" skipped="0" time="7.000"');
 });
 
-t.test('the strict rules reject lost, refused and unwritten values, and only count duplicates', async (t) => {
+t.test('the strict rules reject lost, refused and unwritten values, but allow duplicates', async (t) => {
   const violatedRules = (...reads: string[]) => {
     const log = logOf('1 ok write=a', '2 fail write=b', '3 unknown write=c', ...reads);
     return judgeData(metricsOf(log, [fault], 99_000), { limits: {}, allowsErrors: true }).map(

@@ -1,3 +1,5 @@
+// Tests `--app`, which generates a failover test (the "plan") from an application's manifests.
+
 import { readFileSync } from 'node:fs';
 import { parseYaml } from '@kubelab/api';
 import { messageOf, propertiesOf } from '@kubelab/world/helpers';
@@ -9,6 +11,10 @@ import { createRenderer } from '../src/features/failover/install/renderer.js';
 import { requireKnownKinds } from '../src/features/failover/install/unknown-kinds.js';
 import { documents, type Files, hostWith, manifest, tier } from './failover-applications.js';
 
+/**
+ * A three-tier application in which web calls api, and api calls db. Each tier is a Deployment followed by
+ * its Service.
+ */
 const shop = [
   ...tier('db', { port: 6379 }),
   ...tier('api', { calls: 'db:6379' }),
@@ -28,7 +34,7 @@ async function derive(t: Test, files: Files, flags: AppFlags = {}) {
   return { host, test, plan: propertiesOf(parseYaml(source.text)) };
 }
 
-t.test('the plan of a repository lists the entry point first, and only the manifests', async (t) => {
+t.test('the plan of a repository lists the entry point first, and ignores unrelated files', async (t) => {
   const patch = manifest('apps/v1/Deployment/web', { replicas: 2 });
   const { plan } = await derive(t, {
     'k8s/front.yaml': shop.slice(4),
@@ -54,7 +60,7 @@ t.test('the plan of a repository lists the entry point first, and only the manif
   t.strictSame((await derive(t, { 'a.yaml': shop, 'old/a.yaml': tier('web') })).plan.manifests, ['a.yaml']);
 });
 
-t.test('the probe follows the manifests and --entry', async (t) => {
+t.test('the probe\'s address and protocol are derived from the manifests and --entry', async (t) => {
   const webhook = {
     ...manifest('admissionregistration.k8s.io/v1/MutatingWebhookConfiguration/a'),
     webhooks: [{ clientConfig: { service: { name: 'injector' } } }],
@@ -109,7 +115,7 @@ t.test('an error names the flag or the file to change', async (t) => {
   for (const [files, flags, error] of rows) t.match(await derive(t, files, flags).catch(messageOf), error);
 });
 
-t.test('a chart is rendered once, and its saved plan is the same test', async (t) => {
+t.test('a chart is rendered once, and the saved plan yields the same test', async (t) => {
   const hook = (when: string) =>
     manifest('batch/v1/Job/', {}, { generateName: 'migrate-', annotations: { 'helm.sh/hook': when } });
   const objects = [...shop, hook('pre-install'), { ...hook('pre-upgrade'), unknown: 1 }];
@@ -139,7 +145,7 @@ t.test('a chart is rendered once, and its saved plan is the same test', async (t
   t.notMatch(appArguments({ set: ['db.password=hunter2'] }).join(), 'hunter2');
 });
 
-t.test('kubectl builds only the kustomizations that the built-in one refuses', async (t) => {
+t.test('kubectl builds only the kustomizations that the built-in kustomize rejects', async (t) => {
   const files = { 'a.yaml': shop, 'bin/kubectl': scriptPrinting(documents(tier('other'))) };
   const planOf = async (field: string) =>
     (await derive(t, { ...files, 'kustomization.yaml': `resources: [a.yaml]\n${field}` })).plan;
@@ -147,7 +153,7 @@ t.test('kubectl builds only the kustomizations that the built-in one refuses', a
   t.has(await planOf('replacements: []'), { title: 'other' });
 });
 
-t.test('only custom resources are skipped', async (t) => {
+t.test('an unknown custom kind can be skipped, but a removed built-in API version is an error', async (t) => {
   const testWith = async (id: string) => (await derive(t, { 'a.yaml': [...shop, manifest(id)] })).test;
   const monitored = await testWith('monitoring.coreos.com/v1/ServiceMonitor/web');
   t.doesNotThrow(() => requireKnownKinds(monitored));
@@ -158,7 +164,7 @@ t.test('only custom resources are skipped', async (t) => {
   );
 });
 
-t.test('the probe is allowed only where NetworkPolicies isolate it', async (t) => {
+t.test('NetworkPolicies for the probe are added only if existing policies would block it', async (t) => {
   const added = async (spec: object) => {
     const { test } = await derive(t, {
       'a.yaml': [...shop, manifest('networking.k8s.io/v1/NetworkPolicy/a', spec)],

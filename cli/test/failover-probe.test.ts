@@ -1,3 +1,5 @@
+// Runs the built-in HTTP and TCP probe of failover tests against local servers.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer as httpServer } from 'node:http';
@@ -11,6 +13,7 @@ const program = fileURLToPath(new URL('../../../images/kubelab/probe/probe.mjs',
 const requests = 10;
 const web = (status: number) => httpServer((_, response) => response.writeHead(status).end('hello'));
 const echo = () => createServer((socket) => socket.pipe(socket));
+/** Responds with status 409 and echoes the request's method, host, token header and body. */
 const mirror = () =>
   httpServer((request, response) => {
     response
@@ -20,6 +23,7 @@ const mirror = () =>
   });
 const order = { via: 'localhost', method: 'DELETE', headers: { token: 't' }, body: 'é' };
 
+/** Each case has the protocol, the server, the probe's options, and the line that the probe must print. */
 const rows: readonly (readonly [string, Server, object, string])[] = [
   ['http', web(200), {}, 'ok'],
   ['http', web(200), { keepAlive: true, response: 'ell' }, 'ok'],
@@ -29,7 +33,7 @@ const rows: readonly (readonly [string, Server, object, string])[] = [
   ['http', web(200), { statuses: [201] }, 'fail status 200'],
   ['tcp', echo(), {}, 'ok'],
   ['tcp', echo(), { keepAlive: true, send: 'ping', response: 'ping' }, 'ok'],
-  // Like a frozen pod, whose kernel still completes handshakes.
+  // This server never responds, like a frozen pod whose kernel still completes handshakes.
   ['tcp', createServer({ allowHalfOpen: true }), { timeoutMs: 100 }, 'fail timeout'],
 ];
 
@@ -46,7 +50,8 @@ for (const [protocol, server, options, expected] of rows) {
     const keepsAlive = 'keepAlive' in options;
     createInterface(child.stdout).on('line', (line) => {
       lines.push(line.replace(/ ms=[\d.]+/, ''));
-      // On a busy machine, the first requests overlap, and cannot share a connection.
+      // With keepAlive, continue until a connection has been reused. On a busy machine, the first requests
+      // overlap and so cannot share one.
       const isEnough =
         lines.length >= (keepsAlive && sockets.length >= lines.length ? 50 * requests : requests);
       if (isEnough && !child.killed) child.kill('SIGTERM');

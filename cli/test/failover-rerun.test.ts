@@ -1,3 +1,6 @@
+// Tests the shortcuts that speed up failover tests: the cache shared by temporary clusters, early image
+// loading, and a shorter wait for history-0.
+
 import { execFileSync } from 'node:child_process';
 import { chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import type { IncidentState } from '@kubelab/history/incidents';
@@ -13,7 +16,7 @@ import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-c
 import { hostWith } from './failover-applications.js';
 import { inSession } from './failover-session.js';
 
-t.test('a new cluster inherits successful self-tests, and also starts without a cache', async (t) => {
+t.test('a new cluster reuses cached successful self-tests, and an unusable cache only causes a warning', async (t) => {
   const plain = hostWith(t, { 'supervisor/assets/a': '', 'services/kubelet/assets/a': '', file: '' });
   const parent = plain.resolvePath('.');
   const host = { ...plain, root: parent };
@@ -53,7 +56,7 @@ t.test("root creates no cache in another user's directory when sudo keeps the en
   t.equal(directoryFor(user, '/missing/cache'), '/missing/cache/kubelab/images');
 });
 
-t.test('archives are loaded before the cluster exists', async (t) => {
+t.test('image archives are loaded before the cluster exists', async (t) => {
   const manifest = JSON.stringify([{ Config: 'config.json', Layers: [] }]);
   const host = hostWith(t, { 'manifest.json': manifest, 'config.json': '{}' });
   execFileSync('tar', ['cf', 'saved.tar', 'manifest.json', 'config.json'], { cwd: host.resolvePath('.') });

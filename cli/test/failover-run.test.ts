@@ -1,3 +1,6 @@
+// Runs failover test cases against a fake cluster. `shop()` has the workload under test (pod web-0) and an
+// unrelated workload with the same labels (pod mailer-0).
+
 import type { KubeObject, Pod } from '@kubelab/api';
 import t from 'tap';
 import { findService } from '../src/features/failover/client/evidence.js';
@@ -7,14 +10,14 @@ import { inSession, labels, object, pod, runCase, shop } from './failover-sessio
 
 const steps = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
 
-t.test('the victim is a pod that the workload owns', (t) =>
+t.test('a fault targets a pod that the workload owns, not one that only matches its selector', (t) =>
   inSession({ objects: shop() }, async (session) => {
     const [first] = session.test.cases.filter((testCase) => testCase.name !== 'steps');
     t.equal(first && (await new Targets(session, first).next())?.metadata.name, 'web-0');
   }),
 );
 
-t.test('a blocked eviction delays no other, and the node is uncordoned last', async (t) => {
+t.test('a blocked eviction does not delay other evictions, and the node is uncordoned last', async (t) => {
   const { writes, failures } = await runCase({ objects: shop() });
   const drain = writes.flatMap((write) => /[\w-]+(?=\/eviction)|(?<="unschedulable":)\w+/.exec(write) ?? []);
   t.strictSame([...drain.slice(0, 3), drain.at(-1)], ['true', 'mailer-0', 'web-0', 'null']);
@@ -31,12 +34,12 @@ t.test('steps must hit the application, with or without a client', async (t) => 
     t.match(await failures({ hits: 0 }), /hit nothing/);
   }
   const record = { targets: ['default/mailer-0'], nodes: ['node-1'] };
-  t.strictSame((await runCase({ objects: shop(), file: steps, record })).failures, [], 'a shared node');
+  t.strictSame((await runCase({ objects: shop(), file: steps, record })).failures, [], 'a fault on a node that also runs the application is valid');
   const deletion = await runCase({ objects: shop(), file: 'steps: [{ delete: pod/mailer-0 }]' });
   t.match(deletion.failures.join(), /no pod of the application/);
 });
 
-t.test('the workload must recover without a client, too', async (t) => {
+t.test('a test without a client still fails if the workload does not recover', async (t) => {
   t.match((await runCase({ objects: shop(0), file: steps })).failures.join(), /not ready.*0 of 1 pods/);
 });
 
@@ -53,7 +56,7 @@ t.test('continuing errors yield no recovery time, whichever operation is last', 
   }
 });
 
-t.test('a headless Service is the default only if there is no other', async (t) => {
+t.test('a headless Service is chosen as the client\'s Service only if no other Service matches', async (t) => {
   const chosen = async (...clusterIps: string[]) => {
     const objects = clusterIps.map((clusterIP, index) =>
       object(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),
@@ -66,7 +69,7 @@ t.test('a headless Service is the default only if there is no other', async (t) 
   t.equal(await chosen('10.0.0.1', '10.0.0.2'), undefined);
 });
 
-t.test('only a Job that was seen to complete has succeeded', async (t) => {
+t.test('a setup Job counts as successful only if its completion was observed', async (t) => {
   const outcome = (...objects: KubeObject[]) =>
     inSession({ objects: [object('Job/slow'), ...objects] }, async (session, writes) => {
       const jobs = new SetupJobs(session);

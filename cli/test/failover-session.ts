@@ -1,4 +1,5 @@
-// Runs the parts of a failover test in virtual time, against a list of objects in place of a cluster.
+// A fixture that runs failover test code in virtual time, against a fake API and a fake chaos-0. A "tick" is
+// 100 ms.
 import { type KubeObject, podKind, statusErrors } from '@kubelab/api';
 import { chaosMethods, liveMethods, parseFault } from '@kubelab/chaos';
 import { Client } from '@kubelab/client';
@@ -41,7 +42,10 @@ export function object(id: string, fields: object = {}, owner?: string): KubeObj
 export const pod = (name: string, owner: string): KubeObject =>
   object(`Pod/${name}`, { spec: { nodeName: 'node-1' }, status: ready }, `ReplicaSet/${owner}-abc`);
 
-/** Both Deployments select all pods. */
+/**
+ * A node with two workloads, `web` and `mailer`. Their pods have the same labels, so web's selector also
+ * matches mailer's pod.
+ */
 export const shop = (readyReplicas = 1): KubeObject[] => [
   object('Node/node-1', { status: ready }),
   object('Deployment/web', {
@@ -56,10 +60,11 @@ export const shop = (readyReplicas = 1): KubeObject[] => [
 
 interface Setup {
   readonly objects: readonly KubeObject[];
+  /** The YAML text of the test file. */
   readonly file?: string;
-  /** The report of chaos-0 on the fault of the only step. */
+  /** Overrides fields of the fault record that the fake chaos-0 returns for the scenario's single step. */
   readonly record?: object;
-  /** The client's line for each 100 ms. */
+  /** Returns the test client's log line for a tick, such as `ok` or `fail`. */
   readonly lineAt?: (tick: number) => string;
   /** Replaces `objects` as time passes. */
   readonly objectsAt?: (tick: number) => readonly KubeObject[];
@@ -120,7 +125,10 @@ async function startEngine(server: WireContext, client: WireContext, setup: Setu
   return dialWire(client, { addresses: [address], tls, to: 'chaos-0' });
 }
 
-/** `writes` lists the requests that change something. Every eviction is refused, as by a budget. */
+/**
+ * Runs `work` with a fake session. `writes` collects all API requests other than GET. Every eviction is
+ * refused, as if by a PodDisruptionBudget.
+ */
 export async function inSession<T>(
   setup: Setup,
   work: (session: Session, writes: string[]) => Promise<T>,

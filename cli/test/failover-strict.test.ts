@@ -1,4 +1,5 @@
-// Runs strict test cases in virtual time, against models of applications.
+// Runs strict failover test cases in virtual time, against simple models of how an application reacts to a
+// fault.
 import t from 'tap';
 import { cellsOf } from '../src/features/failover/report/summary.js';
 import { type Injection, inSession, labels, object, ready, runCase } from './failover-session.js';
@@ -13,7 +14,7 @@ interface FaultState {
 
 interface ApplicationModel {
   readonly kind?: 'DaemonSet' | 'StatefulSet';
-  /** Every second operation fails while this holds. */
+  /** Every second operation fails while this function returns true. */
   readonly fails?: (moment: FaultState) => boolean;
   readonly restartsAgain?: (moment: FaultState) => boolean;
   readonly container?: object;
@@ -91,6 +92,7 @@ const forSeconds =
   ({ age }: FaultState) =>
     age < seconds;
 
+/** `outcome` is the expected verdict, followed by the names of the violated rules. */
 const verdicts: readonly [name: string, fault: string, model: ApplicationModel, outcome: string][] = [
   ['half of the requests fail until the healing', 'freeze', { fails: whileActive }, 'FAILED recovers'],
   [
@@ -177,7 +179,7 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
 for (const [name, fault, model, outcome] of verdicts)
   t.test(`${fault}: ${name}`, async (t) => t.equal((await runStrictCase(fault, model)).outcome, outcome));
 
-t.test('errors before Kubernetes notices a dead node are reported, and pass', async (t) => {
+t.test('errors before Kubernetes notices a dead node are reported, but do not fail the test', async (t) => {
   const { outcome, notes, heldSeconds } = await runStrictCase('power-off', { fails: forSeconds(50) });
   t.strictSame([outcome, heldSeconds], ['passed', [60]]);
   t.match(notes.join(), /250 operations failed in the 50.* before Kubernetes marked node-0 NotReady/);
@@ -207,7 +209,7 @@ t.test(
   },
 );
 
-t.test('several workloads have a case each for pod faults, and share the others', async (t) => {
+t.test('with several workloads, pod faults get one case per workload, and node faults one shared case', async (t) => {
   const file =
     'workload: [deploy/web, sts/data/db]\nclient: { image: app }\nsuite: { faults: [crash, drain] }';
   const ids = await inSession({ objects: [], file }, async ({ test }) => test.cases.map(({ id }) => id));

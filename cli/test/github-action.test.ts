@@ -1,3 +1,5 @@
+// Tests the shell script in kubelab's GitHub Action (action.yml).
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +13,10 @@ interface Action {
 
 const action: Action = parse(readFileSync(new URL('../../../action.yml', import.meta.url), 'utf8'));
 
-/** Runs the last step as a runner does. `kubelab` prints its arguments, and then runs `body`. */
+/**
+ * Runs the action's last step as a GitHub runner would. A stub `kubelab` prints its arguments, and then runs
+ * `body`. In the result, `page` is the job summary.
+ */
 function runStep(t: Test, inputs: Readonly<Record<string, string>>, body: string) {
   const cwd = t.testdir({ page: '', 'kubelab-report': { 'summary.md': 'an earlier run' } });
   const step = action.runs.steps.at(-1);

@@ -1,3 +1,6 @@
+// Tests the table that shows history-0's disk usage and dropped records. A gap's `lane` is the type of record
+// that was dropped.
+
 import type { HistoryStatus } from '@kubelab/history/status';
 import t from 'tap';
 import { statusLines } from '../src/actions/history/history-status.js';
@@ -14,7 +17,7 @@ const healthy: HistoryStatus = {
   unreached: [],
 };
 
-t.test('each part has its size, its limit and its oldest record', async (t) => {
+t.test('the table shows the size, limit and oldest record of each kind of stored data', async (t) => {
   t.strictSame(statusLines(terminal, healthy), [
     'PART   SIZE      LIMIT     OLDEST RECORD',
     'logs   1.5 MiB   512 MiB   2026-01-01T12:00:00Z',
@@ -25,7 +28,7 @@ t.test('each part has its size, its limit and its oldest record', async (t) => {
   ]);
 });
 
-t.test('dropped records are added up, and lost components and a full disk are named', async (t) => {
+t.test('dropped records are summed per source, and unreachable components and a full disk are reported', async (t) => {
   const gaps = [
     { source: 'default/flood/main', lane: 'logs', count: 700, timeMs: noon },
     { source: 'node-1', lane: 'spans', count: 3, timeMs: noon + 1_000 },

@@ -1,3 +1,5 @@
+// Tests `kubelab images` and `kubelab image load`, `pull` and `rm` through the built executable.
+
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -130,7 +132,7 @@ t.test('pull with the credentials of docker login', async (t) => {
   });
 });
 
-t.test('the images of a cluster in containers are managed by a kubelet', async (t) => {
+t.test('in a Compose cluster, the image commands go through a kubelet', async (t) => {
   const world = createRealWorld({ host: 'test' });
   const [state, out] = [join(directory, 'state'), join(directory, 'out')];
   mkdirSync(out);

@@ -20,6 +20,7 @@ t.test('each change of an incident is reported once', async (t) => {
   t.strictSame(linesAfter({ remedies: ['Down for 900 ms: start it.'] }), [
     'Incident 1: Down for 900 ms: start it.',
   ]);
+  // A remedy that differs only in its duration is not printed again.
   t.strictSame(linesAfter({ remedies: ['Down for 1.9 s: start it.'] }), []);
   t.match(linesAfter({ state: 'resolved' }), [/has recovered/, /kubelab incidents 1/]);
   t.strictSame(linesAfter({ state: 'resolved' }), []);

@@ -23,6 +23,7 @@ const startMs = Date.UTC(2026, 2, 1, 14, 5, 9);
 const victim = 'component/etcd-raft-2';
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 
+/** One step of an incident. `cause` is the number of the step that caused it, counting from 1. */
 type StepRow = readonly [
   atMs: number,
   instance: string,
@@ -58,6 +59,7 @@ function incidentOf(lines: readonly StepRow[], fields: Partial<Incident> = {}): 
   return { ...defaults, ...times, state: 'resolved', stepCount: steps.length, steps, ...fields };
 }
 
+/** The etcd leader is killed, another member is elected, and the killed member becomes ready again. */
 const kill: readonly StepRow[] = [
   [0, 'supervisor', 'command.given', 'command/kill', 'kills etcd-raft-2'],
   [10, 'etcd-raft-2', 'component.ended', victim, 'ends', 1],
@@ -106,7 +108,7 @@ t.test('an incident report shows times, actors, causes, waits and inferences', a
   );
 });
 
-t.test('--follow shows each step once, also a late one, and survives a restart of history-0', async (t) => {
+t.test('--follow shows each step once, even if it arrives late, and survives a restart of history-0', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const ongoing = { state: 'ongoing', recoveredMs: undefined } as const;
@@ -160,7 +162,7 @@ t.test(
   },
 );
 
-t.test('without history-0, the report of `kubelab kill` has upper bounds', async (t) => {
+t.test('without history-0, the report of `kubelab kill` gives upper bounds for the times', async (t) => {
   const status = (name: string, role: string, pid: number) =>
     ({ name, role, pid, kind: 'scheduler', ready: true }) as ComponentStatus;
   const killed = status('scheduler-0', 'active', 1);

@@ -1,3 +1,6 @@
+// Tests the network setup for external nodes that join a kubelab cluster: `--advertise-address`, and the
+// routing commands that the new node runs.
+
 import { spawnSync } from 'node:child_process';
 import type { Node } from '@kubelab/api';
 import { type ClusterOptions, components } from '@kubelab/supervisor/cluster';
@@ -56,7 +59,7 @@ t.test('only the API and DNS are served at the advertised address', async (t) =>
   t.ok(flagsWithAddress.includes('endpoint-0 --forward'));
 });
 
-t.test('a new node gets routes to the pods of all others', async (t) => {
+t.test('a new node gets routes to the pods of all other nodes', async (t) => {
   const nodes = [
     node('10.64.1.0/24', '10.64.1.1', 'v1.33.0+kubelab'),
     node('10.64.128.0/24', '192.0.2.8', 'v1.34.3'),
@@ -81,7 +84,7 @@ const inNamespace = (script: string) =>
   spawnSync('unshare', ['--net', 'bash', '-ec', script], { encoding: 'utf8' });
 const canFilter = inNamespace('iptables -S; nft list tables').status === 0;
 
-t.test('no packet for pods or Services leaves a new node, with or without kube-proxy', async (t) => {
+t.test('a new node never sends packets for pod or Service IPs to its default route', async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
   const send =
     'for to in 10.96.0.10 10.97.0.5 10.244.2.7; do echo >/dev/udp/$to/9 || :; done; nft list table ip test';
@@ -98,7 +101,7 @@ t.test('no packet for pods or Services leaves a new node, with or without kube-p
   });
 });
 
-t.test('no packet of a new node leaves through a Compose machine that is still starting', async (t) => {
+t.test('a Compose node that is still starting does not forward a new node\'s pod traffic out of the cluster', async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
   const { router, first: joined, second: machine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
@@ -112,7 +115,7 @@ t.test('no packet of a new node leaves through a Compose machine that is still s
   joined.run(
     'ip addr add 10.244.128.5 dev lo; ip route replace 10.244.2.0/24 via 192.0.2.2 src 10.244.128.5',
   );
-  t.equal(leaving('10.244.2.8'), 0, 'nor does an ICMP error for its pod');
+  t.equal(leaving('10.244.2.8'), 0, 'no ICMP error addressed to the new node\'s pod leaves the cluster');
   machine.run(`'${closeScript}'; ip route add 10.244.2.9 via 192.0.2.254`);
   t.equal(leaving('10.244.2.9'), 1, 'a machine that has started forwards the packets');
 });

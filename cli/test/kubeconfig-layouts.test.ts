@@ -1,3 +1,6 @@
+// Tests that adding and removing kubelab's context preserves the formatting and comments of a user's
+// kubeconfig.
+
 import assert from 'node:assert';
 import fc from 'fast-check';
 import t from 'tap';
@@ -10,7 +13,10 @@ const withoutContext = (text: string) =>
   removeContext(text, { name, authority: undefined, previous: 'prod' }) ?? '';
 const commentsOf = (text: string) => text.match(/# note.*/g);
 
-/** Compares with another parser's reading of the text, and returns the text after adding and removing. */
+/**
+ * Adds the context and removes it again, checking each result with an independent YAML parser. Returns the
+ * final text.
+ */
 function roundTrip(text: string, assertSame: (found: unknown, wanted: unknown) => void): string {
   const read = (yaml: string) => parse(yaml, { merge: true }) ?? {};
   const before = read(text);
@@ -70,7 +76,7 @@ t.test('lists may be missing, null, aliases or in brackets with comments', async
     roundTrip(text, (found, wanted) => t.strictSame(found, wanted, JSON.stringify(text)));
 });
 
-t.test('the entry is removed wherever kubectl has sorted it', async (t) => {
+t.test('the entry is removed from any position in a list', async (t) => {
   t.equal(
     withoutContext('users:\n- name: kubelab\n  user: {}\n# note\n- name: z\n'),
     'users:\n# note\n- name: z\n',
@@ -79,7 +85,7 @@ t.test('the entry is removed wherever kubectl has sorted it', async (t) => {
   t.equal(withoutContext('users: [{name: a},{name: kubelab},{name: z}]'), 'users: [{name: a},{name: z}]');
 });
 
-t.test('a change that would reach other fields through an alias is refused', async (t) => {
+t.test('a change that would also affect other fields through a YAML alias is refused', async (t) => {
   t.throws(() => addContext('users: &all\n- name: a\nx: *all\n', entry), /users cannot be changed/);
   t.throws(
     () => withoutContext('users:\n- &own {name: kubelab}\n- name: a\nx: *own\n'),
@@ -87,7 +93,7 @@ t.test('a change that would reach other fields through an alias is refused', asy
   );
 });
 
-t.test('values and comments stay in random layouts', async (t) => {
+t.test('values and comments are preserved in randomly formatted YAML', async (t) => {
   const text = fc.string({ unit: fc.constantFrom(...'a \n:#-,[]{}\'"&é😀') }).map((middle) => `a${middle}a`);
   const list = fc.array(fc.record({ name: text, more: fc.array(text, { maxLength: 2 }) }), { maxLength: 3 });
   const config = fc.record({ clusters: list, x: text, users: list, contexts: list }, { requiredKeys: [] });

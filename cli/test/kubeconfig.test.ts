@@ -56,7 +56,7 @@ t.test('the context is added, selected and removed again', async (t) => {
   t.equal(currentContext(without ?? ''), undefined, 'a context that no longer exists is not selected');
 });
 
-t.test('an empty file becomes a kubeconfig; its lists may be empty or JSON', async (t) => {
+t.test('a context can be added to an empty file, to empty lists and to JSON, but not to invalid YAML', async (t) => {
   t.match(parseYaml(addContext('', entry)), {
     'current-context': 'kubelab',
     clusters: [{ name: 'kubelab' }],
@@ -69,7 +69,7 @@ t.test('an empty file becomes a kubeconfig; its lists may be empty or JSON', asy
   t.throws(() => addContext('- a', entry), /not a kubeconfig/);
 });
 
-t.test('the kubeconfig is changed under the lock of kubectl, and keeps its mode and links', async (t) => {
+t.test('the kubeconfig is changed under kubectl\'s lock file, and keeps its mode and symlink', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubeconfig-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const world = createRealWorld({ host: 'test' });
@@ -126,6 +126,7 @@ t.test(
         unmerge: () => unmergeKubeconfig(host, dataDirectory),
       };
     };
+    // Returns the current context, followed by the names of all kubelab contexts.
     const contexts = () => {
       const text = readFileSync(path, 'utf8');
       return [

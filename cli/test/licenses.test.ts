@@ -8,7 +8,7 @@ const file = 'THIRD_PARTY_LICENSES.txt';
 /** Licences that only require their text to be included. */
 const permissive = ['0BSD', 'Apache-2.0', 'BSD-2-Clause', 'BSD-3-Clause', 'ISC', 'MIT', 'OFL-1.1'];
 
-t.test('the programs include the licences of all their packages', async (t) => {
+t.test('the bundled programs include the licences of all their npm dependencies', async (t) => {
   const text = read(`dist/${file}`);
   const maps = readdirSync(repoPath('dist'), { encoding: 'utf8', recursive: true }).filter((name) =>
     /\.[cm]js\.map$/.test(name),
@@ -40,13 +40,13 @@ t.test('the dashboard includes the licences of its packages and its font', async
   t.match(read('services/dashboard/dist/site/index.html'), `href="./${file}"`);
 });
 
-t.test("the tab's worker includes the licences of its packages", async (t) => {
+t.test("the web worker of the in-browser cluster includes the licences of its packages", async (t) => {
   const licenses = [...read(`tab/dist/worker/${file}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm)];
   t.ok(licenses.length > 5);
   for (const [title, license = ''] of licenses) t.ok(permissive.includes(license), title);
 });
 
-t.test('all packages have the licence of the project', async (t) => {
+t.test('the project is licensed under Apache-2.0', async (t) => {
   t.match(read('LICENSE'), /Apache License\s+Version 2\.0/);
   t.equal(JSON.parse(read('package.json')).license, 'Apache-2.0');
 });

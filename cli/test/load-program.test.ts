@@ -1,3 +1,5 @@
+// Tests load-program.cjs, which loads kubelab's bundled programs and stores V8's code cache next to them.
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
 const source = fileURLToPath(new URL('../../../scripts/build/load-program.cjs', import.meta.url));
-/** Prints a frame of its stack. */
+/** A sample program that prints its top stack frame. */
 const program = `exports.name = 'program';
 function used() { return new Error('here').stack.split('\\n')[1].trim(); }
 console.log(used(), require('node:path').basename(__filename));
@@ -19,7 +21,8 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   const cache = `${main}.cache`;
   writeFileSync(main, program);
   const quick = readFileSync(source, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 10');
-  // The second line shows whether V8 accepts the cached code.
+  // Patch the loader to print `cachedDataRejected`: `undefined` without a cache, `false` if V8 used the
+  // cache, and `true` if V8 rejected it.
   const reporting = quick.replace(
     '  return script;',
     '  console.log(script.cachedDataRejected);\n  return script;',
@@ -78,7 +81,7 @@ t.test('files of other packages are loaded as usual', async (t) => {
   t.strictSame(readdirSync(folder).sort(), ['dist', 'other.cjs']);
 });
 
-t.test('errors have a stack when the tables of source lines are gone', async (t) => {
+t.test('errors still have a stack trace if the source line tables are missing', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'dist'));

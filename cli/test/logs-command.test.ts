@@ -55,7 +55,7 @@ t.test('times are ages, times of day in UTC, or full timestamps', async (t) => {
   t.throws(() => filterFor({ since: '1m', until: '5m' }), /is before/);
 });
 
-/** The command with a history-0 that puts at most three lines into a response. */
+/** Sets up `kubelab logs` with a fake history-0 that returns at most three lines per response. */
 function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
@@ -97,6 +97,8 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
     await start(filter, options);
     return printed.splice(0);
   };
+  // Records lost lines just before the line with index `at`. The same number is used as the count of lost
+  // lines.
   const gap = (at: number) =>
     history.gaps.push({ source: 'node-1', lane: 'logs', count: at, timeMs: startMs + at });
   return { simulation, world, history, printed, add, gap, start, run };
@@ -114,7 +116,7 @@ t.test('several pages of lines are printed in order, with each gap in its place'
   t.strictSame(await run({}, { tail: 0 }), []);
 });
 
-t.test('--follow prints every line and gap once, also after history-0 was down', async (t) => {
+t.test('--follow prints every line and gap once, even after history-0 was down', async (t) => {
   const { simulation, world, history, printed, add, gap, start } = setUpCommand([...'ab']);
   const work = async () => {
     const finished = t.rejects(start({}, { follow: true, tail: 1 }), /refused/);

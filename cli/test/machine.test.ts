@@ -1,3 +1,6 @@
+// Tests how kubelab finds a working OCI runtime and placement (host network, isolated network or user
+// namespace), and the advice of `kubelab doctor`.
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { type Placement, placementOf } from '@kubelab/supervisor/cluster';
 import { createRealWorld } from '@kubelab/world';
@@ -13,10 +16,11 @@ interface Faults {
   readonly network?: string;
   /** The placements for which the privileges are missing. */
   readonly rights?: Partial<Record<Placement, string>>;
+  /** The error message of each runtime that fails. */
   readonly runtimes?: Readonly<Record<string, string>>;
 }
 
-/** Returns the result of the search on a machine with these faults, and the attempts that it made. */
+/** Returns the result of the search on a machine with these problems, and the attempts that it made. */
 async function search({ network, rights = {}, runtimes = {} }: Faults, fixed?: Placement) {
   const attempts: string[] = [];
   const listOf = async (line: string | undefined) => (line === undefined ? [] : [line]);
@@ -44,7 +48,7 @@ t.test('the first runtime that starts a container is chosen', async (t) => {
     'a test container to start, but crun and runc failed (no space); built-in failed (exit code 1); try this',
   ];
   t.hasStrict(await search({ runtimes }, 'user-namespace'), { missing });
-  t.strictSame(propertiesOf(await search({ runtimes })).missing, missing, 'root gets each failure once');
+  t.strictSame(propertiesOf(await search({ runtimes })).missing, missing, 'a failure is reported once, although root tries two placements');
 });
 
 t.test('root gets containers wherever an ordinary user would', async (t) => {

@@ -18,7 +18,7 @@ t.test('a named cluster has its folder next to the default one', async (t) => {
   for (const bad of ['', 'A', '../x', '-a', 'a-', 'a b']) t.notOk(isClusterName(bad), bad);
 });
 
-t.test('the commands in messages select the same cluster', async (t) => {
+t.test('commands suggested in messages get the --name or --data flag of the selected cluster', async (t) => {
   const message = "to undo: 'kubelab resume node-1'; 'kubelab --data /x down' ends it; kubelab is ready";
   const withFlag = (directory: string) => withClusterFlag(message, clusterFlag(defaultDirectory, directory));
   t.equal(withFlag(defaultDirectory), message);

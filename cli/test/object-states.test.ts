@@ -1,3 +1,5 @@
+// Tests how `kubelab trace` reconstructs an object's revisions from history-0's records and from etcd.
+
 import type { ChangeRecord } from '@kubelab/history/changes';
 import type { KeyValue } from '@kubelab/store';
 import type { SpanRecord } from '@kubelab/telemetry';
@@ -12,6 +14,10 @@ const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {
 const traceId = 'a'.repeat(32);
 const spanId = (id: number) => String(id).padStart(16, '0');
 
+/**
+ * A write that history-0 has recorded. `previous` is the revision that the write replaced, or 0 for a
+ * creation.
+ */
 function record(revision: number, previous: number, more: Partial<ChangeRecord> = {}): ChangeRecord {
   const place = { group: '', resource: 'pods', namespace: 'default', name: 'web', kind: 'Pod', uid: 'u' };
   const author = { user: 'ada', manager: 'kubectl', verb: 'patch', subresource: '', instance: 'apiserver-0' };
@@ -20,7 +26,9 @@ function record(revision: number, previous: number, more: Partial<ChangeRecord> 
   return { ...place, ...author, revision, previous, type, timeMs, object: { step: revision }, ...more };
 }
 
-/** `retained` has the revision and the version of each state in the store; null if the object is gone. */
+/**
+ * `retained` lists the [revision, version] pairs that etcd still has. It is null if the object was deleted.
+ */
 async function read(records: ChangeRecord[], retained?: readonly (readonly [number, number])[] | null) {
   const kvs = (retained ?? []).map(([modRevision, version]): KeyValue => {
     const value = Buffer.from(JSON.stringify({ step: modRevision }));
@@ -37,7 +45,7 @@ async function read(records: ChangeRecord[], retained?: readonly (readonly [numb
 const linesOf = ({ states }: Awaited<ReturnType<typeof read>>, spans: SpanRecord[] = []) =>
   historyLines(terminal, historyOf(states, spans, false), 0).map((line) => line.trim().replace(/ +/g, ' '));
 
-t.test('without the store: a deleted and recreated object, and a write that nobody reported', async (t) => {
+t.test('without etcd, the history shows deletion and recreation, and marks unreported writes as missing', async (t) => {
   const records = [record(1, 0), record(3, 2), record(4, 3, { type: 'deleted' }), record(5, 0)];
   t.strictSame(
     linesOf(await read(records)).filter((line) => line !== 'by ada'),
@@ -52,7 +60,7 @@ t.test('without the store: a deleted and recreated object, and a write that nobo
   t.match((await read([record(1, 0)], null)).after, 'no apiserver has reported its deletion');
 });
 
-t.test('the store supplies the writes that the history lacks, without a time or an author', async (t) => {
+t.test('etcd supplies the writes that history-0 lacks, without a time or an author', async (t) => {
   const retained = [2, 3, 4, 5, 6].map((revision) => [revision, revision] as const);
   const found = await read([record(3, 2), record(5, 4)], retained);
   t.strictSame(linesOf(found), [

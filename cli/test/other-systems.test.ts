@@ -6,7 +6,7 @@ import t from 'tap';
 const url = (path: string) => new URL(path, import.meta.url).href;
 const main = fileURLToPath(url('../../../dist/kubelab.mjs'));
 
-/** Runs Node.js as if on this system. */
+/** Runs Node.js with the simulated limitations of macOS or Windows. */
 function runOn(system: 'darwin' | 'win32', ...args: readonly string[]) {
   const env = { ...process.env, SIMULATED_SYSTEM: system };
   return spawnSync(process.execPath, ['--import', url('./simulated-system.js'), ...args], {

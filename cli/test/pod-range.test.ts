@@ -13,7 +13,10 @@ const cluster: ClusterOptions = {
   runtime: 'namespace',
 };
 
-/** A machine whose interfaces have the first addresses of pod ranges. */
+/**
+ * A World in which `ip addr` lists these interfaces, each with an address in the cluster's pod CIDR.
+ * kubelab's bridges are named `kl-...`.
+ */
 function machineWith(devices: readonly string[]): World {
   const lines = devices.map(
     (name, at) => `${at + 7}: ${name}    inet 10.64.${at + 1}.1/32 scope global ${name}`,
@@ -29,7 +32,7 @@ function machineWith(devices: readonly string[]): World {
   return { ...real, processes: { ...real.processes, run } };
 }
 
-t.test('a cluster does not start with the pod addresses of another one', async (t) => {
+t.test('a cluster does not start if another kubelab cluster already uses its pod CIDR', async (t) => {
   const bridge = nodeNames('/data/node-2').bridge;
   await requireUnusedPodRange(machineWith([]), cluster);
   await requireUnusedPodRange(machineWith([bridge, 'cni0']), cluster);

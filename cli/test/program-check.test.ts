@@ -1,3 +1,5 @@
+// Tests the validation of `kubelab add scheduler --program FILE`.
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

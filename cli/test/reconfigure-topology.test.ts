@@ -1,3 +1,6 @@
+// Tests how `kubelab add`, `kubelab remove` and `up --config` change a cluster's topology. A cluster's `own`
+// field holds the settings of individual instances.
+
 import { type ClusterOptions, components, readCluster, writeCluster } from '@kubelab/supervisor/cluster';
 import { scalableKinds } from '@kubelab/supervisor/kinds';
 import { beginChange, finish, namesIn, withNumbers, withoutKinds } from '@kubelab/supervisor/reconfigure';
@@ -37,7 +40,7 @@ t.test('a new instance gets the lowest free number, and a removed one loses its 
 });
 
 t.test(
-  'clients only know members that have joined, and no member bootstraps a store afterwards',
+  'apiservers use a new etcd member only after it joins, and existing members do not bootstrap again',
   async (t) => {
     const { cluster } = beginChange(baseCluster, addition('member'));
     t.notMatch(flagOf(cluster, 'apiserver-0', '--etcd-servers'), ':6467');
@@ -89,7 +92,7 @@ t.test('invalid additions are refused', async (t) => {
   t.throws(() => beginChange(baseCluster, addition('dns')), /started with '--without dns'/);
 });
 
-t.test('operators such as chaos-0 may not change the topology', async (t) => {
+t.test('system:masters may change the topology, but the kubelab:operators group (chaos-0) may not', async (t) => {
   type Reconfiguration = Parameters<typeof reconfigureMethods>[0];
   const reconfiguration: Partial<Reconfiguration> = { accept: async () => ['node-3'] };
   const { 'supervisor.reshape': reshape } = reconfigureMethods(reconfiguration as Reconfiguration);
@@ -132,7 +135,7 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
 
 const configOf = (text: string) => parseClusterConfig(text, '/home');
 
-t.test('a file describes a new cluster', async (t) => {
+t.test('a --config file sets the topology and options of a new cluster', async (t) => {
   const config = configOf(`
 members: 5
 schedulers: [{}, {program: ./mine, args: [--v=2]}]
@@ -149,7 +152,7 @@ schedulerConfig: s.yaml`);
   t.strictSame(config.options, [{ name: 'schedulerConfig', text: '/home/s.yaml', line: 6 }]);
 });
 
-t.test('in a cluster that has run, the file lets members and nodes join and leave', async (t) => {
+t.test('for an existing cluster, a --config file marks etcd members and nodes as joining or leaving', async (t) => {
   const grown = withConfig(withoutKinds(baseCluster, ['dns']), configOf('members: 5\nnodes: 1'), true);
   t.strictSame(phasesOf(grown), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
   t.strictSame([grown.own?.['etcd-raft-0'], namesIn(grown, 'dns').length], [{ joins: true }, 2]);
@@ -158,7 +161,7 @@ t.test('in a cluster that has run, the file lets members and nodes join and leav
   t.strictSame(phasesOf(shrunk), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);
 });
 
-t.test('errors in the file are reported with their line', async (t) => {
+t.test('errors in a --config file are reported with their line', async (t) => {
   const mistakes: [string, RegExp][] = [
     ['# nothing\n---\n', /the file is empty/],
     ['kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4', /^line 2: apiVersion must be kubelab.dev\/v1/],

@@ -1,3 +1,6 @@
+// Tests the recording files of `kubelab trace`, and `trace replay`. An entry's `t` is its offset in
+// milliseconds.
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -82,7 +85,7 @@ t.test('flushed output survives when the writer is killed', async (t) => {
   t.ok(read.length >= entries.length - 2, `${read.length} of ${entries.length}`);
 });
 
-t.test('for an invalid recording, the error has the line', async (t) => {
+t.test('for an invalid recording, the error includes the line number', async (t) => {
   const path = join(directory, 'wrong.ndjson');
   writeFileSync(path, `${readFileSync(await write('right.ndjson'), 'utf8')}{"t":1}\n`);
   await t.rejects(readRecordingFile(disk, path), {

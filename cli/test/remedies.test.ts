@@ -1,3 +1,5 @@
+// Tests the repair advice and the health summary that `kubelab status` prints for failed components.
+
 import { type ComponentStatus, dockerAdvice, unfinishedChange } from '@kubelab/supervisor/control';
 import { instanceNamed } from '@kubelab/topology';
 import t from 'tap';
@@ -11,6 +13,10 @@ const names = [...members, 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
 const recreate = 'docker compose up -d --no-deps --force-recreate';
 const lost = { state: 'starting', role: 'lost' } as const;
 
+/**
+ * Returns the statuses of all components. Those named in `changes` default to stopped, and the rest are
+ * healthy.
+ */
 function statuses(changes: Changes): ComponentStatus[] {
   return names.map((name) => ({
     name,
@@ -36,7 +42,7 @@ const commands = (changes: Changes): string[][] =>
 const failed = (how: Parameters<typeof dockerAdvice>[1], ...chosen: string[]): Changes =>
   Object.fromEntries(chosen.map((name) => [name, { needsDocker: dockerAdvice(name, how, names) }]));
 
-t.test('killed containers share one line', async (t) => {
+t.test('the advice for several killed containers is merged into one line', async (t) => {
   t.strictSame(remedies({}), []);
   t.strictSame(commands(failed('gone', 'etcd-raft-0', 'node-1', 'kube-proxy-1')), [
     ['docker compose start etcd-raft-0 machine-1', `${recreate} etcd-raft-0 machine-1 node-1 kube-proxy-1`],
@@ -46,7 +52,7 @@ t.test('killed containers share one line', async (t) => {
   ]);
 });
 
-t.test('after a machine was recreated, one command repairs all containers that are down', async (t) => {
+t.test('after a node\'s machine container was recreated, one command repairs all containers that are down', async (t) => {
   const detached = failed('ended', 'node-1', 'kube-proxy-1');
   t.strictSame(commands(detached), [[`${recreate} node-1 kube-proxy-1`]]);
   t.strictSame(commands({ ...detached, ...failed('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
@@ -54,7 +60,7 @@ t.test('after a machine was recreated, one command repairs all containers that a
   ]);
 });
 
-t.test('paused containers and unfinished changes are not merged', async (t) => {
+t.test('paused containers and unfinished changes get separate lines of advice', async (t) => {
   const changes = { ...failed('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChange } };
   t.strictSame(remedies(changes), [dockerAdvice('node-1', 'frozen', names), unfinishedChange]);
 });
@@ -81,7 +87,7 @@ t.test('the error of a member process is shown only while it restarts', async (t
 });
 
 t.test(
-  'a member without data does not count for the quorum, and only Docker starts a container',
+  'a member without data does not count for the quorum; no `kubelab start` hint for a container',
   async (t) => {
     const components = statuses({ 'etcd-raft-1': lost, ...failed('gone', 'etcd-raft-2') });
     t.strictSame(healthOf({ ready: false, components }, false), {
@@ -91,7 +97,7 @@ t.test(
   },
 );
 
-t.test('a busy component neither hides nor proves a lost quorum', async (t) => {
+t.test('a busy node does not mask a lost quorum, and a busy etcd member is not counted as absent', async (t) => {
   const busy = { state: 'unresponsive', mayBeBusy: true } as const;
   const health = (changes: Changes) => healthOf({ ready: false, components: statuses(changes) }, false);
   t.equal(health({ 'etcd-raft-0': {}, 'etcd-raft-1': {}, 'node-1': busy }).health, 'noMajority');

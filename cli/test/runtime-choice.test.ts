@@ -1,10 +1,12 @@
 import t from 'tap';
 import { chooseRuntime, resolveRuntime } from '../src/features/settings/runtime-choice.js';
 
-t.test('flags and the cluster determine the runtime, or leave it to the machine', async (t) => {
+t.test('the runtime comes from the flags or the existing cluster, and conflicting choices are rejected', async (t) => {
   const remote = { runtime: 'namespace', containerRuntimeEndpoint: 'unix:///run/a.sock' } as const;
   const moved = { ...remote, containerRuntimeEndpoint: 'unix:///run/b.sock' };
   const { containerRuntimeEndpoint } = remote;
+  // Each row has the flags, the existing cluster's options (undefined for a new cluster), and the expected
+  // result or error.
   const rows = [
     [{}, undefined, { runtime: undefined }],
     [{ runtime: 'namespace' }, undefined, { runtime: 'namespace' }],
@@ -31,7 +33,7 @@ t.test('flags and the cluster determine the runtime, or leave it to the machine'
   }
 });
 
-t.test('new clusters have containers where the machine allows them', async (t) => {
+t.test('a new cluster runs pods as containers if the machine supports that, and otherwise as processes', async (t) => {
   const unavailable: string[] = [];
   const found = { placement: 'namespaces', ociRuntime: 'runc' } as const;
   const choose = (

@@ -22,6 +22,10 @@ const ingress = (name: string, ip: string): Ingress => ({
   status: { loadBalancer: { ingress: [{ ip }] } },
 });
 
+/**
+ * Returns the printed URL table for sample Services and Ingresses. `range` is the first three octets of their
+ * load balancer IPs.
+ */
 function lines(inContainers: boolean, range: string): string[] {
   const web = { type: 'LoadBalancer', ports: [{ port: 443, nodePort: 30_081 }, { port: 81 }] };
   const dns = { type: 'NodePort', ports: [{ port: 53, protocol: 'UDP', nodePort: 32_000 }] };
@@ -42,7 +46,7 @@ function lines(inContainers: boolean, range: string): string[] {
   return urlLines(urls, false);
 }
 
-t.test('with processes, URLs have NodePorts and the addresses of load balancers', async (t) => {
+t.test('in a `kubelab up` cluster, URLs use NodePorts and load balancer IPs', async (t) => {
   t.strictSame(lines(false, '127.160.0'), [
     'NAME   TYPE           PORT       URL',
     'web    LoadBalancer   443/TCP    https://127.0.0.1:30081',
@@ -54,7 +58,7 @@ t.test('with processes, URLs have NodePorts and the addresses of load balancers'
   ]);
 });
 
-t.test('a database gets no URL for HTTP', async (t) => {
+t.test('a database port gets a tcp:// URL instead of an http:// URL', async (t) => {
   const ports = [
     { port: 5432 },
     { port: 80, targetPort: 6379 },
@@ -69,7 +73,7 @@ t.test('a database gets no URL for HTTP', async (t) => {
   );
 });
 
-t.test('a web interface that is named after a database gets a URL for HTTP', async (t) => {
+t.test('a web interface that is named after a database gets an HTTP URL', async (t) => {
   for (const [name, port, scheme] of [
     ['mongo-express', 80, 'http'],
     ['kafka-ui', 9000, 'http'],
@@ -84,7 +88,7 @@ t.test('a web interface that is named after a database gets a URL for HTTP', asy
   }
 });
 
-t.test('in containers, URLs have the published ports', async (t) => {
+t.test('in a Compose cluster, URLs use the ports published on the host', async (t) => {
   t.strictSame(lines(true, '10.97.0'), [
     'NAME   TYPE           PORT      URL',
     'web    LoadBalancer   443/TCP   https://127.0.0.1:50081',

@@ -1,3 +1,6 @@
+// Tests how `kubelab shake` compares a run with a fault against fault-free runs. `change(step, metadata,
+// fields)` records a write to a ConfigMap.
+
 import t from 'tap';
 import { Baseline } from '../src/features/shake/baseline.js';
 import type { ChangeType, Entry, Plan } from '../src/features/shake/contract.js';
@@ -5,7 +8,10 @@ import { builtInIgnores, parseIgnore } from '../src/features/shake/ignores.js';
 import { Recorder } from '../src/features/shake/recorder.js';
 import { change, runOf, stages } from './shake-records.js';
 
-/** `scenario` returns the entries of a run. Its argument is a digit that differs in each run. */
+/**
+ * Compares `actual` against two baseline runs of `scenario`. The `digit` argument differs in each run, and
+ * stands in for random values.
+ */
 function differences(
   scenario: (digit: number) => Entry[],
   actual = scenario(3),
@@ -42,7 +48,7 @@ t.test('generated names are distinguished by their owners', async (t) => {
   );
 });
 
-t.test('a reference to an earlier object of the same name differs', async (t) => {
+t.test('a reference to the uid of a deleted object with the same name is reported', async (t) => {
   const scenario = (digit: number, referenced = digit + 5) => [
     change(1, { ...a, uid: uid(digit) }),
     change(2, { ...a, uid: uid(digit) }, {}, 'DELETED'),
@@ -71,7 +77,7 @@ t.test('a random value must be present, equal its copies, and not change', async
   ]);
 });
 
-t.test('fields are compared without the order of lists, unless they are ignored', async (t) => {
+t.test('list order is not a difference, and ignore rules exclude only the fields that they match', async (t) => {
   const [ready, full] = [
     { type: 'Ready', status: 'True' },
     { type: 'Full', status: 'False' },
@@ -108,7 +114,7 @@ t.test('an operator may skip a state that it missed, and revisit one that a stal
   );
 });
 
-t.test('a stale list may roll a Deployment back and forth, but must leave its pods complete', async (t) => {
+t.test('a stale list may roll a Deployment back and forth, but no pod may be missing afterwards', async (t) => {
   const owner = { ...change(1, a).target, resource: 'replicasets.apps' };
   const pod = (name: string, type: ChangeType): Entry => {
     const entry = change(1, { name, generateName: 'a-' }, {}, type);

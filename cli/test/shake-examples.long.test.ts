@@ -1,3 +1,5 @@
+// Checks that `kubelab shake` finds each deliberate bug of the example operators in examples/shake.
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,8 +18,13 @@ import { stagesOf } from '../src/features/shake/stages.js';
 const directory = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
 const world = createRealWorld({ host: 'test' });
 const table = readFileSync(join(directory, 'README.md'), 'utf8');
+/**
+ * The README's table of bugs. Each match captures the operator, the bug's name, and the fault plan that
+ * exposes the bug.
+ */
 const rows = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|.*\| `(step .*)` \|$/gm)];
 const commands = { shop: [process.execPath, 'dist/shop.js'], team: ['python3', 'team.py'] };
+/** The difference that each bug must cause. */
 const symptoms: Readonly<Record<string, RegExp>> = {
   'one-check': /books-client is missing/,
   'unsaved-password': /\.data\.password differs from/,
@@ -63,7 +70,7 @@ t.strictSame(
 
 for (const [operator, command] of Object.entries(commands))
   t.test(
-    `each mistake of ${operator} shows under its plan, and the correct operator passes`,
+    `each mistake of ${operator} is exposed by its fault plan, and the correct operator passes`,
     { timeout: 450_000 },
     async (t) => {
       const { scenario } = await readScenarioFile(world.disk, join(directory, `${operator}.yaml`), {

@@ -1,7 +1,9 @@
+// Fixtures that build recorded runs for the tests of `kubelab shake`.
+
 import type { ObjectMeta } from '@kubelab/api';
 import type { ChangeType, Entry, Run, Stage } from '../src/features/shake/contract.js';
 
-/** A change of a ConfigMap. */
+/** A recorded write to a ConfigMap during the scenario step `step`. */
 export function change(
   step: number,
   metadata: ObjectMeta,

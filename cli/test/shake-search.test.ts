@@ -1,3 +1,5 @@
+// Tests the search loop of `kubelab shake` with fake runs. A "plan" is one fault to inject into a run.
+
 import t from 'tap';
 import { junitXml, reportLines } from '../src/actions/shake/report-text.js';
 import { type Entry, planKinds, type Run } from '../src/features/shake/contract.js';
@@ -6,6 +8,7 @@ import { exitCodeOf } from '../src/features/shake/report.js';
 import { type RunRequest, type SearchOptions, search } from '../src/features/shake/search.js';
 import { change, runOf, stages } from './shake-records.js';
 
+/** A sample difference, whose text needs escaping in XML. */
 const missing = { in: 'existence', object: 'b', path: '', text: 'b is <missing> & "\u0001\uffff' } as const;
 
 function entriesOf(step: number): Entry[] {
@@ -19,7 +22,10 @@ function entriesOf(step: number): Entry[] {
   ];
 }
 
-/** Each run takes a second. */
+/**
+ * Runs a search in which `result` supplies the outcome of each run with a fault. Each fake run takes one
+ * second.
+ */
 function searchWith(result: (request: RunRequest) => Partial<Run>, options: Partial<SearchOptions> = {}) {
   let nowMs = 0;
   return search(
@@ -50,7 +56,7 @@ function searchWith(result: (request: RunRequest) => Partial<Run>, options: Part
   );
 }
 
-t.test('a short budget covers each kind of plan, and the report names the rest', async (t) => {
+t.test('a short budget covers each kind of plan, and the report lists the plans that did not run', async (t) => {
   const report = await searchWith(() => ({}), { budgetMs: 10_000 });
   t.strictSame(
     report.plans.filter(({ outcome }) => outcome === 'passed').map(({ kind }) => kind),
@@ -64,7 +70,7 @@ t.test('a short budget covers each kind of plan, and the report names the rest',
   t.equal(exitCodeOf(report), 0);
 });
 
-t.test('--plan takes the name of each plan', async (t) => {
+t.test('every plan name in a report can be parsed by --plan', async (t) => {
   const { plans } = await searchWith(() => ({}));
   for (const text of [...plans.map(({ plan }) => plan), 'step 1: miss ADDED roles/a:b #2 until step 3']) {
     const plan = parsePlan(text);
@@ -89,7 +95,7 @@ t.test('a plan passes only if its fault fired, and a difference counts only if i
 });
 
 t.test(
-  'plans with one symptom are one finding, with the simplest fault and only the steps that it needs',
+  'plans with the same symptom form one finding, which shows the simplest fault and fewest steps',
   async (t) => {
     const report = await searchWith(
       ({ plan, baseline }) => {

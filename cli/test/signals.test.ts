@@ -2,7 +2,11 @@ import { spawnSync } from 'node:child_process';
 import t from 'tap';
 import { terminationSignals } from '../src/host/signals.adapter.js';
 
-/** Returns the output of a program, and then its signal or exit code. */
+/**
+ * Runs a code snippet in a child process whose clean-up prints `clean`. Returns the output, followed by the
+ * terminating signal or exit code. In the snippet, `s` is the signals module, `say` prints a word, and `send`
+ * signals the process itself.
+ */
 function outcomeOf(program: string): string {
   const source = `import * as s from '${new URL('../src/host/signals.adapter.js', import.meta.url)}';
     import { writeSync } from 'node:fs';
@@ -14,7 +18,7 @@ function outcomeOf(program: string): string {
 }
 
 t.test('a command cleans up after each termination signal', async (t) => {
-  // These two write a core file.
+  // SIGQUIT and SIGXCPU are skipped, because they would write a core dump.
   for (const signal of terminationSignals.filter((name) => name !== 'SIGQUIT' && name !== 'SIGXCPU'))
     t.equal(outcomeOf(`await send('${signal}')`), `clean ${signal}`);
   const handler = "s.onInterrupt(() => say('handled'));";

@@ -1,7 +1,9 @@
 import type { WireContext } from '@kubelab/wire';
 import type { CommandHost } from '../src/host/command-host.js';
 
-/** A host without input, output or signals. */
+/**
+ * A stub CommandHost for tests of CLI commands. It has no input, discards all output, and ignores signals.
+ */
 export function simulatedHost(context: WireContext): CommandHost {
   return {
     node: '',

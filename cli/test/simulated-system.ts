@@ -22,7 +22,7 @@ Reflect.set(Server.prototype, 'listen', function (this: Server, ...args: Paramet
   return this;
 });
 
-// Neither has /proc or /sys. Windows neither flushes folders nor renames open files.
+// Neither macOS nor Windows has /proc or /sys. Windows also cannot fsync a directory or rename an open file.
 const { open, readFile, rename } = promises;
 const handles = new Map<promises.FileHandle, unknown>();
 Reflect.set(promises, 'readFile', async (...args: Parameters<typeof readFile>) => {

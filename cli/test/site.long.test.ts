@@ -1,3 +1,6 @@
+// Tests `kubelab site` with a teacher's own exercises. The option `onlyOwn` omits the built-in material, and
+// `play: false` skips testing the solutions.
+
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,6 +14,7 @@ t.test(
   'the solutions of custom exercises are tested before the site is written',
   { timeout: 300_000 },
   async (t) => {
+    // This exercise is faulty on purpose: its "wrong" repair passes the check.
     const exercise = `title: No Service
 symptom: The shop has no Service.
 steps: [{ apply: manifests/web.yaml }]
@@ -47,6 +51,6 @@ explanation: None.`;
     writeFileSync(join(options.exercises, 'mine.yaml'), interactiveExercise);
     await writeSite(host, join(directory, 'warned'), options);
     t.match(lines.join('\n'), /WARNING .* the solution.*opens an editor/s);
-    t.ok(existsSync(join(directory, 'warned/index.html')), 'a file of version 0.12 is still published');
+    t.ok(existsSync(join(directory, 'warned/index.html')), 'a solution that opens an editor, as version 0.12 allowed, is still published');
   },
 );

@@ -1,3 +1,5 @@
+// Tests `kubelab site`, which writes a static website that runs labs and exercises in the browser.
+
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,3 +1,5 @@
+// Tests the generated Docker Swarm stack, which spreads a cluster over three machines.
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

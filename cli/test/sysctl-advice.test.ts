@@ -10,7 +10,10 @@ t.test('the advised settings apply at once, and again after a boot', async (t) =
   const skip = missingPrograms('sysctl', 'ip');
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const folder = t.testdir();
-  /** Runs a script with a new network and its own /etc/sysctl.d, whose settings it loads as a boot does. */
+  /**
+   * Simulates a reboot: runs a script in a new network namespace, after loading the settings from a private
+   * /etc/sysctl.d.
+   */
   const afterBoot = (script: string) => {
     const boot = `PATH=$PATH:/usr/sbin:/sbin
       sudo() { "$@"; }

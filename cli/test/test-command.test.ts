@@ -1,3 +1,5 @@
+// Tests `kubelab test -- COMMAND`, which runs a user's command against a temporary cluster.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
@@ -36,7 +38,7 @@ function run(t: Test, [program = '', ...args]: readonly string[], env: object = 
   return { child, printed, ended };
 }
 
-t.test('the command gets the cluster, its arguments and the streams, and no file is left', async (t) => {
+t.test('the command gets KUBECONFIG, its arguments and stdio, and temporary files are removed', async (t) => {
   const script =
     'setsid sleep 600 & cat; grep -c server: "$KUBECONFIG"; echo "$@$KUBERNETES_SERVICE_HOST"; exit 7';
   const { child, ended } = run(t, [...minimalTestCommand, '--', 'sh', '-c', script, 'sh', '--name', '$x *'], {
@@ -46,7 +48,7 @@ t.test('the command gets the cluster, its arguments and the streams, and no file
   t.strictSame(await ended, { code: 7, files: [], stdout: 'input\n1\n--name $x *\n', stderr: '' });
 });
 
-t.test('a signal reaches the command, and an interrupted run is not kept', async (t) => {
+t.test('SIGTERM is forwarded to the command, and the cluster is removed despite --keep', async (t) => {
   const { child, printed, ended } = run(t, [
     ...minimalTestCommand,
     '--keep',
@@ -56,7 +58,7 @@ t.test('a signal reaches the command, and an interrupted run is not kept', async
     'echo runs; exec sleep 600',
   ]);
   await printed('stdout', /runs/);
-  child.stdout.destroy(); // Other commands of kubelab exit with 0 when their pipe is closed.
+  child.stdout.destroy(); // Unlike in other kubelab commands, a closed pipe must not turn the exit code into 0.
   child.kill('SIGTERM');
   t.strictSame(await ended, { code: 143, files: [], stdout: 'runs\n', stderr: '' });
 });
@@ -107,7 +109,7 @@ t.test('errors name flags, not the options of the library', async (t) => {
     t.match(await run(t, [...minimalTestCommand, flag, value, '--', 'true']).ended, { code: 2, stderr });
 });
 
-t.test('the wrapper for Compose points to npx', async (t) => {
+t.test('through the Compose wrapper, `kubelab test` fails and suggests npx', async (t) => {
   const { ended } = run(t, [...minimalTestCommand, '--', 'true'], { KUBELAB_SHARED_DIRECTORY: '/home/ann' });
   t.match(await ended, { code: 2, stderr: /Use npx --no kubelab test/ });
 });

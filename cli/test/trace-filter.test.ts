@@ -1,3 +1,5 @@
+// Tests which messages `kubelab trace` shows. "Routine" messages, such as heartbeats, are hidden by default.
+
 import { findResourceByName } from '@kubelab/api';
 import type { MessageRecord } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
@@ -110,7 +112,7 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
   t.notOk(isAbout('AppendEntries', 'term 2 idx 7..7'));
 });
 
-t.test("the messages of history-0 and the commands' own reads are hidden unless asked for", async (t) => {
+t.test("the messages of history-0 and reads by kubelab commands are hidden unless a filter selects them", async (t) => {
   const routine = new RoutineMessages();
   const sent = (from: string, to: string, kind: string) => ({ ...message(kind, ''), from, to });
   const observations = [
@@ -128,14 +130,14 @@ t.test("the messages of history-0 and the commands' own reads are hidden unless 
     t.notOk(routine.hides(entry, { all: false, from: entry.from, to: entry.to }), name);
   }
   t.ok(routine.hides(sent('node-1', 'history-0', 'kubelet.logs'), { all: false, from: 'node-1' }));
-  t.notOk(routine.hides(sent('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }), 'a change is shown');
+  t.notOk(routine.hides(sent('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }), 'a write by a kubelab command is shown');
   t.notOk(
     routine.hides(sent('client', 'apiserver-0', 'GET /api/v1/pods'), { all: false }),
     "kubectl's reads are shown",
   );
 });
 
-t.test("reads of the store are hidden if only a command's request can have caused them", async (t) => {
+t.test("etcd reads are hidden if only a kubelab command's request can have caused them", async (t) => {
   const routine = new RoutineMessages();
   const query = (from: string, timeMs: number) => ({ ...message('GET', '/api/v1/pods', timeMs), from });
   const requests = [query('kubelab', 1_000), query('kubelab', 5_000), query('node-1', 5_020)];

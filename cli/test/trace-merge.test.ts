@@ -1,3 +1,6 @@
+// Tests how `kubelab trace` merges the sender's and the receiver's record of each message. A record's `key`
+// numbers the message.
+
 import type { MessageLog, MessageRecord } from '@kubelab/telemetry';
 import fc from 'fast-check';
 import t from 'tap';
@@ -39,7 +42,8 @@ t.test('a chain of messages is shown once and in order, whichever component has 
       for (const [key, { hop, delayMs }] of chain.entries()) {
         const [from, to] = [`a-${at}`, `a-${(at + hop) % 3}`];
         all.push([from, record('send', key, timeMs, from, to)]);
-        // Without the dead component's records, only time can order what it forwards.
+        // If the dead component's records are lost, only timestamps can order the messages to and from it, so
+        // advance the time.
         timeMs += to === dead && !isStored ? 1 : delayMs;
         all.push([to, record('receive', key, timeMs, from, to)]);
         at = (at + hop) % 3;
@@ -60,7 +64,7 @@ t.test('a chain of messages is shown once and in order, whichever component has 
 });
 
 t.test(
-  "a restarted sender's earlier messages come from the receiver, and the gap is disclosed",
+  "a restarted sender's earlier messages come from the receiver, and the gap is reported",
   async (t) => {
     const logs = new Map<string, MessageLog>([
       ['a-0', { records: [record('send', 2, 6_000)], sinceMs: 5_000, hasDropped: false }],
@@ -83,7 +87,7 @@ t.test(
   },
 );
 
-t.test('while following, the unreported messages of a lost sender are shown once', async (t) => {
+t.test('with --follow, messages that a disconnected sender never reported are shown exactly once', async (t) => {
   const live = new LiveMessages(names);
   t.strictSame(keysOf(live.select('a-0', [record('send', 1, 10)])), [1]);
   t.strictSame(live.select('a-1', [record('receive', 1, 11), record('receive', 2, 30)]), []);
@@ -91,7 +95,7 @@ t.test('while following, the unreported messages of a lost sender are shown once
   t.strictSame(keysOf(live.select('a-0', [record('send', 2, 29), record('send', 3, 900)])), [3]);
 });
 
-t.test("gaps in a dead sender's messages and between elections are disclosed", async (t) => {
+t.test("gaps in a dead sender's messages and between election terms are reported", async (t) => {
   const records = [1, 1, 3, 4, 8].map((term) => ({ ...record('receive', 0, term), key: `term ${term}` }));
   const past = {
     logs: new Map([['a-1', { records: [], sinceMs: 5_000, hasDropped: true }]]),

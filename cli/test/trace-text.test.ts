@@ -13,7 +13,9 @@ const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour:
 const traceId = '0af7651916cd43dd8448eb211c80319c';
 const traceStartMs = Date.UTC(2026, 0, 1);
 
-/** Creates a span. IDs are hex digits, and times count from the beginning of the trace. */
+/**
+ * Creates a span. A parent ID of 0 means no parent, and times are milliseconds since the start of the trace.
+ */
 function span(
   [id, cause]: readonly [number, number],
   [instance, name, objectName]: readonly [string, string, string?],
@@ -38,6 +40,7 @@ function span(
 }
 
 const request = { 'http.request.method': 'PATCH', 'enduser.id': 'system:node:node-1' };
+/** The trace of a pod update, from the user's PATCH to the kubelet's status update. */
 const spans = [
   span([1, 0], ['apiserver-0', 'PATCH pods'], [0, 20], { ...request, 'enduser.id': 'kubernetes-admin' }),
   span([2, 1], ['apiserver-0', 'store txn'], [10, 20], {
@@ -54,7 +57,7 @@ const spans = [
   span([9, 2], ['scheduler-0', 'reconcile scheduler'], [22, 24]),
 ];
 
-t.test('the path to an effect lists each cause, slow steps, and the time per component', async (t) => {
+t.test('the causal path lists each step, marks slow steps, and sums the time per component', async (t) => {
   const effect = lastEffect(spans);
   t.equal(effect?.name, 'store txn');
   if (effect === undefined) return;
@@ -74,7 +77,7 @@ t.test('the path to an effect lists each cause, slow steps, and the time per com
   ]);
 });
 
-t.test('the tree shows a user request as a root, Raft details once, and conflicts as such', async (t) => {
+t.test('the span tree starts at the user\'s request, shows Raft details once, and labels conflicts', async (t) => {
   const raft = (id: number, cause: number, instance: string, role: string) =>
     span([id, cause], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
   const conflict = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';
@@ -110,7 +113,7 @@ t.test('the tree shows a user request as a root, Raft details once, and conflict
   ]);
 });
 
-t.test('revisions of an object: when, who, what changed and the cause', async (t) => {
+t.test('an object\'s history shows the time, author, change and cause of each revision', async (t) => {
   const write = (id: number) => `00-${traceId}-${id.toString(16).padStart(16, '0')}-01`;
   const entry = (manager: string) => ({ manager, operation: 'Apply' as const, time: '2026-01-01T00:00:00Z' });
   const states: StoredState[] = [

@@ -1,3 +1,5 @@
+// Tests that tuning options of `kubelab up`, such as --history-mib and --strict, become component flags.
+
 import {
   type ClusterOptions,
   components,
@@ -48,7 +50,7 @@ t.test('the options reach the components, and later starts keep the values of om
   t.strictSame(
     chooseTuning(flagsOf(...tuningArguments(later)), undefined),
     later,
-    'up --detach passes them on',
+    'up --detach forwards the options unchanged',
   );
 });
 

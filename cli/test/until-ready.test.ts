@@ -1,3 +1,5 @@
+// Tests how `kubelab up` waits for components to become ready, and when it warns or fails.
+
 import type { ClusterStatus } from '@kubelab/supervisor/control';
 import type { Terminal } from '@kubelab/terminal';
 import { createSimulation } from '@kubelab/world';
@@ -31,13 +33,13 @@ async function outcomeWith(faults: string[], components: object[]): Promise<stri
   return result;
 }
 
-t.test('`up` continues if a minority of members cannot start, but fails for a majority', async (t) => {
+t.test('`up` continues if a minority of etcd members cannot start, but fails for a majority', async (t) => {
   const [first, second, third] = [ready('etcd-raft-0'), ready('etcd-raft-1'), broken('etcd-raft-2')];
   t.match(await outcome(first, second, third), /^warning: .*no disk.*kubelab replace etcd-raft-2/);
   t.equal(await outcome(first, broken('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
 });
 
-t.test("`up` only warns if the user's program cannot start or a node is still joining", async (t) => {
+t.test("`up` only warns if a user-supplied component cannot start or a node is still joining", async (t) => {
   const api = ready('apiserver-0');
   t.match(
     await outcome(api, { ...broken('scheduler-2'), program: '/mine' }),

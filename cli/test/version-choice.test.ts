@@ -9,7 +9,7 @@ import { chooseVersion, readVersion } from '../src/features/settings/version-cho
 
 const kubernetesVersion = parseVersion('1.36');
 
-t.test('a new cluster gets the newest version; an existing one keeps or upgrades its version', async (t) => {
+t.test('a new cluster gets the newest Kubernetes version; an existing cluster keeps or upgrades its version', async (t) => {
   const notes: string[] = [];
   const choose = (text: string, before?: object) =>
     chooseVersion(readVersion('X', text), before, {
@@ -19,7 +19,7 @@ t.test('a new cluster gets the newest version; an existing one keeps or upgrades
   t.equal(choose(''), newestVersion);
   t.equal(choose('', {}), undefined);
   t.equal(choose('', { kubernetesVersion }), kubernetesVersion);
-  t.strictSame(choose('1.36', {}), { minor: 36, isStrict: false }, 'an upgrade keeps the leniency');
+  t.strictSame(choose('1.36', {}), { minor: 36, isStrict: false }, 'an upgraded cluster keeps lenient validation');
   t.strictSame(choose('1.36', { kubernetesVersion }), kubernetesVersion);
   t.strictSame(choose('1.36'), kubernetesVersion);
   t.strictSame(notes, [
@@ -33,7 +33,7 @@ t.test('a new cluster gets the newest version; an existing one keeps or upgrades
   t.throws(() => choose('latest'), /invalid X 'latest': expected a version from 1.34 to/);
 });
 
-t.test('cluster.json keeps the version, and earlier releases can read it only for 1.34', async (t) => {
+t.test('cluster.json stores the version, and uses the old file format only for Kubernetes 1.34', async (t) => {
   const world = createRealWorld({ host: 'cli' });
   const dataDirectory = mkdtempSync(`${tmpdir()}/kubelab-version-`);
   t.teardown(() => rmSync(dataDirectory, { recursive: true }));
@@ -54,7 +54,7 @@ t.test('cluster.json keeps the version, and earlier releases can read it only fo
   }
 });
 
-t.test('containers learn the version from their peer files', async (t) => {
+t.test('under Compose, --kubernetes-version is passed to the components that need it', async (t) => {
   const topology = topologyOf({ nodes: 1, containers: true, kubernetesVersion });
   const withVersionFlag = instancesOf(topology).filter(
     (instance) => peerFlagsOf(composeDeployment(topology), instance)['kubernetes-version'] === '1.36',

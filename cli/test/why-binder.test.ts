@@ -1,3 +1,5 @@
+// Tests how `kubelab why` reports who bound a pod to its node.
+
 import type { Event, ManagedFieldsEntry, Pod } from '@kubelab/api';
 import type { Change } from '@kubelab/history/changes';
 import t from 'tap';
@@ -43,7 +45,7 @@ t.test('the history names the user who bound the pod, and ignores an earlier pod
   );
 });
 
-t.test('without the history, managedFields or the Event name the scheduler', async (t) => {
+t.test('if the history is unavailable, the scheduler is identified from managedFields or an Event', async (t) => {
   const changes = 'history-0 does not answer';
   const binder = { manager: 'mine', subresource: 'binding', fieldsV1: nodeName };
   t.match(

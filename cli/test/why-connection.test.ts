@@ -1,3 +1,5 @@
+// Tests how `kubelab why` explains whether a pod or an Ingress can connect to a target.
+
 import type { EndpointSlice, Ingress, IngressClass, Pod, Service } from '@kubelab/api';
 import t from 'tap';
 import { connectionLines } from '../src/actions/why/why-connection.js';
@@ -57,6 +59,7 @@ const classNamed = (name: string, controller: string): IngressClass => ({
   metadata: { name },
   spec: { controller },
 });
+/** The default cluster state: a NetworkPolicy lets only pods with the label app=api connect to db-0. */
 const objects: ConnectionObjects = {
   ingresses: [shop],
   ingressClasses: [classNamed('kubelab', 'kubelab.dev/ingress'), classNamed('nginx', 'k8s.io/ingress-nginx')],
@@ -108,7 +111,7 @@ t.test('an open connection names the rule that allows it', async (t) => {
   ]);
 });
 
-t.test('for an Ingress, the result is about the connections of its controller', async (t) => {
+t.test('for an Ingress, the connections from the ingress controller to the backends are checked', async (t) => {
   t.strictSame(explain(undefined, {}, 'ingress/shop'), [
     'the ingress controller cannot connect to the backends of default/shop',
     '  there is no Service gone',
@@ -192,7 +195,7 @@ t.test('an address outside the cluster is a target too', async (t) => {
   t.match(explain('10.244.2.7:443').join('\n'), /ingress of default\/db-0: blocked/);
 });
 
-t.test('missing and unreadable targets', async (t) => {
+t.test('a nonexistent or malformed target is an error', async (t) => {
   t.throws(() => explain('pod/none:80'), /there is no pod "none" in namespace default/);
   for (const text of ['db:80', 'pod/db-0', 'deployment/db:80', 'service/', '', '198.51.100.7'])
     t.throws(() => explain(text), /--to must be pod\/NAME:PORT/, text);

@@ -1,3 +1,5 @@
+// Tests how `kubelab why` explains scheduling decisions.
+
 import type { DecisionRecord } from '@kubelab/scheduler';
 import t from 'tap';
 import { whyLines } from '../src/actions/why/why.js';
@@ -60,7 +62,7 @@ t.test('a decision shows which plugin rejected which node, and all scores', asyn
   ]);
 });
 
-t.test('a decision without a node says so, with the number of nodes', async (t) => {
+t.test('an unschedulable pod is reported with the number of rejected nodes', async (t) => {
   const unschedulable: DecisionRecord = {
     ...record,
     outcome: 'unschedulable',
@@ -108,7 +110,7 @@ t.test('the error for a missing pod differs from that for a pod without a decisi
   t.match(noDecisionMessage('lab/web', { node: '', scheduler: 'mine' }), /waits for the scheduler "mine"/);
 });
 
-t.test('only members that are down or unresponsive count against the quorum', async (t) => {
+t.test('only etcd members that are down or unresponsive count against the quorum', async (t) => {
   const problem = (roles: string[], reasons: ('down' | 'busy' | 'unresponsive')[]) =>
     etcdProblem({
       values: roles.map((value) => ({ name: 'member', value })),

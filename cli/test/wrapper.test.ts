@@ -1,3 +1,5 @@
+// Tests the `./kubelab` shell script (the wrapper), which runs the CLI in a Docker Compose container.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -21,7 +23,10 @@ import { sharedPath } from '../src/host/shared-directory.js';
 const checkout = realpathSync(fileURLToPath(new URL('../../..', import.meta.url)));
 const mock = join(checkout, 'cli/test/mock-compose.sh');
 
-/** A machine whose PATH has only the named mocks, and the tools that the wrapper needs. */
+/**
+ * Creates a temporary home whose PATH has only the named mock programs and the tools that the wrapper needs.
+ * The mocks log their calls to the file `$record`.
+ */
 function mockMachine(t: Test, mocks: readonly string[]) {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'kubelab $files ')));
   t.teardown(() => rmSync(home, { recursive: true, force: true }));
@@ -77,7 +82,7 @@ t.test('the wrapper mounts the whole checkout, and passes on arguments, input an
   ]);
 });
 
-t.test('elsewhere, the wrapper mounts the working directory, and follows its own symlink', async (t) => {
+t.test('outside the checkout, the wrapper mounts the working directory, and follows its own symlink', async (t) => {
   const { home, run, recorded } = mockMachine(t, ['docker']);
   run(home, ['kubelab', 'status']);
   t.equal(recorded()[0], checkout);
@@ -146,7 +151,10 @@ done`;
   }
 });
 
-/** A checkout whose Compose project has the container `abc`. `state` is what Docker reports about it. */
+/**
+ * Mocks a checkout whose Compose project has an idle CLI container, `abc`, in which the wrapper can run
+ * commands. `$state` is the output of `docker container inspect`.
+ */
 function withIdleContainer(t: Test) {
   const { home, run, recorded } = mockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
@@ -170,7 +178,7 @@ esac`;
   return { home, env, kubelab, recorded };
 }
 
-t.test('everyday commands run in the idle container of the project that Compose selects', async (t) => {
+t.test('common commands run in the idle container of the project that Compose selects', async (t) => {
   const { home, kubelab, recorded } = withIdleContainer(t);
   const first = kubelab(['kubectl', 'apply', '-f', '-']);
   t.has(first.result, { status: 3, stdout: 'piped', stderr: '' });
@@ -213,7 +221,7 @@ t.test('without Docker, the wrapper says where to get Docker', async (t) => {
   t.match(run(home, ['kubelab', 'status']), { status: 127, stderr: /needs Docker with Compose: https:/ });
 });
 
-t.test("paths of the user's machine are found in the container", async (t) => {
+t.test("host paths are translated to container paths", async (t) => {
   const linux = { shared: '/home/ada/lab', workingDirectory: '/work/examples' };
   const windows = { shared: 'C:/Users/Ada/lab', workingDirectory: '/work' };
   for (const [directory, given, expected] of [

@@ -8,7 +8,9 @@ import { Side } from './side.js';
 import { type Difference, defectOf, differences, type Transcript } from './transcript/differences.js';
 
 const savedFolder = fileURLToPath(new URL('../../../node_modules/.cache/compare', import.meta.url));
-/** Increase it when sessions record more, so that `--reuse` ignores earlier transcripts. */
+/**
+ * Increase this number when sessions record additional data, so that `--reuse` ignores earlier transcripts.
+ */
 const transcriptFormat = 2;
 
 export interface ComparisonOptions {
@@ -29,7 +31,10 @@ export interface Outcome {
   readonly tookMs: number;
 }
 
-/** The two control planes. Each starts when a scenario first needs it. */
+/**
+ * Runs scenarios on a reference control plane (Kubernetes) and a candidate (usually kubelab), and compares
+ * the transcripts. Each control plane starts on first use.
+ */
 export class Comparison {
   readonly #options: ComparisonOptions;
   #reference: Promise<Side> | undefined;
@@ -70,7 +75,7 @@ export class Comparison {
     return { scenario, expected, actual, differences: found, tookMs };
   }
 
-  /** Runs `jobs` scenarios at a time, and then those that need the cluster for themselves. */
+  /** Runs `jobs` scenarios at a time, and then runs the scenarios that need exclusive use of the cluster. */
   async runAll(
     scenarios: readonly Scenario[],
     jobs: number,
@@ -84,7 +89,7 @@ export class Comparison {
     await work(scenarios.filter(({ alone }) => alone));
   }
 
-  /** Ignores a side that could not start, because run() has already rejected with that error. */
+  /** Ignores a control plane that could not start, because run() has already rejected with that error. */
   async close(): Promise<void> {
     await Promise.allSettled([this.#reference, this.#candidate].map(async (side) => (await side)?.close()));
   }

@@ -1,18 +1,18 @@
 import type { KubeObject } from '@kubelab/api';
 
 /**
- * A script that runs once on each control plane. It asserts nothing: the session records the responses, and
- * the two transcripts are compared. So it must do the same in every run.
+ * A script that runs once on Kubernetes and once on kubelab. It asserts nothing: the session records the
+ * responses, and the two transcripts are compared. A scenario must therefore be deterministic.
  */
 export interface Scenario {
   /** A unique DNS label, which is also the name of the scenario's namespace. */
   readonly name: string;
-  /** The controllers and scheduler plugins that it exercises, by kubelab's names. */
+  /** The controllers and scheduler plugins that the scenario exercises, by kubelab's names. */
   readonly covers?: readonly string[];
   /**
-   * Scenarios usually run side by side, with one large node `node-0`, and see only their namespace and the
-   * cluster-wide objects whose names contain the namespace's. A scenario that runs alone starts without
-   * nodes, and also sees all new cluster-wide objects and their Events.
+   * Scenarios usually run concurrently, with one large node `node-0`, and see only their namespace and the
+   * cluster-scoped objects whose names contain the namespace name. An exclusive scenario runs by itself,
+   * starts without nodes, and also sees all new cluster-wide objects and their Events.
    */
   readonly alone?: boolean;
   /**
@@ -20,12 +20,16 @@ export interface Scenario {
    */
   readonly slow?: boolean;
   /**
-   * The scenario differs on purpose. The text is the first cell of its row in docs/reference/differences.md.
+   * Set if kubelab intentionally differs from Kubernetes in this scenario. The value is the first cell of the
+   * matching row in docs/reference/differences.md.
    */
   readonly divergence?: string;
-  /** The steps as text, if the source of `run` does not contain them. `--reuse` notices their changes. */
+  /**
+   * The steps as text, if the source of `run` does not contain them. `--reuse` hashes this text to detect
+   * that the scenario has changed.
+   */
   readonly steps?: string;
-  /** While the scenario runs, new nodes get their pod CIDRs from this range. It needs `alone`. */
+  /** While the scenario runs, new nodes get their pod CIDRs from this range. Only for exclusive scenarios. */
   readonly podRange?: string;
   run(session: Session): Promise<void>;
 }
@@ -37,11 +41,14 @@ export interface Scenario {
 export interface Session {
   readonly namespace: string;
   readonly kubelet: Kubelet;
-  /** Runs kubectl in the namespace, and records its output and exit code. A text is split at spaces. */
+  /**
+   * Runs kubectl in the namespace, and records its output and exit code. If `args` is a string, it is split
+   * at spaces.
+   */
   kubectl(args: string | readonly string[], stdin?: string): Promise<void>;
   /** Sends any request, and records the code, the warnings and the body. */
   request(request: Request): Promise<ApiResult>;
-  /** Creates objects, given as values or YAML. It records the codes, refusals and warnings. */
+  /** Creates objects, given as values or YAML. Records the status codes, errors and warnings. */
   create(...objects: readonly (object | string)[]): Promise<void>;
   /** The target may have a subresource: `deployments/web/scale`. The default type is `merge`. */
   patch(target: string, patch: unknown, type?: PatchType): Promise<void>;
@@ -59,14 +66,14 @@ export interface Session {
   snapshot(label: string, options?: SnapshotOptions): Promise<void>;
   /** Returns the events of the audit log so far, as compare/audit-policy.yaml selects them. Not recorded. */
   auditEvents(): Record<string, unknown>[];
-  /** Records a value that the scenario has worked out, such as the number of pods in each zone. */
+  /** Records a value that the scenario has computed, such as the number of pods in each zone. */
   record(label: string, value: unknown): void;
 }
 
 export interface SnapshotOptions {
   /**
-   * Parts that also differ between two runs of Kubernetes: a field (`Pod.spec.nodeName`; a path passes
-   * through lists), the Events of a reason (`Event:Scheduled`) or a kind (`EndpointSlice`).
+   * What to omit because it differs even between two runs of Kubernetes: a field (`Pod.spec.nodeName`; a path
+   * passes through lists), the Events of a reason (`Event:Scheduled`) or a kind (`EndpointSlice`).
    */
   readonly random?: readonly string[];
 }
@@ -90,22 +97,24 @@ export interface Request {
 export interface ApiResult {
   readonly code: number;
   readonly warnings: readonly string[];
-  /** Parsed if it is JSON, and else a text. */
+  /** The parsed JSON, or the raw text if the body is not JSON. */
   readonly body: unknown;
 }
 
 /**
- * One script stands in for the kubelets of both control planes. It renews the nodes' Leases, starts bound
- * pods and removes deleted ones. A pod's state is `ready`, unless an image is named after another state
- * (`image: unready`, `image: failed:2`).
+ * A fake kubelet, used with both control planes. It renews the nodes' Leases, starts bound pods and removes
+ * deleted ones. A pod's state is `ready`, unless an image is named after another state (`image: unready`,
+ * `image: failed:2`).
  */
 export interface Kubelet {
-  /** Registers a ready node, and waits until it takes pods. `patch` is a merge patch of the default Node. */
+  /**
+   * Registers a ready node, and waits until it is schedulable. `patch` is a merge patch of the default Node.
+   */
   addNode(name: string, patch?: object): Promise<void>;
-  /** A silent node renews no Lease and leaves its pods alone. */
+  /** In the state `silent`, the node stops renewing its Lease and updating its pods. */
   setNode(name: string, state: 'ready' | 'unready' | 'silent'): Promise<void>;
   setPod(name: string, state: PodState, details?: { exitCode?: number; restarts?: number }): Promise<void>;
-  /** While it is on, deleted pods of the scenario stay terminating. */
+  /** While `hold` is true, deleted pods of the scenario stay terminating. */
   holdTermination(hold: boolean): Promise<void>;
 }
 

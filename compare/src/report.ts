@@ -1,11 +1,13 @@
+// Formats the result of running one scenario on Kubernetes and on kubelab.
+
 import type { Outcome } from './comparison.js';
 import { type Difference, defectOf } from './transcript/differences.js';
 
 const valueLengthMax = 400;
 
 /**
- * `known`: it differs as docs/reference/differences.md says. `broken`: it does not run to its end on
- * Kubernetes.
+ * `known` means that the difference is documented in docs/reference/differences.md. `broken` means that the
+ * scenario does not complete even on Kubernetes.
  */
 export const verdicts = ['equal', 'known', 'differs', 'broken'] as const;
 export type Verdict = (typeof verdicts)[number];
@@ -40,7 +42,7 @@ export function outcomeLines(outcome: Outcome, { self, show }: { self: boolean; 
   ];
 }
 
-/** One cause usually shows in many objects and snapshots. */
+/** Removes duplicates, because the same difference usually appears in many objects and snapshots. */
 function withoutRepetitions(differences: readonly Difference[]): Difference[] {
   const first = new Map<string, Difference>();
   for (const difference of differences) {

@@ -13,7 +13,8 @@ import { snapshotOf } from './transcript/snapshot.js';
 import { WriteTracker } from './writes.js';
 
 /**
- * The quiet period must exceed the second for which Kubernetes batches changes of Jobs and EndpointSlices.
+ * `settle` returns after this many polls without a change. Together they must last over a second, because
+ * Kubernetes batches Job and EndpointSlice updates for that long.
  */
 const quietRounds = 6;
 const roundMs = 200;
@@ -57,7 +58,7 @@ export class RecordingSession implements Session {
     });
   }
 
-  /** Records what has become of the objects that the scenario wrote. */
+  /** Rereads the objects that the scenario wrote, and records how they have changed since. */
   async readAgain(): Promise<void> {
     await this.settle();
     for (const [title, changes] of await this.#writes.readAgain())
@@ -162,7 +163,8 @@ export class RecordingSession implements Session {
       const before = this.#changes;
       await this.#context.mirror.refresh();
       await sleep(roundMs);
-      // The request makes a round longer on a busy machine, where the controllers are slower too.
+      // This request only serves to make each poll take longer on a busy machine, where the controllers are
+      // slower too.
       await this.get('namespaces/default');
       quiet = this.#changes === before ? quiet + 1 : 0;
     }
@@ -175,8 +177,8 @@ export class RecordingSession implements Session {
   }
 
   /**
-   * A successful response is not recorded, because it races with controllers. The next snapshot has the
-   * object.
+   * A successful response is not recorded, because it races with controllers. The next snapshot records the
+   * object instead.
    */
   async #write(request: Request): Promise<void> {
     await this.request({

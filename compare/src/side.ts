@@ -18,7 +18,10 @@ const namespaceDefaults = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt
 
 const titleOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
 
-/** Runs scenarios on one control plane, and removes their objects afterwards. */
+/**
+ * One side of the comparison, Kubernetes or kubelab. Runs scenarios on that control plane, and removes their
+ * objects afterwards.
+ */
 export class Side {
   readonly #plane: ControlPlane;
   readonly #kubectl: string;
@@ -36,7 +39,7 @@ export class Side {
     this.#kubelet = new ScriptedKubelet(this.#api, this.#mirror);
   }
 
-  /** Resolves when the controllers and the scheduler work. */
+  /** Resolves when the controllers and the scheduler are running. */
   static async open(plane: ControlPlane, kubectl: string): Promise<Side> {
     const side = new Side(plane, kubectl);
     await side.#mirror.refresh();
@@ -49,7 +52,10 @@ export class Side {
     await this.#plane.stop();
   }
 
-  /** Each name can be used once. While a scenario runs alone, the caller must not start another. */
+  /**
+   * Each scenario name can be used only once. The caller must not start other scenarios while an exclusive
+   * scenario runs.
+   */
   async run(scenario: Scenario): Promise<Transcript> {
     const { name: namespace, alone = false, podRange } = scenario;
     await (alone ? this.#removeNodes() : this.#addSharedNode());
@@ -116,7 +122,7 @@ export class Side {
     await until(`the namespace ${name} has its service account`, hasDefaultObjects, waitOptions);
   }
 
-  /** Deletes the objects one by one, because Kubernetes takes at least 5 s for a namespace. */
+  /** Deletes the objects one by one, because Kubernetes takes at least 5 s to delete a namespace. */
   async #purge(matches: (object: KubeObject) => boolean): Promise<void> {
     const removeAll = async () => {
       const remaining = this.#mirror.objects().filter(matches);
@@ -143,19 +149,25 @@ function needsNoPurge(object: KubeObject): boolean {
   return ['Event', 'Namespace'].includes(object.kind) || namespaceDefaults.includes(titleOf(object));
 }
 
-/** Kubernetes notices new and removed nodes in rounds of 5 s, so these Events arrive in any scenario. */
+/**
+ * Matches objects that the control plane creates regardless of the scenario. For example, Kubernetes checks
+ * nodes every 5 s, so node Events can arrive during a later scenario.
+ */
 function isBackground({ kind, metadata, reason }: KubeObject): boolean {
   if (kind === 'Event') return reason === 'RegisteredNode' || reason === 'RemovingNode';
   if (kind === 'ConfigMap') return metadata.name === joinConfig.name;
   return ['Lease', 'ServiceAccount'].includes(kind) && metadata.namespace?.startsWith('kube-') === true;
 }
 
-/** Ends when the garbage collector has deleted a pod. It is the last of Kubernetes' controllers to start. */
+/**
+ * Waits until all controllers run. The garbage collector starts last in Kubernetes, so the scenario waits for
+ * it to delete a pod.
+ */
 const warmUp: Scenario = {
   name: 'warm-up',
   run: async (session) => {
     // Requests OpenAPI in advance, because kubelab is slow to build it while scenarios run. Validating a List
-    // makes kubectl request v2.
+    // makes kubectl request OpenAPI v2.
     await session.request({ path: '/openapi/v3' });
     await session.kubectl(
       'create --dry-run=client -f -',

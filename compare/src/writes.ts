@@ -4,10 +4,15 @@ import type { ApiResult, Request } from './contract.js';
 import type { Api } from './plane/api.js';
 import { differences } from './transcript/differences.js';
 
-/** Timers and random choices of controllers change these kinds. Snapshots compare them. */
+/**
+ * These kinds are not tracked, because controllers change them unpredictably. Only snapshots compare them.
+ */
 const volatileKinds = ['Pod', 'Node', 'Event', 'Lease'];
 
-/** Observes the effects of a scenario's writes that masked responses do not show. */
+/**
+ * Tracks the writes of a comparison scenario: whether a write changed resourceVersion or generation, and
+ * whether the object still reads the same at the end.
+ */
 export class WriteTracker {
   readonly #api: Api;
   /** The response to the last write of each object, by its kind, namespace and name. */
@@ -17,7 +22,10 @@ export class WriteTracker {
     this.#api = api;
   }
 
-  /** Sends any request. After an update or patch, `moved` lists the counters that it has changed. */
+  /**
+   * Sends any request. After an update or patch, the result also lists which of resourceVersion and
+   * generation changed.
+   */
   async send(request: Request): Promise<{ readonly answer: ApiResult; readonly moved?: string[] }> {
     const { method = 'GET', path } = request;
     if (method === 'GET' || path.includes('dryRun=')) return { answer: await this.#api.send(request) };
@@ -34,8 +42,8 @@ export class WriteTracker {
   }
 
   /**
-   * Reads each written object again, in the preferred version if its own is no longer served. Returns the
-   * fields that differ from the response to its last write, or an error code.
+   * Reads each written object again, in the preferred version if the written API version is no longer served.
+   * Returns the fields that differ from the response to its last write, or an error code.
    */
   async readAgain(): Promise<Map<string, unknown>> {
     const resources = await this.#api.discover();
@@ -60,7 +68,7 @@ function isStored(body: unknown): body is KubeObject {
   return isKubeObject(body) && body.metadata.uid !== undefined;
 }
 
-/** Controllers write the metadata and the status, so these are left to snapshots. */
+/** Ignores metadata and status, which controllers also write. Snapshots compare those fields. */
 function changedFields(before: KubeObject, after: KubeObject): object {
   const content = ({ metadata: _metadata, status: _status, ...rest }: KubeObject) => rest;
   return differences(content(before), content(after))

@@ -1,11 +1,17 @@
+// Tests the table that compares the failover results of kubelab and Kubernetes. A row is one fault on one
+// application.
+
 import t from 'tap';
 import type { FaultName, Row, Run, SideName } from '../src/failover/contract.js';
 import { comparisonOf } from '../src/failover/table.js';
 
-/** Ten requests per second. The fault lasts from 10 s to 45 s, and its first `errors` requests fail. */
+/**
+ * Builds a run whose client sends ten requests per second. The fault lasts from 10 s to 45 s, and its first
+ * `errors` requests fail.
+ */
 function runOf(side: SideName, fault: FaultName, errors: number, more: Partial<Row> = {}): Run {
   const lines = Array.from({ length: 800 }, (_, index) => {
-    // The errors after the end of the row belong to the next fault.
+    // Requests after `endMs` (index 700) also fail. They belong to the next fault and must not be counted.
     const fails = (index >= 100 && index < 100 + errors) || index > 700;
     return `${new Date(index * 100).toISOString()} kubelab ${fails ? 'fail' : 'ok'}`;
   });
@@ -16,7 +22,7 @@ function runOf(side: SideName, fault: FaultName, errors: number, more: Partial<R
 
 const rowOf = (...runs: Run[]) => comparisonOf(runs).lines[2];
 
-await t.test("metrics may leave Kubernetes' range by 25%, or by three requests", async (t) => {
+await t.test("kubelab's error count may be outside Kubernetes' range by 25% or by three requests", async (t) => {
   const differs = (reference: number[], errors: number) =>
     comparisonOf([
       ...reference.map((count) => runOf('kubernetes', 'crash', count)),
@@ -32,7 +38,7 @@ await t.test("metrics may leave Kubernetes' range by 25%, or by three requests",
   );
 });
 
-await t.test('a different verdict counts even if the metrics match', async (t) => {
+await t.test('a different pass/fail verdict is reported even if the metrics match', async (t) => {
   t.equal(
     rowOf(runOf('kubernetes', 'drain', 2), runOf('kubelab', 'drain', 0)),
     '| drain | web | failed | 2 | 0.2 | passed | 0 | 0 | verdict |',

@@ -6,7 +6,10 @@ import { gateScenarios } from '../src/scenarios/gates/index.js';
 import { areas } from '../src/scenarios/index.js';
 
 const scenarios = [...Object.values(areas).flat(), ...gateScenarios];
-/** Kubernetes 1.34 lacks these, or has their kinds with other fields. */
+/**
+ * Controllers and plugins that cannot be compared, because Kubernetes 1.34 lacks them or has a different API
+ * for them.
+ */
 const withoutCounterpart = [
   'persistentvolumeclaim-unused',
   'podcertificaterequest-cleaner',
@@ -23,11 +26,11 @@ t.test('each controller and each plugin of the scheduler has a scenario', async 
   );
 });
 
-t.test('names are unique', async (t) => {
+t.test('scenario names are unique', async (t) => {
   t.equal(new Set(scenarios.map(({ name }) => name)).size, scenarios.length);
 });
 
-t.test('a scenario that may differ names a row of docs/reference/differences.md', async (t) => {
+t.test('each intentional divergence has a row in docs/reference/differences.md', async (t) => {
   const page = readFileSync(new URL('../../../docs/reference/differences.md', import.meta.url), 'utf8');
   const rows = scenarios.flatMap(({ divergence }) => divergence ?? []);
   t.strictSame(

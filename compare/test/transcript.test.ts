@@ -12,7 +12,7 @@ function outcomeOf(scenario: Scenario, expected: Transcript, actual: Transcript)
   return { scenario, expected, actual, differences: differences(expected, actual), tookMs: 0 };
 }
 
-/** Two ReplicaSets of one Deployment, and pods with the given names. */
+/** Returns the masked snapshot of one ReplicaSet per hash, and of pods with the given names. */
 function rollout(hashes: string[], pods: string[], more = {}) {
   const mask = new Mask();
   const objects = [
@@ -52,7 +52,7 @@ t.test(
   },
 );
 
-t.test('ages are masked, but amounts, fixed times and the order of conditions stay', async (t) => {
+t.test('ages are masked, but quantities, fixed times and the order of conditions are preserved', async (t) => {
   const mask = new Mask();
   t.strictSame(mask.output('NAME   CPU   AGE\nweb    5m    5m'), ['NAME  CPU  AGE', 'web  5m  <age>']);
   const fixed = { since: '2020-01-01T00:00:00Z', conditions: [{ type: 'b' }, { type: 'a' }] };
@@ -70,13 +70,13 @@ t.test(
   },
 );
 
-t.test('a scenario that fails on both sides is not equal', async (t) => {
+t.test('a scenario that fails on both control planes is reported as broken', async (t) => {
   for (const transcript of [{ [failureLabel]: 'TypeError' }, { 'until ready': timedOut }])
     t.equal(verdictOf(outcomeOf(idle, transcript, transcript), false), 'broken');
 });
 
-t.test('a sequence shrinks to the steps that its difference needs', async (t) => {
-  // The planted difference shows when a Service is patched after its creation.
+t.test('a random sequence is shrunk to the steps that reproduce the difference', async (t) => {
+  // This fake comparison reports a difference when a Service is patched after its creation.
   const run = async (scenario: Scenario) => {
     const expected: Record<string, boolean> = {};
     const actual: Record<string, boolean> = {};
@@ -104,5 +104,5 @@ t.test('a sequence shrinks to the steps that its difference needs', async (t) =>
   const found = results.filter((text) => text !== '');
   t.ok(found.length > 0 && found.length < seeds.length);
   for (const text of found) t.match(text, /^create .*"Service".*\npatch services\/.*$/);
-  t.strictSame(await Promise.all(seeds.map(texts)), results, 'a seed repeats its sequence');
+  t.strictSame(await Promise.all(seeds.map(texts)), results, 'the same seed produces the same sequence');
 });

@@ -1,3 +1,5 @@
+// Helpers that register admission webhooks for conformance checks.
+
 import type { Lab } from './lab.js';
 import { absent, at } from './match.js';
 import type { ApiObject } from './thing.js';
@@ -43,7 +45,7 @@ function clientConfig(lab: Lab, name: string, respond: Hook['answer']): ClientCo
   });
 }
 
-/** A webhook for the lab's namespace. */
+/** Starts serving the hook, and returns a webhook entry that matches only the check's namespace. */
 export function webhook(lab: Lab, hook: Hook): object {
   const { name = 'hook', resources = ['/v1/configmaps'], operations = ['CREATE'], more = {} } = hook;
   return {

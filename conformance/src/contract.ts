@@ -1,6 +1,6 @@
 import type { Lab } from './lab.js';
 
-/** Prerequisites of a behaviour that not every cluster meets. `needs.ts` detects which ones are met. */
+/** A prerequisite of a conformance check. `needs.ts` detects which prerequisites a cluster meets. */
 export type Need =
   /** A ready node that runs pods. */
   | 'nodes'
@@ -17,7 +17,9 @@ export type Need =
   /** Minutes of waiting (`--slow`). */
   | 'patience';
 
-/** kubelab's own check of a behaviour that Kubernetes' conformance suite asks for. */
+/**
+ * One conformance check: kubelab's test of a behaviour that Kubernetes' official conformance suite requires.
+ */
 export interface Behaviour {
   readonly area: string;
   /** Unique within its area. It is the key that matches a result to its entry in record.json. */
@@ -36,7 +38,7 @@ export interface BehaviourOptions {
   readonly limitMs?: number;
 }
 
-/** Makes behaviours of one area. */
+/** Returns a function that defines checks in an area, such as `apps` or `network`. */
 export function areaOf(area: string) {
   return (title: string, run: (lab: Lab) => Promise<void>, options: BehaviourOptions = {}): Behaviour => ({
     area,
@@ -59,7 +61,10 @@ export interface Outcome {
   readonly area: string;
   readonly title: string;
   readonly state: State;
-  /** Why it failed, if only at first, or why it did not run. Empty if it passed at once. */
+  /**
+   * Why the check failed or did not run. For `second try`, why the first attempt failed. Empty if the first
+   * attempt passed.
+   */
   readonly note: string;
   readonly tookMs: number;
 }

@@ -1,3 +1,6 @@
+// Helpers for conformance checks that need a CRD. The test resource is called `labs`, in an API group that is
+// unique to each check.
+
 import type { Lab } from './lab.js';
 import { including } from './match.js';
 import type { ApiObject, Manifest } from './thing.js';
@@ -10,10 +13,10 @@ export interface Version {
   readonly [field: string]: unknown;
 }
 
-/** A schema that keeps everything. */
+/** A schema that allows any field and prunes nothing. */
 export const anySchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 
-/** The group of a lab's custom resources. */
+/** The API group of a check's custom resources. */
 export function groupOf({ id }: Lab): string {
   return `${id}.example.com`;
 }
@@ -47,7 +50,10 @@ export function crdManifest(
   };
 }
 
-/** Creates a CRD and waits until its first version is served. Registers `labs` with the lab. */
+/**
+ * Creates a CRD and waits until its first version is served. Afterwards, the methods of `lab` accept the new
+ * plural.
+ */
 export async function define(
   lab: Lab,
   versions: readonly Version[],
@@ -64,7 +70,7 @@ export async function define(
   return crd;
 }
 
-/** The lab's methods use this version of its custom resource from now on. */
+/** Makes later requests of `lab` use this API version of the custom resource. */
 export function useVersion(lab: Lab, version: string, plural = 'labs'): void {
   const kind = plural[0]?.toUpperCase() + plural.slice(1, -1);
   lab.know({ plural, apiVersion: `${groupOf(lab)}/${version}`, kind, namespaced: true });

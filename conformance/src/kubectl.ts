@@ -5,7 +5,10 @@ import { join } from 'node:path';
 import { type Result, run } from '@kubelab/e2e/run';
 import type { Lab } from './lab.js';
 
-/** Returns flags for the lab's namespace and a discovery cache of its own, which is removed at its end. */
+/**
+ * Returns flags that select the check's namespace and a separate discovery cache. The cache is removed when
+ * the check finishes.
+ */
 function flagsFor(lab: Lab): string[] {
   const cache = join(tmpdir(), lab.id);
   lab.later(() => rm(cache, { recursive: true, force: true }));

@@ -10,8 +10,9 @@ import {
 } from '@kubelab/e2e';
 
 /**
- * Calls `check` with the kubeconfig of a cluster of Kubernetes' own programs, and returns its exit code.
- * Nodes need a network of their own, so this program runs itself again in a new network namespace.
+ * Starts a real Kubernetes cluster, calls `check` with its kubeconfig, and returns the exit code from
+ * `check`. The nodes need an isolated network, so this program first re-executes itself in a new network
+ * namespace.
  */
 export async function withKubernetes(check: (kubeconfig: string) => Promise<number>): Promise<number> {
   const missing = missingForRealCluster();

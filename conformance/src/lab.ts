@@ -26,8 +26,8 @@ const pollFirstMs = 30;
 const pollLastMs = 500;
 
 /**
- * The test fixture of one check: a namespace of its own, and requests that throw a RequestError unless they
- * succeed.
+ * The fixture of one conformance check: a separate namespace, and an API client whose methods throw a
+ * `Refusal` if a request fails.
  */
 export class Lab {
   /** The namespace's name. It is unique in the cluster, so it also names and labels cluster-wide objects. */
@@ -51,17 +51,17 @@ export class Lab {
     this.later(() => this.connection.call('DELETE', `/api/v1/namespaces/${this.id}`));
   }
 
-  /** Undoes what the behaviour did, in the reverse order. */
+  /** Runs the registered clean-up functions in reverse order. */
   async end(): Promise<void> {
     for (const undo of this.#cleanUps.reverse()) await undo().catch(() => undefined);
   }
 
-  /** Runs `undo` at the end, whether the behaviour passes or fails. */
+  /** Registers a function that runs after the check, whether the check passes or fails. */
   later(undo: () => Promise<unknown>): void {
     this.#cleanUps.push(undo);
   }
 
-  /** Makes a custom resource known to the other methods. */
+  /** Registers a custom resource, so that the other methods accept its plural. */
   know(resource: Resource): void {
     this.#customResources.set(resource.plural, resource);
   }
@@ -70,6 +70,7 @@ export class Lab {
     return this.connection.must(method, path, call);
   }
 
+  /** Like `request`, but returns the HTTP result instead of throwing for an error status. */
   call(method: string, path: string, call?: CallOptions): Promise<HttpResult> {
     return this.connection.call(method, path, call);
   }
@@ -80,8 +81,8 @@ export class Lab {
   }
 
   /**
-   * Creates an object. apiVersion, kind and a name (the lab's) are filled in; cluster-wide
-   * objects are deleted at the end.
+   * Creates an object. apiVersion, kind and the name (default: `id`) are filled in. Cluster-scoped objects
+   * are deleted after the check.
    */
   async create(plural: string, manifest: Manifest, target: RequestTarget = {}): Promise<ApiObject> {
     const { apiVersion, kind, namespaced } = this.#resource(plural);
@@ -205,7 +206,7 @@ export class Lab {
     return items;
   }
 
-  /** Waits until reading the object is a 404. */
+  /** Waits until reading the object returns 404. */
   async gone(
     plural: string,
     name = this.id,
@@ -222,7 +223,7 @@ export class Lab {
     );
   }
 
-  /** Retries `check` until it returns undefined instead of a problem. A RequestError also causes a retry. */
+  /** Retries `check` until it returns undefined instead of a problem. A `Refusal` also causes a retry. */
   async wait(
     check: () => Promise<string | undefined>,
     description: string,
@@ -241,7 +242,10 @@ export class Lab {
     }
   }
 
-  /** Checks that a request is refused with this code (a pattern) and a message like `messagePattern`. */
+  /**
+   * Checks that a request is refused with a matching status code and message. `code` is a number or a
+   * predicate.
+   */
   async refused(code: unknown, messagePattern: RegExp, request: Promise<unknown>): Promise<Refusal> {
     const response = await request.then(
       (done) => ({ done }),
@@ -256,7 +260,7 @@ export class Lab {
     return response;
   }
 
-  /** Opens a watch of the namespace's objects, or of all for cluster-wide kinds. */
+  /** Opens a watch of the namespace's objects, or of all objects if the kind is cluster-scoped. */
   async watch(plural: string, query: CallOptions['query'] = {}): Promise<Watch> {
     const path = this.path(plural);
     const response = await this.connection.watch(path, query);
@@ -274,7 +278,7 @@ export class Lab {
     return this.#customResources.get(plural) ?? resourceOf(plural);
   }
 
-  /** Pods are refused until their namespace has its service account. */
+  /** Pods are refused until their namespace has its default service account. */
   #untilServiceAccount(namespace: string): Promise<unknown> {
     const ready = () => this.until('serviceaccounts', 'default', {}, waitLimitMs, { namespace });
     if (namespace !== this.id) return ready();

@@ -118,15 +118,18 @@ interface Result {
 }
 
 /**
- * A pod of the process runtime has no mounts and no network of its own, so these checks would prove little
- * there.
+ * Whether a check should run in real containers. Under the process runtime, pods have no separate mounts or
+ * network, so storage and network checks would prove little.
  */
 function wantsContainers({ area, needs }: Behaviour): boolean {
   const startsPods = needs.includes('nodes') || needs.includes('two nodes');
   return needs.includes('isolated containers') || (startsPods && ['storage', 'network'].includes(area));
 }
 
-/** Runs checks on a cluster with containers if they want one, and the rest on a cluster in this process. */
+/**
+ * Runs the checks that need containers on a cluster with the namespace runtime, and the rest on an in-process
+ * cluster.
+ */
 async function runOnTemporaryClusters(): Promise<Result> {
   const first = await runInContainers(chosen.filter(wantsContainers));
   const rest = chosen.filter((behaviour) => findOutcome(first, behaviour) === undefined);
@@ -136,7 +139,7 @@ async function runOnTemporaryClusters(): Promise<Result> {
   return { version, outcomes: chosen.flatMap((behaviour) => findOutcome(all, behaviour) ?? []) };
 }
 
-/** Returns no outcomes if this machine allows no containers. */
+/** Returns no outcomes if this machine cannot run containers. */
 async function runInContainers(selected: readonly Behaviour[]): Promise<readonly Outcome[]> {
   if (selected.length === 0) return [];
   const cluster = testCluster({ port: 29_443 });
@@ -167,7 +170,10 @@ async function check(path: string, selected: readonly Behaviour[]): Promise<Resu
   return { version: facts.version, outcomes };
 }
 
-/** A check that fails on Kubernetes is wrong. Returns the exit code. */
+/**
+ * Validates the checks themselves by running them on real Kubernetes, where none should fail. Returns the
+ * exit code.
+ */
 async function checkKubernetes(path: string): Promise<number> {
   const { version, outcomes } = await check(path, chosen);
   if (chosen.length === behaviours.length)

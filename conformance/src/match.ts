@@ -4,9 +4,9 @@ import { propertiesOf } from '@kubelab/world/helpers';
 export const absent = Symbol('absent');
 
 /**
- * Compares a value with a pattern and returns the first difference, or undefined. An object of the
- * pattern needs only those fields to match; a list must match item by item; a regular expression tests a
- * text; a function tests the value.
+ * Compares a value with a pattern and returns the first difference, or undefined. An object pattern checks
+ * only the fields that it lists, an array must match item by item, a regular expression is tested against a
+ * string, and a function is used as a predicate.
  *
  * @example difference({ a: 1, b: [2] }, { b: [3] }) // 'b.0 is 2, not 3'
  */

@@ -3,11 +3,11 @@ import type { Connection } from '@kubelab/e2e/connection';
 import type { Need } from './contract.js';
 import { at, including } from './match.js';
 
-/** Facts about the cluster that decide which behaviours run. */
+/** Facts about the cluster that decide which conformance checks can run. */
 export interface ClusterFacts {
   readonly version: string;
   readonly minor: number;
-  /** Needs that are not met, with the reason for the table. */
+  /** The unmet prerequisites, each with the reason that the report shows for skipped checks. */
   readonly missing: ReadonlyMap<Need, string>;
 }
 
@@ -50,7 +50,10 @@ export async function detectClusterFacts(
   };
 }
 
-/** Whether pods of the process runtime have a resolv.conf of their own (docs/tasks/networking.md). */
+/**
+ * Whether bind mounts are permitted, which the process runtime needs to give each pod a separate resolv.conf
+ * (docs/tasks/networking.md).
+ */
 function mayMount(): boolean {
   const bind = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
   return spawnSync('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bind]).status === 0;

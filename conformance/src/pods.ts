@@ -62,7 +62,10 @@ export async function output(
 
 const execLimitMs = 20_000;
 
-/** Runs a command in a running container. Returns its output, and what the server reports at the end. */
+/**
+ * Runs a command in a running container. Returns its output, and the final Status object, which carries the
+ * exit code.
+ */
 export async function exec(
   lab: Lab,
   command: readonly string[],
@@ -79,6 +82,7 @@ export async function exec(
   };
   const socket = new WebSocket(url, 'v4.channel.k8s.io', options);
   lab.later(async () => socket.terminate());
+  // The first byte of a message is its channel: 0 stdin, 1 stdout, 2 stderr, 3 final status.
   const channels = ['', '', '', ''];
   socket.on('message', (data: Buffer) => {
     const channel = data[0] ?? 0;

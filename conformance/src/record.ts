@@ -1,3 +1,5 @@
+// Reads and formats the recorded results of the conformance checks: record.json and two Markdown reports.
+
 import { type Outcome, type State, states } from './contract.js';
 
 /** Counts the outcomes of each area, in the order in which areas first occur. */
@@ -111,7 +113,7 @@ export function readRecord(text: string): Outcome[] {
   );
 }
 
-/** Finds the outcome of the same behaviour. */
+/** Finds the outcome of the check with this area and title. */
 export function findOutcome(
   outcomes: readonly Outcome[],
   { area, title }: Pick<Outcome, 'area' | 'title'>,
@@ -119,7 +121,7 @@ export function findOutcome(
   return outcomes.find((outcome) => outcome.area === area && outcome.title === title);
 }
 
-/** Behaviours that fail now and passed in the record. */
+/** Returns the checks that fail now but are recorded as passing. */
 export function regressions(record: readonly Outcome[], outcomes: readonly Outcome[]): Outcome[] {
   const passed = record.filter(({ state }) => state === 'passes' || state === 'second try');
   return outcomes.filter(

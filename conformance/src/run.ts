@@ -8,23 +8,24 @@ import { WebhookServer } from './webhook-server.js';
 
 export interface RunOptions {
   readonly jobs: number;
-  /** Distinguishes the namespaces of this run from those of others. */
+  /** Distinguishes the namespaces of this run from those of other runs. */
   readonly runId: string;
   readonly report: (outcome: Outcome) => void;
-  /** Called with a failure before the behaviour is tried again. */
+  /** Called with a failure before the check is retried. */
   readonly reportFirst?: (outcome: Outcome) => void;
-  /** Whether a failure is expected, and not repeated. */
+  /** Whether a failure is expected. Such a check is not retried. */
   readonly isKnown?: (outcome: Outcome) => boolean;
 }
 
 /**
- * Shorter, because behaviours of newer Kubernetes versions are expected to fail. Enough to start four pods.
+ * The timeout of checks that require a newer Kubernetes version. It is short because they are expected to
+ * fail, but long enough to start four pods.
  */
 const newerVersionLimitMs = 30_000;
 
 /**
- * Runs behaviours, `jobs` at a time and those that may take longest first, each in a namespace of its own. A
- * failure is repeated once after the others, alone, unless it is known.
+ * Runs conformance checks, `jobs` at a time and each in a separate namespace. Checks with the longest timeout
+ * start first. A check that fails unexpectedly is retried once at the end, with no other check running.
  */
 export async function runBehaviours(
   connection: Connection,

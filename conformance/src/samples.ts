@@ -1,3 +1,5 @@
+// Sample manifests for the conformance checks.
+
 import { validObject } from '@kubelab/e2e/samples';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Lab } from './lab.js';
@@ -14,7 +16,7 @@ export const idleContainer = {
   command: ['sleep', '3600'],
 };
 
-/** A pod's template for controllers, with labels `app`. */
+/** Returns a pod template with the label `app`. */
 export function template(app: string, spec: object = {}): object {
   return {
     metadata: { labels: { app } },
@@ -33,8 +35,9 @@ const deploymentRules = [
 const csi = { driver: 'lab.example.com', volumeHandle: 'lab' };
 
 /**
- * Other kinds come from e2e/src/samples. The samples of the first three would claim addresses and a host's
- * folder in a cluster with nodes, and the compared version of Kubernetes does not serve the rest.
+ * Manifests for the kinds that cannot use the shared samples in e2e/src/samples. The shared Service, Node and
+ * PV would occupy addresses or a host folder on a cluster with nodes. The remaining kinds have no shared
+ * sample, because Kubernetes 1.34 does not serve them.
  */
 const customManifests: Readonly<Record<string, Sample['draft']>> = {
   services: () => ({ spec: { ports: [{ port: 80 }], selector: { app: 'none' } } }),

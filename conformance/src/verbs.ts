@@ -1,15 +1,19 @@
+// Generic conformance checks that exercise the standard API verbs on any kind.
+
 import { versionPath } from '@kubelab/e2e/connection';
 import type { Lab } from './lab.js';
 import { at, expect, formatValue, including } from './match.js';
 import { resourceOf } from './resources.js';
 import type { ApiObject, Manifest } from './thing.js';
 
-/** An object to try requests on. */
+/** Describes the test object of one kind, and the changes to send. */
 export interface Sample {
   readonly plural: string;
   /** Returns the manifest of the object to create. */
   readonly draft: (lab: Lab) => Manifest | Promise<Manifest>;
-  /** Names of the two objects. By default they are derived from the lab's id. */
+  /**
+   * Names of the two objects that `checkEveryVerb` creates. By default they are derived from the lab's id.
+   */
   readonly names?: readonly [string, string];
   /** A merge patch whose fields the object must have afterwards. Default: an annotation. */
   readonly change?: Manifest;
@@ -28,10 +32,13 @@ export const condition = {
   message: 'sent by a client',
   lastTransitionTime: '2026-01-02T03:04:05Z',
 };
-/** For `Sample.status`. */
+/** A status with one test condition, for use as `Sample.status`. */
 export const conditions = { conditions: [condition] };
 
-/** Checks that discovery lists the resource with all verbs, and the status if there is one. */
+/**
+ * Checks that discovery lists the resource with all verbs, and its status subresource if the sample has a
+ * status.
+ */
 async function checkDiscovery(lab: Lab, { plural, status }: Sample): Promise<void> {
   const { apiVersion, plural: name } = resourceOf(plural);
   const list = await lab.request('GET', versionPath(apiVersion));
@@ -51,8 +58,8 @@ async function createSample(lab: Lab, { plural, draft, names }: Sample, index: 0
 }
 
 /**
- * Create, get, list, watch, patch, PUT, /status, delete and deletecollection of one
- * kind, with the watch's events.
+ * Checks create, get, list, watch, patch, PUT, /status, delete and deletecollection of one kind, and the
+ * resulting watch events.
  */
 export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   const { plural, status } = sample;

@@ -26,7 +26,7 @@ export class Watch {
       rest = lines.pop() ?? '';
       for (const line of lines) if (line !== '') this.events.push(JSON.parse(line));
     });
-    // An error is expected when the lab closes the connection.
+    // An error is expected when the check's teardown closes the connection.
     response.on('error', () => this.close());
   }
 

@@ -11,7 +11,10 @@ export interface ClientConfig {
   readonly caBundle: string;
 }
 
-/** Returns a server's certificate and key, with the bundle of its new authority. */
+/**
+ * Returns a server's certificate and key, and the caBundle of the newly created CA that signed the
+ * certificate.
+ */
 export async function credentialsFor(host: string) {
   const validity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
   const authority = await createAuthority('conformance', validity());
@@ -43,7 +46,7 @@ export class WebhookServer {
     return new WebhookServer(server, handlers, { url: `https://127.0.0.1:${server.port}`, caBundle });
   }
 
-  /** Serves a webhook until the lab ends. */
+  /** Serves a webhook until the conformance check that `lab` belongs to finishes. */
   serve(
     lab: { readonly id: string; later(undo: () => Promise<unknown>): void },
     name: string,

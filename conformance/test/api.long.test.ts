@@ -10,7 +10,7 @@ import { runBehaviours } from '../src/run.js';
 
 const record = readRecord(readFileSync(new URL('../../record.json', import.meta.url), 'utf8'));
 
-t.test('behaviours that need only the API agree with the record', async (t) => {
+t.test('conformance checks that need no nodes have the results recorded in record.json', async (t) => {
   const cluster = await startCluster({ kubernetesVersion: versionText(newestVersion) });
   t.teardown(() => cluster.stop());
   const connection = await Connection.open(cluster.kubeconfig.path);
@@ -28,5 +28,5 @@ t.test('behaviours that need only the API agree with the record', async (t) => {
   const lost = outcomes.filter(
     (outcome) => outcome.state === 'not applicable' && findOutcome(record, outcome)?.state !== outcome.state,
   );
-  t.strictSame(lost, [], 'and so do those of a later version');
+  t.strictSame(lost, [], 'no check for a later Kubernetes version has stopped passing');
 });

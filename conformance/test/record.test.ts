@@ -12,7 +12,7 @@ const outcome = (title: string, state: Outcome['state'], note = ''): Outcome => 
   tookMs: 0,
 });
 
-t.test('a record is read as it was written', async (t) => {
+t.test('conformance results round-trip through record.json, and are rendered as Markdown', async (t) => {
   const outcomes = [
     outcome('pods | run', 'passes'),
     outcome('pods end', 'fails', 'status is "a|b" <none>'),
@@ -22,7 +22,7 @@ t.test('a record is read as it was written', async (t) => {
   const text = recordText(outcomes, 'v1.33.0');
   t.strictSame(readRecord(recordJson(outcomes)), outcomes);
   t.strictSame(readRecord(recordJson(outcomes).replaceAll('\n', '\r\n')), outcomes, 'with CRLF');
-  t.notMatch(text, 'pods \\| run', 'the page has no row for a check that passes');
+  t.notMatch(text, 'pods \\| run', 'the Markdown report has no row for a check that passes');
   t.match(text, '| pods end | fails | status is "a\\|b" &lt;none> |');
   t.match(text, /\| apps \| 1 \| 0 \| 1 \| 0 \| 1 \|/);
   t.strictSame([...countsByArea(outcomes).keys()], ['apps', 'network']);

@@ -1,3 +1,5 @@
+// Fault injection tests that run against a shared Docker Compose cluster.
+
 import { isBrief } from '../src/brief.js';
 import { checkAmounts, checkRow, removeServers, startServer } from '../src/fault-contract/on-cluster.js';
 import { contract, hitsNode } from '../src/fault-contract/table.js';
@@ -31,7 +33,10 @@ const faults: readonly {
   { args: ['pod', 'default/app=echo', '--count', '1'], text: /echo/, lasts: false },
 ];
 
-/** `faultObjectsTest` injects every kind too, and the tour kills, pauses and partitions by command. */
+/**
+ * A brief run tests only `stop` here. `faultObjectsTest` also injects every kind of fault, and the test of
+ * the guided tour covers the kill, pause and partition commands.
+ */
 const chosen = faults.filter(({ args: [kind] }) => !isBrief || kind === 'stop');
 
 const commandTests = chosen.map(
@@ -80,7 +85,7 @@ const faultObjectsTest: ClusterTest = {
   run: async (t, cluster) => {
     const { kubectl } = cluster;
     const { code, stderr } = await kubectl.result(['apply', '-f', '-'], faultObjects);
-    t.equal(code, 0, 'they are created', { stderr });
+    t.equal(code, 0, 'the Fault objects are created', { stderr });
     const areInjected = async () => {
       const phases = (await kubectl.json('get', 'faults')).items().map((fault) => fault.at('status.phase'));
       return (
@@ -95,7 +100,10 @@ const faultObjectsTest: ClusterTest = {
   },
 };
 
-/** These tests need examples/echo.yaml, and a verdict that has been started. */
+/**
+ * These tests need examples/echo.yaml, and `kubelab verdict` (the consistency checker) must have been
+ * started.
+ */
 export const chaosFaultRows: readonly ClusterTest[] = [...commandTests, apiFaultTest, faultObjectsTest];
 
 const contractTest: ClusterTest = {

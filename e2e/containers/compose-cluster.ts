@@ -28,26 +28,30 @@ export interface ComposeOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** A project of docker compose. It does not run until a test calls `compose('up', ...)`. */
+/**
+ * A kubelab cluster as a Docker Compose project. The cluster does not start until a test calls `compose('up',
+ * ...)`.
+ */
 export interface ComposeCluster {
   readonly checkout: string;
   /** The folder of the kubeconfig and of certs.d. */
   readonly data: string;
   readonly kubeconfig: string;
-  /** The name of Docker's network, and the first three numbers of its addresses. */
+  /** The name of the Docker network. */
   readonly network: string;
+  /** The first three octets of the network's addresses, such as `172.31.77`. */
   readonly net: string;
-  /** The variables that select this project, for commands of the shell. */
+  /** The environment variables that make shell commands use this project. */
   readonly env: Readonly<Record<string, string>>;
-  /** Returns the port of 127.0.0.1 that stands for a port of the default cluster, such as 30080. */
+  /** Maps a default port, such as 30080, to the port that this project publishes on 127.0.0.1. */
   port(defaultPort: number): number;
   /** Returns standard output, and rejects if Compose fails. */
   compose(command: string, ...args: readonly string[]): Promise<string>;
   /** Returns the id of a service's container. */
   container(service: string): Promise<string>;
-  /** Runs the command line on this machine, which is faster than `./kubelab`. Rejects if it fails. */
+  /** Runs the kubelab CLI directly on the host, which is faster than `./kubelab`. Rejects if it fails. */
   kubelab(...args: readonly string[]): Promise<string>;
-  /** Runs `./kubelab`, the command line in a container. */
+  /** Runs `./kubelab`, the script that starts the CLI in a container. */
   wrapper(args: readonly string[], input?: string): Promise<Result>;
   /** The stock kubectl. */
   readonly kubectl: Kubectl;
@@ -122,7 +126,7 @@ interface Program {
   readonly executable: IDockerComposeExecutableOptions;
 }
 
-/** Uses this machine's Compose if it has this version, and otherwise that of conda-forge. */
+/** Uses this machine's Compose if it has this version, and otherwise installs Compose from conda-forge. */
 async function composeProgram(version: ComposeOptions['version'], scratch: string): Promise<Program> {
   if (version === '1.29') {
     const standalone = await run('sh', ['-c', 'docker-compose version --short']);
@@ -130,7 +134,8 @@ async function composeProgram(version: ComposeOptions['version'], scratch: strin
       const program = join(await fetchFromCondaForge('docker-compose=1.29'), 'bin/docker-compose');
       symlinkSync(program, join(scratch, 'docker-compose'));
     }
-    // kubelab prefers the Compose plugin. An invalid plugin of the user hides that of the system.
+    // kubelab prefers the Compose plugin, so shadow the system's plugin with a broken user-level plugin to
+    // force version 1.29.
     mkdirSync(join(scratch, 'cli-plugins'));
     symlinkSync('/bin/false', join(scratch, 'cli-plugins/docker-compose'));
     const env = { DOCKER_CONFIG: scratch, PATH: `${scratch}:${process.env.PATH}` };
@@ -145,7 +150,7 @@ async function composeProgram(version: ComposeOptions['version'], scratch: strin
 }
 
 /**
- * Returns the first three numbers of an IPv4 network that this machine does not use. A killed Docker engine
+ * Returns the first three octets of an IPv4 network that this machine does not use. A killed Docker engine
  * leaves its bridges behind, and they would break a new network with the same addresses.
  */
 export async function freeNetwork(): Promise<string> {

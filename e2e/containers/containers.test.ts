@@ -1,3 +1,5 @@
+// End-to-end tests of kubelab under Docker Compose. They share one cluster and run in order.
+
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
@@ -45,7 +47,8 @@ const cluster = await composeCluster({
 blockUpstreamDns(cluster);
 const onlyDocker = { cwd: checkout.path, env: { ...cluster.env, PATH: checkout.onlyDocker } };
 const cleanUps: (() => unknown)[] = [checkout.remove, cluster.remove];
-// Docker's networks lead to this machine, which would pass such packets to its own default route.
+// Counts packets for pod or Service IPs that leak out of Docker's networks, which the host would forward
+// along its default route.
 const leaks =
   process.getuid?.() === 0 ? await countLeaks('forward', `iifname "br-*" oifname != "br-*"`) : undefined;
 if (leaks !== undefined) cleanUps.unshift(leaks.remove);
@@ -65,7 +68,7 @@ function runTests(rows: readonly ClusterTest[]): void {
 }
 
 t.test(
-  'with only Docker and CRLF, the output of `docker compose up` ends with a link that signs in',
+  'in a CRLF checkout without Node.js, `docker compose up` prints a working sign-in link last',
   { bail: true },
   async (t) => {
     t.not((await run('sh', ['-c', 'command -v node || command -v kubectl'], onlyDocker)).code, 0);
@@ -84,13 +87,13 @@ t.test(
     t.ok(containerLines.length > 0 && containerLines.length <= 40, 'the containers print at most 40 lines', {
       ours: containerLines,
     });
-    t.notMatch(containerLines.join('\n'), /\{"| [WE] |warning/i, 'without JSON or warnings');
+    t.notMatch(containerLines.join('\n'), /\{"| [WE] |warning/i, 'the container output has no JSON or warnings');
     await takeSteps(t, afterComposeUp, onlyDocker);
     const end = up.output().stdout.split('\n').slice(-30).join('\n');
     const [link = ''] = /http:\S+login\?token=\S+/.exec(end) ?? [];
     t.ok(link, 'the link is among the last lines', { end });
     const signedIn = await fetch(link, { redirect: 'manual' });
-    t.match(signedIn.headers.get('set-cookie'), /HttpOnly/i, 'the link sets the cookie of a session');
+    t.match(signedIn.headers.get('set-cookie'), /HttpOnly/i, 'the link sets a session cookie');
     cleanUps.push(await mockDockerHub(cluster));
   },
 );
@@ -102,7 +105,7 @@ t.test("README's tour with Docker works word for word", async (t) => {
 
 let loss: { readonly id: number; readonly traces: Awaited<ReturnType<typeof nodeLossRecords>> } | undefined;
 
-t.test("the tour's kills are incidents, with the lost pod's log and the earlier usage", async (t) => {
+t.test("containers killed in the tour are reported as incidents, with pod logs and resource usage", async (t) => {
   const incident = await waitForIncident(cluster, 'node-1');
   t.strictSame(mainChainOf(incident), nodeChain);
   // Kills that follow each other within half a second share an incident.
@@ -115,11 +118,11 @@ t.test("the tour's kills are incidents, with the lost pod's log and the earlier 
   t.match(loss.traces.nodes, [{ name: 'node-1', curves: { memory: Array } }]);
 });
 
-t.test('a message opens with its response, and without the value of a Secret', (t) =>
+t.test('a traced message is shown with its response, and Secret values are redacted', (t) =>
   checkSecretIsRedacted(t, cluster.kubelab, cluster.kubectl),
 );
 
-t.test('starting one container leaves the other killed ones down', async (t) => {
+t.test('starting one container leaves the other killed containers down', async (t) => {
   await cluster.compose('kill', 'etcd-raft-1', 'apiserver-1', 'scheduler-0', 'supervisor');
   await cluster.kubectl('config', 'set-context', 'mine', '--namespace=shop');
   await cluster.compose('start', 'scheduler-0');
@@ -149,14 +152,14 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
 
 runTests([...wrapperRows, ...failoverRows, ...serviceRows, ...nodeRows, ...contractRows, ...courseRows]);
 
-t.test("README's other tour works from the tools container", async (t) => {
+t.test("the tour in docs/start/tour.md works from the tools container", async (t) => {
   await takeSteps(t, tour.map(withDocker), onlyDocker);
   await cluster.kubectl('delete', '-f', `${checkout.path}/examples/web.yaml`);
 });
 
 runTests(restartRows);
 
-t.test('the verdict starts', async (t) => {
+t.test('the consistency checker (`kubelab verdict`) starts', async (t) => {
   await cluster.untilReady();
   t.match(await cluster.kubelab('verdict', 'start'), /./);
 });
@@ -170,7 +173,7 @@ t.test('the state is the same after all containers have exited and started', asy
   const incident = await lastIncident();
   const client = curlLoad('http://127.0.0.1:30080/', 150);
   t.teardown(client.stop);
-  // `down` begins with a stop.
+  // A brief run tests only `down`, which also stops the containers.
   const restartCommands = [
     ['down', 'up', '--detach'],
     ['stop', 'start'],
@@ -195,7 +198,7 @@ t.test('the state is the same after all containers have exited and started', asy
   }
 });
 
-t.test('a second cluster of another size runs alongside it, with docker-compose 1.29', async (t) => {
+t.test('a second cluster of another size runs alongside the first, with docker-compose 1.29', async (t) => {
   // Uses a Compose project that has never run, like that of a new checkout.
   const env = {
     ...onlyDocker.env,
@@ -223,11 +226,11 @@ t.test('a second cluster of another size runs alongside it, with docker-compose 
   t.match(
     `${await auditLog('apiserver-0')}${await auditLog('apiserver-1')}`,
     '"verb":"create"',
-    'it has an audit log',
+    'the second cluster has an audit log',
   );
 
-  await t.test('the tour works from the checkout, with stock kubectl and moved ports', async (t) => {
-    // The first cluster has had the tour's faults.
+  await t.test('the tour works from the checkout, with stock kubectl and non-default ports', async (t) => {
+    // A brief run skips the tour's fault commands, which were already tested on the first cluster.
     const steps = tour.filter(
       ({ command }) => !isBrief || !/kubelab (kill|pause|resume|start|chaos|incidents)/.test(command),
     );
@@ -243,7 +246,8 @@ t.test('a second cluster of another size runs alongside it, with docker-compose 
 
   await t.test(replacesDamagedMember.title, (t) => replacesDamagedMember.run(t, second));
 
-  // The first cluster has lost and restarted a machine in four tests.
+  // A brief run skips the next test, because earlier tests already kill and restart a node on the first
+  // cluster.
   if (isBrief) return;
   await t.test('one command kills a node, and one brings it back', async (t) => {
     const untilNode = (state: string) =>

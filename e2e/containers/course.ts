@@ -4,6 +4,7 @@ import { isBrief } from '../src/brief.js';
 import { expectNoTemporaryGrant, outageLabs } from '../src/labs.js';
 import type { ClusterTest } from './compose-cluster.js';
 
+/** Tests of the teaching commands (exercises, outage labs and the static site) under Docker Compose. */
 export const courseRows: readonly ClusterTest[] = [
   {
     title: 'an exercise fails its check until it is solved',

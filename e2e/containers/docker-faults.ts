@@ -1,3 +1,6 @@
+// Kills, pauses, stops and disconnects each kind of container with Docker while clients send load, and checks
+// that the cluster recovers without losing writes.
+
 import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
 import { isBrief } from '../src/brief.js';
@@ -7,7 +10,7 @@ import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
 
-/** Long pauses, so that the containers get enough CPU time. */
+/** The pause between two client requests. It is long, so that the containers get enough CPU time. */
 const loadPauseMs = 150;
 
 interface DockerFault {
@@ -19,7 +22,9 @@ interface DockerFault {
 
 /** A container under test. */
 interface Victim {
-  /** Its name, or for `kubelab which` the leader or the active instance, if the kind has one. */
+  /**
+   * The container's name, or a role that `kubelab which` resolves, such as `leader` or `active scheduler`.
+   */
   readonly target: string;
   readonly ownNetwork: boolean;
 }
@@ -27,7 +32,7 @@ interface Victim {
 /** A victim, with the Compose service to which its target currently resolves. */
 type ResolvedVictim = Victim & { readonly service: string };
 
-/** The commands of docs/tasks/compose.md. Each hits all victims together. */
+/** Returns the Docker faults that docs/tasks/compose.md describes. Each fault affects all victims at once. */
 async function dockerFaultsFor(
   cluster: ComposeCluster,
   victims: readonly ResolvedVictim[],
@@ -36,13 +41,14 @@ async function dockerFaultsFor(
   const compose = (command: string) => () => cluster.compose(command, ...services);
   const pauseAll = () => Promise.all(services.map((service) => pause(cluster, service)));
   const ids = await Promise.all(services.map(cluster.container));
-  // Compose would first run set-up again.
+  // Use `docker start`, because `docker compose start` would first rerun the set-up container.
   const start = () => docker('start', ...ids);
   const faults: DockerFault[] = [
     { title: 'kill', harm: compose('kill'), heal: start },
     { title: 'pause', harm: pauseAll, heal: compose('unpause') },
   ];
-  // Only these hand their work over when they are stopped. For the peers of others, a stop is like a kill.
+  // A brief run tests `stop` only for etcd members and apiservers, which hand over their work on shutdown.
+  // For other components, a stop has the same effect as a kill.
   if (!isBrief || services.some((service) => /^(etcd-raft|apiserver)-/.test(service)))
     faults.push({ title: 'stop', harm: compose('stop'), heal: start });
   // A restart differs from stop and start only for services whose peers must notice a brief outage.
@@ -72,8 +78,9 @@ export async function addressOf(
 }
 
 /**
- * Docker 20.10 hangs if it pauses a container while a health check starts. So this waits for the long check
- * that follows the first successful one (deploy/healthy.sh).
+ * Docker 20.10 hangs if it pauses a container while a health check starts. This function therefore waits
+ * until the long-running health check that follows the first successful check has started
+ * (deploy/healthy.sh).
  */
 export async function untilPausable(id: string): Promise<void> {
   const isChecked = async () => {
@@ -109,7 +116,7 @@ const victims: readonly Victim[] = [
 /** Neither writes nor requests depend on these components, so they are failed together to save minutes. */
 const bystanders = [/^active /, /^(dns|chaos|history|dashboard)-/];
 const failedTogether = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : bystanders;
-/** services.ts and nodes.ts also pause and kill these. */
+/** services.ts and nodes.ts also pause and kill these components, so a brief run skips them here. */
 const testedElsewhere = isBrief ? [/^(node|kube-proxy)-/] : [];
 const groups: readonly (readonly Victim[])[] = [
   ...victims
@@ -221,5 +228,7 @@ const longPartition: ClusterTest = {
   },
 };
 
-/** These tests need examples/echo.yaml, and a verdict that has been started. */
+/**
+ * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
+ */
 export const dockerFaultRows: readonly ClusterTest[] = isBrief ? everyKind : [...everyKind, longPartition];

@@ -8,8 +8,9 @@ import { nginxImage } from '../systems/images.js';
 import type { ComposeCluster } from './compose-cluster.js';
 
 /**
- * Replaces Docker Hub for a running cluster by a registry that has `nginx`, made of this machine's programs.
- * It listens on this machine's address in the cluster's network. Returns the function that stops it.
+ * Points a running cluster at a local mock of Docker Hub, which serves an `nginx` image built from the host's
+ * binaries. The mock listens on the host's address in the cluster network. Returns a function that stops the
+ * mock.
  */
 export async function mockDockerHub({ net, data }: ComposeCluster): Promise<() => Promise<void>> {
   const layout = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
@@ -19,7 +20,7 @@ export async function mockDockerHub({ net, data }: ComposeCluster): Promise<() =
   const sockets = new Set<Socket>();
   const gateway = createServer((client) => {
     sockets.add(client);
-    // A broken connection is an error of the pull, which the kubelet reports.
+    // Connection errors are ignored here, because the kubelet reports them as a failed image pull.
     pipeline(client, connect(Number(registry.host.split(':')[1]), '127.0.0.1'), client, () => undefined);
   });
   await new Promise<void>((listening) => gateway.listen(0, `${net}.1`, listening));

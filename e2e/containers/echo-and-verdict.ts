@@ -15,7 +15,10 @@ export async function untilEchoRuns({ kubectl }: ComposeCluster): Promise<void> 
   await until('three pods are ready', areReady, { timeoutMs: waitTimeoutMs, everyMs: 300 });
 }
 
-/** `kubelab verdict` fails, with the verdict as its output, unless it is clean. */
+/**
+ * Waits until the consistency checker, `kubelab verdict`, reports no problems. Until then the command fails
+ * and prints its findings.
+ */
 export async function untilClean({ kubelab }: ComposeCluster): Promise<void> {
   const isClean = async () => JSON.parse(await kubelab('verdict', '-o', 'json')).state === 'clean';
   await until('the verdict is clean', isClean, { timeoutMs: waitTimeoutMs, everyMs: 500 });

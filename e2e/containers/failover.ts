@@ -1,3 +1,5 @@
+// Tests failover times, and their reporting, on a shared Docker Compose cluster.
+
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { isBrief } from '../src/brief.js';
 import { namesOf } from '../src/load.js';
@@ -8,7 +10,10 @@ import { configMapWriter, pause } from './docker-faults.js';
 const waitOptions = { timeoutMs: waitTimeoutMs };
 const writeEveryMs = 100;
 const kills = 20;
-/** README promises 10 to 12 s. A node that merely stops responding keeps its pods for at least 35 s. */
+/**
+ * The README promises that pods of a killed node are replaced in 10 to 12 s. The limit is well below the 35 s
+ * that it takes if a node merely stops responding.
+ */
 const replacedMsMax = 20_000;
 
 const reportedOutageTest: ClusterTest = {
@@ -17,7 +22,8 @@ const reportedOutageTest: ClusterTest = {
     const leader = (await cluster.kubelab('which', 'leader')).trim();
     const create = configMapWriter(cluster);
     const servedAtMs: number[] = [];
-    // No write waits for an earlier one, which may hang. Failed writes leave a gap.
+    // Writes are sent on a timer, so that a hanging write does not delay later writes. The longest gap
+    // between successes is the outage.
     const write = () =>
       create(`steady-${Date.now()}`).then(
         () => servedAtMs.push(Date.now()),

@@ -1,3 +1,5 @@
+// Tests pod isolation, networking, images and node failures on a shared Docker Compose cluster.
+
 import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -12,7 +14,7 @@ import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './
 const waitOptions = { timeoutMs: waitTimeoutMs };
 const echo = { name: 'main', image: 'kubelab/echo' };
 
-/** Starts pods by their names and specs, and deletes them after the test. */
+/** Starts one pod per entry of `specs`, and deletes them after the test. */
 async function startPods(t: Test, { kubectl }: ComposeCluster, specs: Readonly<Record<string, object>>) {
   const names = Object.keys(specs);
   const items = Object.entries(specs).map(([name, spec]) => ({
@@ -31,7 +33,7 @@ async function startPods(t: Test, { kubectl }: ComposeCluster, specs: Readonly<R
 const fieldOf = async ({ kubectl }: ComposeCluster, pod: string, path: string) =>
   (await kubectl.json('get', 'pod', pod)).at(path);
 
-/** Requests a URL from inside of a pod of `echo`, and returns the body. */
+/** Requests a URL from inside a pod that runs the echo image, and returns the body. */
 function fetchIn({ kubectl }: ComposeCluster, pod: string, url: string): Promise<string> {
   const script =
     'fetch(process.argv[1], { signal: AbortSignal.timeout(2000) }).then((r) => r.text()).then(console.log)';
@@ -50,7 +52,7 @@ const isolation: ClusterTest = {
     for (const pod of ['plain', 'shared-pids', 'own-users']) {
       const seen = await cluster.kubectl('exec', pod, '--', 'sh', '-c', script);
       t.match(seen, /NoNewPrivs:\s0\nSeccomp:\s2\n/, pod);
-      t.notMatch(seen, /^(pki|data|certs\.d)$/m, "it has none of its node's folders");
+      t.notMatch(seen, /^(pki|data|certs\.d)$/m, "the container sees none of its node's folders");
     }
   },
 };

@@ -1,3 +1,5 @@
+// Checks that the README's tour and the dashboard work when the upstream DNS server does not respond.
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
@@ -8,12 +10,14 @@ import { takeSteps } from '../src/take-steps.js';
 import { dockerTour } from '../src/tours.js';
 import type { ComposeCluster } from './compose-cluster.js';
 
-/** Lookups of dead containers used to pile up within this time. */
+/**
+ * How long to wait after the kills: long enough for hanging DNS lookups of the dead containers to pile up.
+ */
 const afterKillsMs = 61_000;
 
 /**
- * Gives the containers that look up all others an upstream DNS server that never responds: an unused address
- * of the cluster's network. Call it before `up`.
+ * Sets an unused IP as the upstream DNS server of the containers that resolve other containers' names, so
+ * that upstream queries hang. Call this before `up`.
  */
 export function blockUpstreamDns({ checkout }: ComposeCluster): void {
   const names = [
@@ -52,7 +56,7 @@ export async function takeTourWithDashboard(
     );
     await t.resolves(
       page.locator('.way-good[d^=M]').first().waitFor({ state: 'attached' }),
-      'and their traffic',
+      'the dashboard shows the traffic to the pods',
     );
     t.equal(await page.getByText('Pods may be outdated').count(), 0);
   } finally {

@@ -1,3 +1,5 @@
+// Tests adding, removing, replacing and restoring etcd members and nodes under Docker Compose.
+
 import type { Test } from 'tap';
 import { isBrief } from '../src/brief.js';
 import { namesOf } from '../src/load.js';
@@ -6,7 +8,7 @@ import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './
 import { startLoad } from './docker-faults.js';
 import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
 
-/** Runs `./kubelab`, and expects the last line of its output. */
+/** Runs `./kubelab`, and checks that it succeeds and prints `result`. */
 async function expectChange(t: Test, cluster: ComposeCluster, words: string, result: string): Promise<void> {
   t.match(await cluster.wrapper(words.split(' ')), { code: 0, stdout: `${result}\n` }, words);
 }
@@ -32,7 +34,7 @@ const growsAndShrinks: ClusterTest = {
     await expectChange(t, cluster, 'add member', 'etcd-raft-3 added');
     if (!isBrief) await expectChange(t, cluster, 'add member', 'etcd-raft-4 added');
     await expectChange(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
-    t.match(await kubelab('add', 'node'), 'node-4 added', 'also from the machine');
+    t.match(await kubelab('add', 'node'), 'node-4 added', 'adding a node also works with the CLI on the host');
     const node = await kubectl.json('get', 'node', '--selector=topology.kubernetes.io/zone=b');
     t.strictSame(
       node.items().map((item) => [item.at('metadata.name'), item.at('status.capacity.cpu')]),
@@ -42,7 +44,7 @@ const growsAndShrinks: ClusterTest = {
     t.has(grown, before, 'no container was started again');
     t.hasProps(grown, [isBrief ? 'etcd-raft-3' : 'etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
     await compose('up', '--detach');
-    t.strictSame(await startTimesOf(cluster), grown, '`docker compose up` restarts none either');
+    t.strictSame(await startTimesOf(cluster), grown, '`docker compose up` restarts no container');
 
     await expectChange(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
     await expectChange(t, cluster, 'remove node-1', 'node-1 removed');
@@ -116,12 +118,12 @@ const losesTwoDisks: ClusterTest = {
 };
 
 /**
- * These tests need examples/echo.yaml, and a verdict that has been started. Afterwards, some components have
- * different names.
+ * These tests need examples/echo.yaml, and the consistency checker (`kubelab verdict start`) must be running.
+ * Afterwards, some components have different names.
  */
 export const reconfigureRows: readonly ClusterTest[] = [growsAndShrinks, losesTwoDisks];
 
-/** For a cluster whose COMPOSE_FILE is set in the shell. */
+/** This test needs a cluster whose COMPOSE_FILE is set in the shell. */
 export const replacesDamagedMember: ClusterTest = {
   title: 'a member that cannot start is replaced',
   run: async (t, cluster) => {

@@ -1,3 +1,5 @@
+// Tests that the cluster recovers when Docker Compose restarts or recreates its containers.
+
 import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, instancesOf } from '@kubelab/topology';
 import { isBrief } from '../src/brief.js';
@@ -26,7 +28,10 @@ const recoversAfter = (command: string): ClusterTest => ({
   },
 });
 
-/** Docker cannot move a container into the network of a recreated machine. */
+/**
+ * Tests a command that needs a manual repair. A node's containers share the network of a `machine-N`
+ * container, and Docker cannot reattach them when that container is recreated.
+ */
 const isRepairedAfter = (command: string): ClusterTest => ({
   title: `status prints one command that repairs the cluster after: ${command}`,
   run: async (t, cluster) => {
@@ -42,7 +47,7 @@ const isRepairedAfter = (command: string): ClusterTest => ({
   },
 });
 
-/** Each command on one service of each kind. docker-faults.ts covers `stop` and `start`. */
+/** Tests each restart command on one service of each kind. docker-faults.ts covers `stop` and `start`. */
 function matrix(): ClusterTest[] {
   const instances = instancesOf(topologyOf({ nodes: 2, containers: true }));
   const components = descriptions.flatMap(
@@ -55,7 +60,7 @@ function matrix(): ClusterTest[] {
       `docker compose rm -sf ${service} && docker compose up -d`,
     ]),
     ...services.map((service) => `${recreate} --no-deps ${service}`),
-    // Without --no-deps, Compose also starts set-up, and the machine of a node's component.
+    // Without --no-deps, Compose also starts the dependencies: set-up and, for a node, its machine container.
     ...['etcd-raft-0', 'node-1'].map((service) => `${recreate} ${service}`),
   ];
   return [

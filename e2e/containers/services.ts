@@ -1,3 +1,5 @@
+// Tests that Services and the Ingress stay reachable from the host during failures under Docker Compose.
+
 import { get } from 'node:http';
 import { get as getSecure } from 'node:https';
 import { join } from 'node:path';
@@ -6,7 +8,10 @@ import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './
 
 const namespace = 'published';
 const [echoPort, localPort, ingressPort, secureIngressPort] = [30_080, 30_081, 31_080, 31_443];
-/** A paused or disconnected node stays Ready for 40 s, so an earlier recovery comes from health checks. */
+/**
+ * A paused or disconnected node stays Ready for 40 s, so a recovery within this limit shows that the load
+ * balancer's health checks work.
+ */
 const recoveryMs = 15_000;
 
 /** Returns the status of a request on a new connection, or the code of its error. */
@@ -45,6 +50,9 @@ async function untilServed(cluster: ComposeCluster, what: string, timeoutMs: num
 const kubectl = (cluster: ComposeCluster, ...args: readonly string[]) =>
   cluster.kubectl('-n', namespace, ...args);
 
+/**
+ * Returns the number of the node whose cloud-controller-manager is active and therefore serves the Ingress.
+ */
 async function ingressMachine({ kubectl }: ComposeCluster): Promise<number> {
   const lease = await kubectl.json('get', 'lease', 'cloud-controller-manager', '-n', 'kube-system');
   return lease.at('spec.holderIdentity') === 'cloud-controller-manager-0' ? 1 : 2;

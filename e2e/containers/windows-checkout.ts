@@ -21,8 +21,9 @@ export interface WindowsCheckout {
 }
 
 /**
- * Checks out this working tree with the default setting of Git for Windows. Then all text files get CRLF,
- * as if .gitattributes were missing. The exception is `kubelab`, which this machine's shell has to read.
+ * Copies this working tree to a temporary folder that imitates a checkout on Windows. All text files get CRLF
+ * line endings, as if .gitattributes were missing, except the `kubelab` script, which the local shell must be
+ * able to run.
  */
 export async function windowsCheckout(): Promise<WindowsCheckout> {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-crlf-'));

@@ -1,3 +1,5 @@
+// Tests the `./kubelab` wrapper script, which runs commands in the idle Compose container `cli`.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-// Runs the examples and the corpus KUBELAB_REPEAT times, and the tests that must not pass by accident.
-// KUBELAB_SCENARIOS selects them by words in their names.
+// Runs the failover examples and the corpus of flawed applications KUBELAB_REPEAT times, and then the checks
+// in guards.ts. KUBELAB_SCENARIOS selects tests by space-separated parts of their names.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';

@@ -1,6 +1,6 @@
 /**
- * Checks that broken clients and faults that hit nothing fail the test. It uses `kubelab scenario run` in the
- * cluster that `--keep` has left.
+ * Checks that a failover test cannot pass by accident: a broken client, or a fault without effect, must make
+ * it fail. All cases share one cluster, which `kubelab test --keep` leaves running.
  */
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -111,7 +111,7 @@ export async function checkGuards(t: Test): Promise<void> {
       '-o',
       'name',
     ]);
-    t.match(left, /^(pod\/web-\S+\n){2}$/, 'only the objects from before are left');
+    t.match(left, /^(pod\/web-\S+\n){2}$/, 'the scenarios leave no objects behind');
   } finally {
     await kept.interrupt();
   }

@@ -8,7 +8,10 @@ import type { ClientRecord } from '../src/incident-judge.js';
 const periodMs = 200;
 const timeoutMs = 2_000;
 
-/** A client outside the cluster that shares no code with kubelab. */
+/**
+ * A client outside the cluster that records when its requests succeed. Tests use it as an independent
+ * measurement of the outages in incident reports.
+ */
 export interface Client extends ClientRecord {
   stop(): void;
 }
@@ -43,7 +46,7 @@ export function startClients(cluster: ComposeCluster): Client[] {
   });
 }
 
-/** New connections do not wait for each other, so a timeout does not delay the detection of a recovery. */
+/** Requests on new connections may overlap, so a timeout does not delay the detection of a recovery. */
 function startClient(
   kind: Pick<Client, 'target' | 'connections'>,
   agent: http.Agent,

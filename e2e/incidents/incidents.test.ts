@@ -1,4 +1,5 @@
-// Compares incident reports with independent clients, for every fault on every type of container.
+// Checks that the outages in incident reports match what independent clients measure. Each row of the test
+// matrix is one fault on one type of container.
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +14,10 @@ import { type Client, startClients } from './clients.js';
 import { type MatrixRow, matrixRows } from './rows.js';
 
 const faultMs = 10_000;
-/** The time for observations to reach history-0. It also keeps two rows out of one incident. */
+/**
+ * The time for observations to reach history-0. The pause also prevents consecutive faults from being merged
+ * into one incident.
+ */
 const settleMs = 5_000;
 
 const words = (process.env.KUBELAB_ROWS ?? '').split(' ').filter(Boolean);
@@ -73,7 +77,7 @@ async function runRow(t: Test, row: MatrixRow): Promise<void> {
   t.comment(`the reports and the clients' records are in ${file}`);
 }
 
-/** An earlier row may have moved all pods to one node. */
+/** Deletes pods until both nodes run a pod, because an earlier fault may have moved all pods to one node. */
 async function spreadPods(): Promise<void> {
   const isSpread = async () => {
     const pods = (await cluster.kubectl.json('get', 'pods', '-l', 'app=echo')).items();

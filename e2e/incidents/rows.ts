@@ -3,14 +3,15 @@ import { descriptions, instancesOf, machineOf } from '@kubelab/topology';
 import { type ComposeCluster, docker } from '../containers/compose-cluster.js';
 import { addressOf, untilPausable } from '../containers/docker-faults.js';
 
+/** One test case of incidents.test.ts: a fault to inject. */
 export interface MatrixRow {
-  /** `kill-apiserver-one`, `pause-machine-all`, `fault-power-off` */
+  /** For example `kill-apiserver-one`, `pause-machine-all`, `fault-power-off` */
   readonly name: string;
   inject(cluster: ComposeCluster): Promise<Injected>;
 }
 
 interface Injected {
-  /** The incidents must name all of these. */
+  /** The components or faults that the incident reports must name. */
   readonly subjects: readonly string[];
   heal(): Promise<unknown>;
 }
@@ -18,9 +19,9 @@ interface Injected {
 interface ContainerType {
   readonly kind: string;
   readonly services: readonly string[];
-  /** The others share the network of their machine, so Docker cannot disconnect them. */
+  /** False for containers that share the network of a machine container. Docker cannot disconnect those. */
   readonly hasOwnNetwork: boolean;
-  /** For `kubelab which`: the instance whose failure matters most. */
+  /** The role, as `kubelab which` takes it, of the instance to fail in single-instance cases. */
   readonly role?: string | undefined;
 }
 
@@ -49,7 +50,7 @@ const actions: Readonly<Record<string, Action>> = {
     return () => docker('start', ...ids);
   },
   pause: async (cluster, services) => {
-    // A machine's container only holds the network, so the containers on it are frozen with it.
+    // A machine container only provides the network namespace, so also pause the containers that use it.
     const hosted = instances.filter((instance) => services.includes(`machine-${machineOf(instance)}`));
     const ids = await Promise.all([...services, ...hosted.map(({ name }) => name)].map(cluster.container));
     await Promise.all(ids.map(untilPausable));

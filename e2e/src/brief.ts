@@ -1,2 +1,5 @@
-/** If true, tests cover fewer systems and ways to install, to save time. `.ci/run` sets the variable. */
+/**
+ * If true, end-to-end tests run a reduced set of cases, platforms and installation methods, to save time.
+ * `.ci/run` sets the variable.
+ */
 export const isBrief: boolean = process.env.KUBELAB_BRIEF === '1';

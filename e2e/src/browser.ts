@@ -4,7 +4,7 @@ import type { TestCluster } from './cluster.js';
 
 /** Long enough for a view to appear on a busy machine. */
 const waitTimeoutMs = 90_000;
-/** The headless shell has the same engine, and saves the CPU time for the browser's own windows. */
+/** In order of preference. The headless shell has the same engine as Chromium, but uses less CPU. */
 const chromiumPaths = [
   '/usr/bin/chromium-headless-shell',
   '/usr/bin/chromium',
@@ -18,7 +18,7 @@ const chromiumPaths = [
  */
 export interface DashboardPage {
   readonly page: Page;
-  /** URLs of requests to other hosts than the page's own. */
+  /** URLs of requests to hosts other than the dashboard's. */
   readonly foreign: readonly string[];
   /** Uncaught exceptions, and violations of the page's Content Security Policy. */
   readonly errors: readonly string[];

@@ -24,8 +24,8 @@ interface KubectlOptions {
 }
 
 /**
- * Starts the built-in kubectl in this process, which takes a tenth of the time of starting a program. Its
- * editor replaces `old` with `new`.
+ * Runs kubelab's built-in kubectl inside the test process, which is ten times faster than spawning it. For
+ * `kubectl edit`, a fake editor replaces the word "old" with "new".
  */
 export function startBuiltInKubectl(
   args: readonly string[],

@@ -10,7 +10,7 @@ const retryMsMax = 90_000;
 const readOnlyCommand = /^(kubectl (get|logs|exec)|kubelab by-hand (check|log|store (get|keys)))\b/;
 const failure = /^(problem: |command terminated with exit code)/;
 
-/** Returns the commands in the `console` blocks of docs/start/by-hand.md, with the output that it shows. */
+/** Returns the commands in the `console` blocks of docs/start/by-hand.md, with their expected output. */
 export function guideSteps(): Step[] {
   const text = readFileSync(join(root, 'docs/start/by-hand.md'), 'utf8').replaceAll('\r\n', '\n');
   return [...text.matchAll(/^```console\n(.*?)^```$/gms)].flatMap(([, block = '']) => parseTranscript(block));

@@ -1,17 +1,23 @@
-/** Runs the commands of the course's chapters, in the shell of a browser tab or of this machine. */
+/**
+ * Tests the commands in the chapters of docs/course, either in the terminal of the in-browser cluster (a tab)
+ * or in a local shell.
+ */
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
 import { courseText, type RunLine } from './course.js';
 import { fetchHelmAndKubectl } from './foreign-clients.js';
 import { learnerShell } from './learner-shell.js';
 
-/** The terminal of a tab shows this many lines below a command, at 1366 x 768. */
+/** The in-browser terminal shows this many lines below a command, at 1366 x 768. */
 const visibleLines = 9;
-/** In real time, readers repeat a read-only command until the cluster has reacted. */
+/** On a real cluster, these commands are retried until the expected output appears, as a reader would do. */
 const readOnlyCommand = /^(sleep \d+; )?(kubectl (get|describe|logs|exec)|kubelab (which|why))\b/;
 const attemptsMax = 20;
 
-/** Returns the commands of each page. Those in `bash` blocks need a machine. */
+/**
+ * Returns the commands of each page (`##` section) of a chapter. Commands in `bash` blocks cannot run in the
+ * browser.
+ */
 function commandsByPage(file: string, languages: readonly string[]): string[][] {
   return courseText(file)
     .split(/^## /m)
@@ -23,14 +29,15 @@ function commandsByPage(file: string, languages: readonly string[]): string[][] 
 }
 
 /**
- * Clicks a command each second. It must be marked as done immediately, with output that needs no scrolling.
+ * Runs one command per second. Each command must give its expected result on the first try, within the lines
+ * that are visible without scrolling.
  */
 export async function runChapterInTab(t: Test, runLine: RunLine, file: string): Promise<void> {
   for (const commands of commandsByPage(file, ['sh'])) {
     t.strictSame(
       [...new Set(commands)],
       commands,
-      'the steps of a page differ, so that each has its own tick',
+      'the commands of a page are unique, so that each is marked as done separately',
     );
     for (const { line, comment } of commands.map(splitComment)) {
       await runLine('sleep 1');
@@ -51,7 +58,7 @@ async function runChapterOnMachine(t: Test, runLine: RunLine, file: string): Pro
   }
 }
 
-/** Repeats the chapters of course.long.test.ts with processes, a real kubectl and Helm. */
+/** Repeats the chapters of course.long.test.ts on a multi-process cluster, with a real kubectl and Helm. */
 export async function runChaptersWithProcesses(
   t: Test,
   port: number,

@@ -99,7 +99,10 @@ export class ClusterUnderTest {
     });
   }
 
-  /** Waits until the verdict is clean and covers at least 1,000 operations. */
+  /**
+   * Waits until the consistency checker (`kubelab verdict`) has checked over 1,000 operations, and asserts
+   * that it found no violation.
+   */
   async untilVerdictIsClean(t: Test): Promise<void> {
     const { code, now } = await eventually('the verdict is clean', async () => {
       const result = await this.#cluster.kubelabResult('verdict', '-o', 'json');

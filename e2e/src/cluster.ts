@@ -11,9 +11,12 @@ import { untilSubnetIsFree } from './turns.js';
 export const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
 /** When a test is killed, its cluster needs up to this long to notice, stop its pods and free its ports. */
 const portReleaseMs = 30_000;
-/** `status` waits 0.6 s for each component. On a busy machine, a healthy one can miss that. */
+/**
+ * How often to repeat `kubelab status` if a component is unresponsive. The command waits only 0.6 s, which a
+ * healthy component can exceed on a busy machine.
+ */
 const unresponsiveRetries = 5;
-/** A stalled leader causes an election, during which no component has the role. */
+/** How long `withRole` waits, because no component has the role during a leader election. */
 const electionMs = 30_000;
 const portTaken = /port \d+ on 127\.0\.0\.1, which .* needs, is in use/;
 
@@ -27,7 +30,10 @@ export interface ComponentState {
   readonly ready: boolean;
 }
 
-/** A cluster of processes for a test or a benchmark, with its own ports and data directory. */
+/**
+ * A multi-process cluster, started by `kubelab up`, for a test or a benchmark, with its own ports and data
+ * directory.
+ */
 export interface TestCluster {
   readonly dataDirectory: string;
   readonly port: number;
@@ -43,7 +49,10 @@ export interface TestCluster {
   /** Waits for a component with this kind and role, such as the Raft leader or the active scheduler. */
   withRole(kind: string, role: string): Promise<ComponentState>;
   untilReady(timeoutMs?: number): Promise<void>;
-  /** Uses the kubectl at `path`. Default: the newest installed one, or else the built-in one. */
+  /**
+   * Uses the kubectl at `path`. Default: the newest installed kubectl, or kubelab's built-in kubectl if none
+   * is installed.
+   */
   kubectl(path?: string): Kubectl;
   /**
    * Starts the cluster, or restarts it with the same data directory. Pods are processes, unless
@@ -64,7 +73,10 @@ interface ClusterConfig {
   readonly without?: readonly string[];
 }
 
-/** For tests that need no failover. Each process costs CPU time, both to start and while it is idle. */
+/**
+ * One replica of each component, for tests that need no failover. Each process costs CPU time, both to start
+ * and while it is idle.
+ */
 export const unreplicated: ClusterConfig = {
   members: 1,
   apiservers: 1,
@@ -92,7 +104,7 @@ interface TestClusterOptions {
   readonly config?: ClusterConfig;
   /** Leaves the choice of the runtime to `kubelab up`. */
   readonly usesDefaultRuntime?: boolean;
-  /** Another checkout, whose programs run instead. */
+  /** The kubelab checkout whose build is used. Default: this checkout. */
   readonly root?: string;
 }
 

@@ -47,7 +47,7 @@ export interface HttpResult {
   readonly body: unknown;
 }
 
-/** A request that the cluster refused. */
+/** An error response from the apiserver. */
 export class Refusal extends Error {
   readonly code: number;
   readonly body: unknown;
@@ -63,7 +63,10 @@ export class Refusal extends Error {
 /** Longer than the apiserver's own limit of one minute, so that its response arrives first. */
 const requestLimitMs = 70_000;
 const connectionsMax = 64;
-/** The apiserver closes idle connections after a minute, which would fail a request sent at that moment. */
+/**
+ * The client closes idle connections before the apiserver does (after a minute), because a request would fail
+ * if it raced with the server's close.
+ */
 const idleMs = 30_000;
 
 /** The API client of compare/ and conformance/: HTTPS with the current context of a kubeconfig. */
@@ -127,7 +130,7 @@ export class Connection {
       code,
       headers,
       text,
-      // Not parsed before it is used: /openapi/v2 has megabytes.
+      // Parsed lazily, because responses such as /openapi/v2 are several megabytes long.
       get body() {
         return tryParseJson(text);
       },

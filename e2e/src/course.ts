@@ -1,4 +1,4 @@
-/** Runs the course's commands in the shell of a browser tab or of this machine. */
+/** Tests the course's troubleshooting exercises, either in the in-browser terminal or in a local shell. */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,7 +29,10 @@ async function expectUnsolved(t: Test, runLine: RunLine, message: string): Promi
   t.match(await runLine('kubelab exercise check'), { code: 1, output: /not yet/ }, message);
 }
 
-/** Tries each chosen exercise in one cluster. `t` must be a subtest: tap tears down an idle root test. */
+/**
+ * Starts and solves each chosen exercise in one cluster. `t` must be a subtest: tap tears down an idle root
+ * test.
+ */
 export async function tryExercises(
   t: Test,
   runLine: RunLine,
@@ -46,7 +49,10 @@ export async function tryExercises(
   t.notMatch(await mustRunLine(runLine, 'kubectl get namespaces'), /exercise/);
 }
 
-/** The symptom must not go away by itself within `idleSeconds`. Probes and restarts need a while. */
+/**
+ * First waits for `idleSeconds`, to check that probes or restarts do not solve the exercise without the
+ * learner.
+ */
 async function tryExercise(t: Test, runLine: RunLine, name: string, idleSeconds: number): Promise<void> {
   await mustRunLine(runLine, `kubelab exercise start ${name}`);
   await mustRunLine(runLine, `sleep ${idleSeconds}`);
@@ -68,11 +74,14 @@ async function tryExercise(t: Test, runLine: RunLine, name: string, idleSeconds:
   await expectUnsolved(t, runLine, 'deleting the workload is no repair');
 }
 
-/** Tries an exercise's repairs other than its solution, including wrong ones, each from a fresh start. */
+/**
+ * Checks the alternative fixes that an exercise lists, both correct and wrong. The exercise is restarted for
+ * each fix.
+ */
 export async function tryRepairs(t: Test, runLine: RunLine, name: string): Promise<void> {
   const { disk } = createRealWorld({ host: 'test' });
   const { scenario } = await readExerciseFile(disk, join(root, `examples/exercises/${name}.yaml`));
-  t.ok(scenario.repairs.wrong.length > 0, 'it has a wrong repair');
+  t.ok(scenario.repairs.wrong.length > 0, 'the exercise lists at least one wrong fix');
   for (const repair of repairsOf(scenario).slice(1)) {
     await mustRunLine(runLine, `kubelab exercise start ${name}`);
     t.equal(await verifyRepair(runLine, repair), undefined, repair.title);

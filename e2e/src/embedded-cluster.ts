@@ -11,7 +11,10 @@ export interface EmbeddedCluster {
   /** A directory for files of the test. remove() deletes it. */
   readonly directory: string;
   readonly port: number;
-  /** Uses the kubectl at `path`. Default: the newest installed one, or else the built-in one. */
+  /**
+   * Uses the kubectl at `path`. Default: the newest installed kubectl, or kubelab's built-in kubectl if none
+   * is installed.
+   */
   kubectl(path?: string): Kubectl;
   up(): Promise<void>;
   remove(): Promise<void>;
@@ -24,7 +27,7 @@ interface ClusterAccess {
 
 /**
  * Returns a cluster whose components share one process. It starts within a second, and uses a fraction of the
- * CPU time of a cluster of processes (testCluster), which is for tests that kill, trace or configure
+ * CPU time of a multi-process cluster. Use `testCluster` instead for tests that kill, trace or configure
  * components. The cluster runs outside the test's process, because the test spawns kubectl for each step, and
  * spawning is slower from a large process.
  */

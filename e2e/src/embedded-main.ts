@@ -1,7 +1,7 @@
 // Runs the embedded cluster of one test file (embedded-cluster.ts): `node embedded-main.js NODES`.
 import type * as Library from 'kubelab';
 
-// The bundle that users get. Loading the individual modules would take more time than the cluster's start.
+// Imports the published bundle. Loading the individual modules would take more time than the cluster's start.
 const bundle = new URL('../../../dist/library.mjs', import.meta.url);
 const { startCluster }: typeof Library = await import(bundle.href);
 const cluster = await startCluster({ nodes: Number(process.argv[2]), readyTimeoutMs: 120_000 });

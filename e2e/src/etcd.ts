@@ -1,3 +1,5 @@
+// Starts standalone members of kubelab's etcd (etcd-raft) or of real etcd, and runs etcdctl against them.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -18,7 +20,10 @@ export interface Etcdctl {
   at(endpoint: string): Etcdctl;
 }
 
-/** A busy machine can miss etcdctl's timeouts: 5 s for a command, and 2 s for dialling and the login. */
+/**
+ * Replaces etcdctl's default timeouts, which are too short for a busy machine: 5 s for a command, and 2 s for
+ * dialling and the login.
+ */
 const longTimeout = '30s';
 
 export function createEtcdctl(variables: Readonly<Record<string, string>>): Etcdctl {
@@ -61,7 +66,7 @@ export function pkiFiles(directory: string): PkiFiles {
   };
 }
 
-/** Creates certificates below `directory` for members of kubelab's store without the rest of a cluster. */
+/** Creates certificates below `directory` for standalone etcd-raft members. */
 export async function memberPki(directory: string): Promise<PkiFiles> {
   const noOtherComponents = { apiservers: 0, electedInstances: 0, nodes: 0, addressesOf: () => [] };
   const requests = componentCertificates({
@@ -98,10 +103,7 @@ export function initialClusterOf({ name, ports, initialCluster }: MemberOptions)
   return initialCluster ?? `${name}=127.0.0.1:${ports.peer}`;
 }
 
-/**
- * Starts one member of kubelab's store as a process, without the rest of a cluster. Resolves when it
- * responds.
- */
+/** Starts one etcd-raft member as a process, without the rest of a cluster. Resolves when it responds. */
 export function startMember(options: MemberOptions): Promise<StoreProcess> {
   const { name, dataDirectory, pki, ports, flags = [] } = options;
   const args = [

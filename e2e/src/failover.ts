@@ -38,7 +38,10 @@ export async function scratchFolder(t: Test): Promise<string> {
   return folder;
 }
 
-/** Returns the report. */
+/**
+ * Runs `kubelab test` on an example, and checks each case against `expectedFailures`. Returns the fixes that
+ * the report suggests.
+ */
 export async function checkExample(
   t: Test,
   name: string,
@@ -58,7 +61,7 @@ export async function checkExample(
   for (const result of cases) {
     const reason = expected[result.name];
     t.equal(result.verdict, reason === undefined ? 'passed' : 'failed', `the verdict of ${result.name}`);
-    t.match(result.failures.join('\n'), reason ?? /^$/, 'its reason');
+    t.match(result.failures.join('\n'), reason ?? /^$/, 'the failure reason');
     if (result.figures !== null)
       checkMetrics(t, result, await readFile(join(report, `client-${result.name}.log`), 'utf8'));
   }

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /**
- * Opens a page of a test's server in Debian's firefox-esr, or in KUBELAB_FIREFOX. Playwright cannot drive it,
- * so the page has to report to its server. That server is also the proxy for everything else, and Firefox
- * resolves no names, so its own services reach nothing.
+ * Opens a page of a test's server in Debian's firefox-esr, or in KUBELAB_FIREFOX. Playwright cannot control
+ * this Firefox, so the page must report its results to the test server. To keep Firefox's background services
+ * offline, DNS is disabled and the test server is set as the proxy.
  */
 export async function openInFirefox(url: string): Promise<{ close(): Promise<void> }> {
   const { hostname, port } = new URL(url);

@@ -8,7 +8,10 @@ export interface CommandOutput {
   readonly code: number;
 }
 
-/** One shell for all commands of a guide, so that its aliases and variables stay. */
+/**
+ * A long-lived shell in which tests run the commands of a documentation guide. Aliases and variables persist
+ * between commands.
+ */
 export interface GuideShell {
   /** Runs a command line, as if a user had typed it. */
   type(command: string): Promise<CommandOutput>;

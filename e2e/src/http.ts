@@ -6,7 +6,10 @@ export interface HttpResponse {
   readonly body: string;
 }
 
-/** Sends one GET request on a new connection, like `curl`. A Service chooses a pod for each connection. */
+/**
+ * Sends one GET request on a new connection, like `curl`. Connections are not reused, so that a Service can
+ * choose another pod for each request.
+ */
 export function curl(url: string, timeoutMs = 2_000): Promise<HttpResponse> {
   return responseTo(
     request(url, { agent: false, timeout: timeoutMs }).end(),
@@ -14,7 +17,7 @@ export function curl(url: string, timeoutMs = 2_000): Promise<HttpResponse> {
   );
 }
 
-/** Reads the whole response. `source` is for the error after a time-out. */
+/** Reads the whole response. `source` names the server in the timeout error. */
 export function responseTo(call: ClientRequest, source: string): Promise<HttpResponse> {
   return new Promise((done, failed) => {
     call.on('response', (response) => {

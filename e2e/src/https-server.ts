@@ -12,10 +12,13 @@ export interface HttpsServer {
   stop(): void;
 }
 
-/** A larger request loses its connection. */
+/** The server closes the connection if a request body is larger. */
 const bodyBytesMax = 10_000_000;
 
-/** Returns the port on 127.0.0.1. The server and its connections do not keep the process alive. */
+/**
+ * Listens on a free port of 127.0.0.1, and returns the port. The server and its connections do not keep the
+ * process alive.
+ */
 export async function listen(server: Server): Promise<number> {
   server.unref().on('connection', (socket) => socket.unref());
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -40,7 +43,7 @@ export async function serve(
   return { port: await listen(server), stop: () => server.close().closeAllConnections() };
 }
 
-/** A string is sent as it is. */
+/** Sends a string body unchanged, and any other body as JSON. */
 export function send(response: ServerResponse, body: unknown, code = 200, type = 'application/json'): void {
   response.writeHead(code, type === '' ? {} : { 'content-type': type });
   response.end(typeof body === 'string' ? body : JSON.stringify(body));

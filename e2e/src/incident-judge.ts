@@ -1,8 +1,13 @@
+// Checks the outages in kubelab's incident reports against the measurements of an independent client.
+
 import type { StateInterval, Timeline } from '@kubelab/history/availability';
 
 /** What an independent client saw. Times are milliseconds since the epoch. */
 export interface ClientRecord {
-  /** The target of a Timeline. A Service is reached through the load balancer. */
+  /**
+   * What the client requests, named as in `Timeline.target`: `api` or `service/NAMESPACE/NAME`. A Service is
+   * reached through the load balancer.
+   */
   readonly target: string;
   readonly connections: 'new' | 'kept-alive';
   readonly periodMs: number;
@@ -60,7 +65,10 @@ function outagesOf(
     .filter(({ fromMs, toMs }) => toMs - fromMs >= outageMsMin);
 }
 
-/** Compares the timelines of incidents with a client. They may differ by 1 s or 10% of the outage. */
+/**
+ * Compares the reported availability with the client's record. The tolerance is 1 s or 10% of the outage,
+ * whichever is larger.
+ */
 export function judge(
   client: ClientRecord,
   timelines: readonly Timeline[],
@@ -88,7 +96,8 @@ export function judge(
     problems.push(
       `${outageMsByState.up} ms of the outage are reported as up, and ${outageMsByState.absent} ms not at all`,
     );
-  // An open connection can outlive an outage of new ones.
+  // Kept-alive clients are exempt, because an established connection may keep working while new connections
+  // fail.
   if (client.connections === 'new' && falseOutageMs > toleranceMs)
     problems.push(`${falseOutageMs} ms are reported as down while the client was served`);
   const reported = `${outageMsByState.down + outageMsByState.partial + falseOutageMs} ms down, ${outageMsByState['not-observed']} ms not observed`;

@@ -12,7 +12,10 @@ const builtInPath = fileURLToPath(new URL('../../bin/kubectl', import.meta.url))
 const versionedName = /^kubectl\.1\.(\d+)$/;
 const minors = new Map<string, number>();
 
-/** Queries a kubectl for its minor version, unless its file name has it. NaN: the program does not work. */
+/**
+ * Queries a kubectl for its minor version, unless the file name contains the version. Returns NaN if the
+ * program does not run.
+ */
 export function kubectlMinor(path: string): number {
   const request = () => {
     const { stdout } = spawnSync(path, ['version', '--client', '-o', 'json'], { timeout: 30_000 });
@@ -33,7 +36,10 @@ export function findKubectls(): string[] {
     .map(([, path]) => path);
 }
 
-/** In Google's Cloud SDK, `kubectl` links to a dispatcher, and the versions are next to it. */
+/**
+ * In Google's Cloud SDK, `kubectl` links to a dispatcher, and the versioned binaries are in the dispatcher's
+ * folder.
+ */
 function kubectlsIn(folder: string): string[] {
   if (!isAbsolute(folder) || !isExecutable(folder)) return [];
   const plain = join(folder, 'kubectl');
@@ -42,7 +48,7 @@ function kubectlsIn(folder: string): string[] {
   return (versioned.length > 0 ? versioned.map((name) => join(home, name)) : [plain]).filter(isExecutable);
 }
 
-/** Returns the path of the newest stock kubectl, or else of the built-in one. */
+/** Returns the path of the newest stock kubectl, or of kubelab's built-in kubectl if none is installed. */
 export function defaultKubectl(): string {
   return findKubectls().at(-1) ?? builtInPath;
 }
@@ -53,7 +59,10 @@ export function missingKubectl(): string | undefined {
   return `needs kubectl 1.${oldestMinor} or newer (https://kubernetes.io/docs/tasks/tools/)`;
 }
 
-/** Returns the oldest and the newest kubectl, or the built-in one. KUBELAB_KUBECTLS=all selects every one. */
+/**
+ * Returns the oldest and the newest kubectl, or the built-in kubectl if none is installed.
+ * KUBELAB_KUBECTLS=all selects every installed version.
+ */
 export function kubectlsToTest(): string[] {
   const older = findKubectls().slice(0, -1);
   return [...(process.env.KUBELAB_KUBECTLS === 'all' ? older : older.slice(0, 1)), defaultKubectl()];

@@ -1,3 +1,5 @@
+// Starts a real Kubernetes control plane, which tests use as the reference for kubelab's behaviour.
+
 import { spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
@@ -17,7 +19,10 @@ const users = ['admin', 'system:kube-scheduler', 'system:kube-controller-manager
 type User = (typeof users)[number];
 type Server = 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler';
 
-/** Returns the path of one of Kubernetes' own servers. KUBERNETES_SERVERS may name their folder. */
+/**
+ * Returns the path of an upstream Kubernetes binary, from the folder KUBERNETES_SERVERS or otherwise from
+ * conda-forge.
+ */
 export async function kubernetesProgram(name: Server): Promise<string> {
   const folder = process.env.KUBERNETES_SERVERS;
   return join(
@@ -38,7 +43,10 @@ export interface RealControlPlane {
   readonly client: Client;
   /** Returns the path of a kubeconfig with the user's certificate. */
   kubeconfig(user: User): string;
-  /** Starts Kubernetes' scheduler and controller-manager, without ports and without waiting for them. */
+  /**
+   * Starts Kubernetes' scheduler and controller-manager, with their HTTPS ports disabled. Does not wait until
+   * they are ready.
+   */
   startControllers(flags?: ControllerFlags): Promise<void>;
   /** Starts a program that is killed with the control plane. Returns a function that reads its output. */
   run(name: string, command: string, args: readonly string[]): () => string;

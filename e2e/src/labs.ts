@@ -1,3 +1,5 @@
+// Test helpers for labs: the guided fault scenarios that `kubelab scenario run` plays.
+
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import type { Test } from 'tap';
 import type { TestCluster } from './cluster.js';
@@ -17,7 +19,10 @@ interface ScenarioEvent {
   readonly verdict?: { readonly state: string };
 }
 
-/** Runs a lab like a user. Every step must succeed, and the verdict must be clean. */
+/**
+ * Runs a lab like a user. Every step must succeed, and the consistency checker (the verdict) must find no
+ * violation.
+ */
 export async function runLab(t: Test, cluster: TestCluster, name: string): Promise<void> {
   await cluster.untilReady();
   const { code, stdout, stderr } = await cluster.kubelabResult('scenario', 'run', name, '-o', 'json');
@@ -50,7 +55,7 @@ export const outageLabs = [
   'overloaded-apiservers',
 ];
 
-/** A learner repeats a command once a second until the cluster has reacted. */
+/** How often a command is tried, once a second, until it gives the documented result. */
 const attemptsMax = 15;
 
 /** The output of `kubelab scenario run --step` ends like this while it waits. */
@@ -58,12 +63,15 @@ export const prompt = /press Enter.*\n$/i;
 
 /** `kubelab scenario run LAB --step` in a terminal. */
 export interface SteppedLab {
-  /** Returns the further output up to a prompt, or up to the end with the exit code. */
+  /** Returns the new output up to the next prompt. `code` is set if the command has exited instead. */
   read(): Promise<{ readonly output: string; readonly code: number | undefined }>;
   pressEnter(): unknown;
 }
 
-/** Takes a lab step by step, and types the commands of each answer in a second terminal. */
+/**
+ * Runs a lab step by step. At each prompt, also runs the commands that the lab suggests for a second
+ * terminal.
+ */
 export async function stepThroughLab(t: Test, lab: SteppedLab, runLine: RunLine): Promise<void> {
   for (;;) {
     const { output, code } = await lab.read();
@@ -86,7 +94,10 @@ export async function expectDocumentedResult(t: Test, runLine: RunLine, command:
   t.ok(hasExpectedResult(comment, result), command, result);
 }
 
-/** The cluster-wide objects of the labs have `lab` as a word of their names. */
+/**
+ * Checks that a lab has removed its temporary permissions (`scenario-loan`) and its cluster-scoped objects,
+ * whose names contain the word `lab`.
+ */
 export async function expectNoTemporaryGrant(t: Test, runLine: RunLine): Promise<void> {
   const kinds = [
     'clusterroles,clusterrolebindings,roles,rolebindings,priorityclasses,apiservices',

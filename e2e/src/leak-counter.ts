@@ -7,8 +7,8 @@ const ranges = [containerRanges.clusterCidr, containerRanges.serviceCidr, contai
 const flowsMax = 100;
 
 /**
- * Counts and drops the packets for pods and Services that match `filter` at a hook of this network namespace.
- * Needs root.
+ * Detects cluster traffic that leaks to the host's network. Installs an nftables chain at `hook` that counts
+ * and drops packets to pod and Service IPs that match `filter`. Needs root.
  */
 export async function countLeaks(hook: 'forward' | 'prerouting', filter: string) {
   const match = `${filter} ip daddr { ${ranges.join(', ')} }`;
@@ -25,7 +25,8 @@ export async function countLeaks(hook: 'forward' | 'prerouting', filter: string)
       }
     }`,
   ]);
-  // Packets without a route never reach the forward hook, so the count would always be 0.
+  // If the host has no default route, add routes to a dummy bridge. Packets without a route never reach the
+  // forward hook, and would not be counted.
   const needsRoutes = hook === 'forward' && (await mustRun('ip', ['route', 'show', 'default'])) === '';
   if (needsRoutes) {
     await mustRun('sh', ['-c', `ip link show ${sink} || ip link add ${sink} up type bridge`]);

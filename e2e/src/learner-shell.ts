@@ -5,7 +5,10 @@ import { root, type TestCluster, testCluster } from './cluster.js';
 import type { RunLine } from './course.js';
 import { type GuideShell, guideShell } from './guide-shell.js';
 
-/** Starts a cluster of processes for a test, and a shell in which `kubelab` and `kubectl` reach it. */
+/**
+ * Starts a cluster and a bash shell like that of a course reader, in which `kubelab` and `kubectl` use that
+ * cluster. Returns a function that runs a command line.
+ */
 export async function learnerShell(t: Test, port: number): Promise<RunLine> {
   const cluster = testCluster({ port });
   symlinkSync(join(root, 'examples'), join(cluster.dataDirectory, 'examples'));

@@ -11,7 +11,9 @@ export interface Attempt {
   readonly what: string;
 }
 
-/** Work that is repeated while a test kills components, with the result of each attempt. */
+/**
+ * A background client that repeats an operation while a test injects faults, with the result of each attempt.
+ */
 export interface Load {
   readonly attempts: readonly Attempt[];
   stop(): Promise<void>;
@@ -53,8 +55,8 @@ export function curlLoad(url: string, pauseMs = 20): Load {
 }
 
 /**
- * Creates objects named `PREFIX-0`, `PREFIX-1` and so on. Tests check afterwards
- * that no acknowledged one is lost.
+ * Creates objects named `PREFIX-0`, `PREFIX-1` and so on. Tests check afterwards that no acknowledged write
+ * is lost.
  */
 export function writeLoad(create: (name: string) => Promise<void>, prefix: string, pauseMs = 10): Load {
   return repeat(async (round) => {

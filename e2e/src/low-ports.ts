@@ -2,7 +2,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { codeOf } from '@kubelab/world/helpers';
 
-/** Returns the port on which this user reaches port 80 of a ClusterIP (docs/tasks/networking.md). */
+/**
+ * Returns the port on which a ClusterIP's port 80 is served: 80, or 61080 if the current user may not bind
+ * privileged ports (docs/tasks/networking.md).
+ */
 export async function clusterIpHttpPort(): Promise<number> {
   const server = createServer().listen(80, '127.0.0.1');
   try {

@@ -15,13 +15,13 @@ import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { MockRegistry } from '@kubelab/registry/mock';
 
-/** An image of programs that are installed on this machine. */
+/** A container image built from programs installed on this machine, so that tests need no public registry. */
 export interface MachineImage {
   /** Paths of the programs. Their libraries are included. */
   readonly programs: readonly string[];
   /** Paths of folders of this machine that the programs read. */
   readonly folders?: readonly string[];
-  /** Further files, by their path without the first slash. */
+  /** The contents of additional files, keyed by path without the leading slash. */
   readonly files?: Readonly<Record<string, string>>;
   /** Targets of symbolic links, by the path of the link. */
   readonly links?: Readonly<Record<string, string>>;

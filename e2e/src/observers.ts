@@ -5,10 +5,16 @@ const retryDelayMs = 500;
 
 /** These commands only read recorded or current state, so they are safe to repeat. */
 const readOnlyCommand = /^(why|which|incidents|history|logs|chaos report|trace(?! (apply|record)))( |$)/;
-/** A second run would miss the events that the first one saw. */
+/**
+ * Commands with these flags capture live events. They are not retried, because a retry would miss earlier
+ * events.
+ */
 const liveFlags = ['--follow', '--bodies'];
 
-/** Whether a command says that a component was too slow. A slow leader looks like a missing one. */
+/**
+ * Whether a command's output reports that a component was too slow. "There is no leader right now" also
+ * counts, because a slow leader causes that message too.
+ */
 export function reportsTimeout(output: string): boolean {
   return /not responding in time|do not complete in time|there is no [\w -]+ right now/.test(output);
 }
@@ -25,7 +31,8 @@ export async function retryOnTimeout(
   const deadlineMs = performance.now() + retryTimeoutMs;
   for (;;) {
     const result = await attempt();
-    // `why` lists missing evidence in its result. The results of other commands can quote past timeouts.
+    // `kubelab why` reports timeouts on stdout. For other commands, only stderr counts, because their stdout
+    // can quote timeouts from the cluster's history.
     const messages = args[0] === 'why' ? result.stdout + result.stderr : result.stderr;
     if (!reportsTimeout(messages) || performance.now() > deadlineMs) return result;
     await sleep(retryDelayMs);

@@ -14,7 +14,8 @@ export async function checkSecretIsRedacted(
   void Promise.allSettled([tracing]).then(() => {
     isFinished = true;
   });
-  // The capture begins some time after the command.
+  // `kubelab trace` needs a moment to start capturing, so the Secret is created repeatedly until the command
+  // exits.
   const isTraced = async () => {
     await kubectl('create', 'secret', 'generic', 'opened', '--from-literal=pin=planted');
     await kubectl('delete', 'secret', 'opened');

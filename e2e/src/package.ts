@@ -3,7 +3,10 @@ import { dirname, join } from 'node:path';
 import { root } from './cluster.js';
 import { npm } from './npm.js';
 
-/** Writes the package of this checkout to `file`. Its files are in the folder `package` of the archive. */
+/**
+ * Runs `npm pack` on this checkout and moves the tarball to `file`. The tarball's top-level folder is
+ * `package`.
+ */
 export async function packKubelab(file: string): Promise<void> {
   const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', dirname(file)];
   const printed = await npm(root, ...args);

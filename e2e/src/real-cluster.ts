@@ -10,6 +10,7 @@ const planeIp = '192.168.78.254';
 const podRange = '10.244.0.0/16';
 const busybox = '/bin/busybox';
 
+/** Lists the prerequisites of `startRealCluster` that this machine lacks. */
 export function missingForRealCluster(): string[] {
   return [...(process.getuid?.() === 0 ? [] : ['root']), ...missingForRealNode()];
 }
@@ -30,20 +31,21 @@ interface RealCluster {
 }
 
 const fastClient = ['--kube-api-qps=1000', '--kube-api-burst=1000'];
+/** Extra flags for each component: none, or flags that make the tests faster. */
 const tunings = {
   default: { scheduler: [], controllerManager: [], kubelet: '' },
   fast: {
     scheduler: fastClient,
-    // Many namespace workers, because each check deletes its namespace, and some wait for that.
+    // Many namespace workers, because each test deletes its namespace, and some tests wait for the deletion.
     controllerManager: [...fastClient, '--concurrent-namespace-syncs=50'],
     kubelet: '--sync-frequency 10s',
   },
 };
 
 /**
- * Starts Kubernetes' control plane and nodes. `programs` is the folder of kubelet and kube-proxy. The
- * caller must be in a new network namespace: this changes its routes, and the kubelets accept anonymous
- * requests.
+ * Starts an upstream Kubernetes cluster to compare kubelab with. `programs` is the folder of kubelet and
+ * kube-proxy. The caller must be in a new network namespace: this function changes the namespace's routes,
+ * and the kubelets accept anonymous requests.
  */
 export async function startRealCluster(
   programs: string,
@@ -52,7 +54,8 @@ export async function startRealCluster(
   await shell(
     'ip link set lo up',
     'sysctl -w net.ipv4.ip_forward=1',
-    // Without a fixed address, the bridge takes that of a port, and changes it when the port is removed.
+    // The MAC address is fixed. Otherwise the bridge would use a port's address, which changes when that port
+    // is removed.
     'ip link add lan address 02:00:00:00:78:fe up type bridge',
     `ip address add ${planeIp}/24 dev lan`,
   );
@@ -91,7 +94,7 @@ function shell(...lines: readonly string[]): Promise<string> {
   return mustRun('sh', ['-ec', lines.join('\n')]);
 }
 
-/** This machine's busybox and Node.js stand in for the images of those names. */
+/** Builds substitutes for the busybox and node images from this machine's programs. */
 async function writeImages(folder: string): Promise<void> {
   const applets = (await mustRun(busybox, ['--list']))
     .trim()
@@ -111,7 +114,7 @@ async function writeImages(folder: string): Promise<void> {
   });
 }
 
-/** Resolves when the node is schedulable. */
+/** Attaches the node to the bridge, registers and boots it, and waits until it is schedulable. */
 async function connect(
   node: RealNode,
   index: number,

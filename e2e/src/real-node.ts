@@ -10,7 +10,7 @@ import { type Background, mustRun, runInBackground, until } from './run.js';
 const timeoutMs = 120_000;
 const busybox = '/bin/busybox';
 const plugins = '/usr/lib/cni';
-/** Files that the node needs, with the Debian package or the feature that brings each. */
+/** Files that the node needs, with the Debian package or the feature that provides each file. */
 const requiredFiles = {
   '/usr/bin/containerd': 'containerd',
   '/usr/sbin/iptables': 'iptables',
@@ -19,26 +19,32 @@ const requiredFiles = {
   '/sys/fs/cgroup/memory/tasks': 'cgroup v1',
 };
 
-/** The only image of the node. It also serves as the sandbox, because no registry is used. */
+/** The only container image on the node. It also serves as the pause image, because no registry is used. */
 export const nodeImage = 'kubelab.test/busybox:1';
 
+/** Lists the prerequisites of `startRealNode` that this machine lacks. */
 export function missingForRealNode(): string[] {
   const missing = Object.entries(requiredFiles).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
   // Both folders are on the node's PATH.
   return ['/usr/sbin/runc', '/usr/bin/runc'].some(existsSync) ? missing : [...missing, 'runc'];
 }
 
-/** A sandboxed node with containerd and Kubernetes' programs. It cannot change the host (e2e/real-node). */
+/**
+ * A sandboxed node with containerd and upstream Kubernetes binaries. The sandbox (see e2e/real-node) prevents
+ * changes to the host.
+ */
 export interface RealNode {
   /** The id of a process in the node's network namespace. */
   readonly pid: number;
   /** Runs a shell command as root, and returns its output. */
   shell(line: string): Promise<string>;
-  /** Starts a program that keeps running. Its output is in /var/log/NAME.log, and its id in /run/NAME.pid. */
+  /**
+   * Starts a program that keeps running. Its output is in /var/log/NAME.log, and its PID in /run/NAME.pid.
+   */
   daemon(name: string, line: string): void;
   /** Replaces the systemd unit: starts the kubelet as soon as kubeadm has configured it. */
   startKubelet(): void;
-  /** Returns the last lines of all daemons. */
+  /** Returns the last lines of each daemon's log. */
   logs(): Promise<string>;
   remove(): Promise<void>;
 }
@@ -99,7 +105,7 @@ export async function startRealNode(name: string, programs: readonly string[]): 
 
 const childOf = (pid: number) => Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'));
 
-/** A kubelet needs these flags on such a node, which has no systemd and shares this machine's disk. */
+/** A kubelet needs these flags on a `RealNode`, which has no systemd and shares this machine's disk. */
 export const kubeletFlags = `--cgroup-driver cgroupfs --volume-plugin-dir /var/lib/kubelet/volume-plugins \\
   --fail-swap-on=false --eviction-hard 'memory.available<1Mi' --image-gc-high-threshold 100`;
 

@@ -31,7 +31,7 @@ const observed: Facts = {};
 await withSession(checkout, async ({ observe }) => {
   for (const call of calls) {
     const facts = await observe(call);
-    // A fact that differs between two recordings of one release depends on timing.
+    // Facts that differ from an earlier recording of the same release depend on timing, so they are dropped.
     const isStable = (fact: string) => facts.includes(fact) && (earlier[call.line]?.includes(fact) ?? true);
     observed[call.line] = facts.filter(isStable);
     const unstable = [...facts, ...(earlier[call.line] ?? [])].filter((fact) => !isStable(fact));

@@ -1,3 +1,5 @@
+// Helpers for end-to-end tests that read a cluster's recorded incidents, logs and resource usage.
+
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import type { LogLine } from '@kubelab/history/logs';
 import type { UsageResponse } from '@kubelab/history/usage';
@@ -12,7 +14,7 @@ interface Cluster {
   kubelab(...args: readonly string[]): Promise<string>;
 }
 
-/** The kinds of steps from a killed node to the recovery, without the command or the machine's death. */
+/** The steps that `mainChainOf` should return for a killed node, from the failure to the recovery. */
 export const nodeChain = [
   'component.ended',
   'node.missed',
@@ -28,6 +30,7 @@ export const nodeChain = [
   'proxy.added',
 ];
 
+/** Returns the kinds of an incident's main steps, without the user's command and the machine failure. */
 export const mainChainOf = ({ steps }: Incident): string[] =>
   steps
     .filter(({ isMain, kind }) => isMain && kind !== 'command.given' && kind !== 'machine.ended')
@@ -64,8 +67,8 @@ export async function waitForIncident(cluster: Cluster, component: string): Prom
 }
 
 /**
- * Returns the report of an incident in which a node was lost, a lost pod's log, and the nodes' usage in the
- * minute before.
+ * Returns the records of a node failure: the incident's main steps, the log of an evicted pod, and the nodes'
+ * resource usage in the minute before the failure.
  */
 export async function nodeLossRecords(cluster: Cluster, id: number) {
   const incident: Incident = JSON.parse(await cluster.kubelab('incidents', String(id), '-o', 'json'));

@@ -96,8 +96,8 @@ const pauseMaxMs = 1_000;
 
 /**
  * Repeats `probe` until it succeeds. The error after the time limit says what was expected and what happened
- * last. A pause is twice as long as the last probe took, up to `pauseMaxMs`: most probes start a program, and
- * running them back to back would starve the cluster of CPU.
+ * last. The pause between probes is twice the duration of the last probe, up to `pauseMaxMs`: most probes
+ * start a program, and running them back to back would starve the cluster of CPU.
  */
 export async function until<T>(
   what: string,

@@ -1,4 +1,5 @@
-// Clients of Services, in a process of their own, so that a test measures the cluster and not itself.
+// An HTTP load generator for Services, started by service-load.ts. It runs as a separate process, so that
+// work in the test process does not distort the measurements.
 import { Agent, request } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@kubelab/world/helpers';
@@ -25,7 +26,8 @@ async function run({ urls, clients, pauseMs }: LoadConfig): Promise<void> {
   const count = urls.length * clients;
   await Promise.all(
     Array.from({ length: count }, async (_, index) => {
-      // Every other client keeps its connection, like a browser; the others make one for each request.
+      // Half of the clients use keep-alive, like a browser. The other half open a connection for each
+      // request.
       const agent = new Agent({ keepAlive: index % 2 === 1, maxSockets: 1 });
       await sleep((pauseMs * index) / count);
       await runClient(urls[index % urls.length] ?? '', agent, pauseMs);

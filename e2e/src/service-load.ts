@@ -6,16 +6,19 @@ import type { Attempt } from './load.js';
 
 export interface LoadConfig {
   readonly urls: readonly string[];
-  /** Clients for each URL. Half of them keep their connections. */
+  /** The number of clients for each URL. Half of the clients use keep-alive. */
   readonly clients: number;
   /** The time between a response and the client's next request. */
   readonly pauseMs: number;
 }
 
-/** Times are wall time. */
+/**
+ * A report from the load generator: the number of successful requests so far, or a failed request with
+ * wall-clock timestamps.
+ */
 export type LoadMessage = { readonly answered: number } | { readonly failed: Attempt };
 
-/** Many parallel clients of Services, in a process of their own. */
+/** A load generator: a child process whose clients send HTTP requests to Services in parallel. */
 export interface ServiceLoad {
   /** The failed attempts that are known so far, in the order in which they started. */
   failures(): Attempt[];
@@ -45,7 +48,7 @@ export function serviceLoad(urls: readonly string[], options: Omit<LoadConfig, '
   });
   const config: LoadConfig = { urls, ...options };
   child.send(config);
-  // The clients must not keep the test's process alive. They exit when it does.
+  // The clients must not keep the test's process alive. The child process exits when its parent does.
   child.unref();
   child.channel?.unref();
   return {

@@ -28,7 +28,10 @@ export interface SiteServer {
   close(): void;
 }
 
-/** Runs `kubelab site`, and serves its files with gzip below a path, as a school's server might. */
+/**
+ * Runs `kubelab site`, and serves the generated static site with gzip under a path prefix, as a shared web
+ * server would.
+ */
 export async function serveSite(extraFiles: Readonly<Record<string, string>> = {}): Promise<SiteServer> {
   const files = await siteFiles();
   for (const [name, text] of Object.entries(extraFiles)) files.set(name, Buffer.from(text));

@@ -6,7 +6,10 @@ import type { Step } from './tours.js';
 const stepMsMax = 240_000;
 const repeatMsMax = 90_000;
 
-/** Runs the steps as if they were typed into one shell. Throws at the first unexpected result. */
+/**
+ * Runs commands from the documentation (see tours.ts) as if they were typed into one shell. Throws at the
+ * first unexpected result.
+ */
 export async function takeSteps(t: Test, steps: readonly Step[], options: RunOptions): Promise<void> {
   const envCommands: string[] = [];
   for (const { command, prints, exitCode = 0, repeated } of steps) {

@@ -1,3 +1,6 @@
+// The commands that the README and docs/start/tour.md show, with their expected output. End-to-end tests run
+// them.
+
 /** A command of README, without its comment, and the result that README describes. */
 export interface Step {
   readonly command: string;
@@ -112,7 +115,7 @@ export const tour: readonly Step[] = [
   { command: 'etcdctl get /registry/core/pods --prefix --keys-only', prints: /\/default\/echo-/ },
 ];
 
-/** Returns a step of the tour as its page tells users of Docker to write it. */
+/** Rewrites a step's command for Docker, as docs/start/tour.md instructs. */
 export function withDocker(step: Step): Step {
   const command = step.command
     .replace('npx --no kubelab', './kubelab')

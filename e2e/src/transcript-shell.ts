@@ -17,9 +17,13 @@ export interface Outcome {
   readonly wrong: string | undefined;
 }
 
-/** A shell in which `kubectl` is the one at `path`. It has its own directory and namespace (`$NS`). */
+/**
+ * Runs transcripts (files of shell commands with their expected output) with a given kubectl binary. Each
+ * shell has its own directory and namespace (`$NS`).
+ */
 export interface TranscriptShell {
   readonly namespace: string;
+  /** The minor version of kubectl. */
   readonly minor: number;
   /** Runs all steps for this version of kubectl in order, even if some of them fail. */
   play(name: string): AsyncGenerator<Outcome>;

@@ -22,6 +22,7 @@ export interface Step {
   readonly expected: readonly string[];
   /** True for `$~`: repeat the command until its output is as expected. */
   readonly eventually: boolean;
+  /** The range of kubectl minor versions for which the step runs. */
   readonly versions: { readonly from: number; readonly to: number };
 }
 
@@ -87,7 +88,7 @@ export function mismatch(
 ): string | undefined {
   const pattern = expected.map((line) => (line.trim() === '...' ? '...' : linePattern(line, namespace)));
   if (matches(pattern, printed, 0, 0)) return undefined;
-  // Only for the message: the first line that differs before any `...`.
+  // The message names the first line that differs, or the first `...` if all lines before it match.
   const differs = pattern.findIndex((line, index) => line === '...' || !lineMatches(line, printed[index]));
   return `line ${differs + 1}: expected ${expected[differs] ?? 'no more'}, printed ${printed[differs] ?? 'no more'}`;
 }

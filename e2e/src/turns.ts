@@ -1,3 +1,5 @@
+// Locks that keep parallel test files from using the same port or subnet. A lock is a listening socket.
+
 import { createServer, type Server } from 'node:net';
 import { subnetOf } from '@kubelab/supervisor/cluster';
 import { subnetClaimAddress } from '@kubelab/topology';
@@ -16,7 +18,10 @@ function listenWhenFree(what: string, address: Address): Promise<Server> {
   return until(`${what} is free`, listen, { timeoutMs: waitTimeoutMs });
 }
 
-/** Waits until the pod subnet that derives from `port` is free. An embedded cluster may have taken it. */
+/**
+ * Waits until the pod subnet that derives from `port` is free. Another test's embedded cluster may be using
+ * that subnet.
+ */
 export async function untilSubnetIsFree(port: number): Promise<void> {
   const server = await listenWhenFree(`the subnet of port ${port}`, subnetClaimAddress(subnetOf(port)));
   await new Promise((closed) => server.close(closed));

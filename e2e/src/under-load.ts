@@ -4,8 +4,9 @@ import { curlLoad, namesOf, outageMs, writeLoad } from './load.js';
 import { sleep, until } from './run.js';
 
 /**
- * Calls `injectFault` during writes and requests, waits until both succeed again, and lists acknowledged
- * writes that were lost. `injectFault` returns the time from which the outage is measured.
+ * Calls `injectFault` while clients create ConfigMaps and send requests to the echo Service, waits until both
+ * succeed again, and lists acknowledged writes that were lost. `injectFault` returns the time from which the
+ * outage is measured.
  */
 export async function underLoad(cluster: TestCluster, prefix: string, injectFault: () => Promise<number>) {
   const kubectl = cluster.kubectl();

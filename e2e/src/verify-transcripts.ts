@@ -4,16 +4,22 @@ import { embeddedCluster } from './embedded-cluster.js';
 import { findKubectls, kubectlMinor, missingKubectl } from './kubectl.js';
 import { transcriptShell } from './transcript-shell.js';
 
-/** The newest kubectl whose output the transcripts record. Each release rewords some of it. */
+/**
+ * The newest kubectl whose output the transcripts record. Newer versions are skipped, because each release
+ * changes some messages.
+ */
 const newestMinor = 34;
 
 /**
- * Starts one cluster and runs each transcript in its own namespace, with the newest kubectl or with every
- * second older one (all with KUBELAB_KUBECTLS=all). Each step is an assertion.
+ * Tests kubectl transcripts: files of commands with their expected output. All transcripts share one cluster,
+ * each has its own namespace, and each step is an assertion.
  */
 export async function verifyTranscripts(options: {
   readonly transcripts: readonly string[];
-  /** `older` runs two versions in parallel. */
+  /**
+   * Which installed kubectl versions to use. "older" selects every second older version (all of them with
+   * KUBELAB_KUBECTLS=all), and runs two at a time.
+   */
   readonly kubectls: 'newest' | 'older';
 }): Promise<void> {
   const { transcripts, kubectls } = options;

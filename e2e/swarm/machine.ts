@@ -63,7 +63,7 @@ export class Machine {
     throw new Error(`machine ${this.number} did not boot:\n${this.#log}`);
   }
 
-  /** Like a power cut. The link goes down first, so that other machines see no connection close. */
+  /** Simulates a power failure. The link goes down first, so that other machines see no connection close. */
   async kill(): Promise<void> {
     const child = this.#running();
     await mustRun('ip', ['link', 'delete', this.#link]);
@@ -88,7 +88,7 @@ export class Machine {
     return mustRun('nsenter', [...enter, ...clean, ...command], { timeoutMs: commandTimeoutMs });
   }
 
-  /** Runs commands as a user would type them, up to the first that fails. */
+  /** Runs shell commands on the machine, and stops at the first failure. */
   type(commands: string): Promise<string> {
     return this.run('bash', '-e', '-o', 'pipefail', '-c', commands);
   }

@@ -1,3 +1,6 @@
+// Fixture for swarm.test.ts: three simulated machines that form a Docker Swarm, and helpers to reach the
+// cluster on them.
+
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../src/cluster.js';
@@ -21,7 +24,10 @@ export const kubeconfig = join(checkout, '.kubelab/swarm/kubeconfig');
 export const first = new Machine(1, checkout);
 export const machines = [first, new Machine(2, checkout), new Machine(3, checkout)];
 
-/** Boots the machines, and gives each the image in place of the guide's `docker build` and `ssh`. */
+/**
+ * Boots the machines, and loads the kubelab image on each. This replaces the `docker build` and `ssh` steps
+ * of docs/tasks/swarm.md.
+ */
 export async function prepareMachines(): Promise<void> {
   for (const folder of ['deploy', 'examples'])
     cpSync(join(root, folder), join(checkout, folder), { recursive: true });
@@ -62,7 +68,7 @@ export async function callApi(machine: Machine, path: string, json?: object): Pr
   return kubeJson(JSON.parse(body));
 }
 
-/** Runs a program in the container of a machine's node. */
+/** Runs a program in the Docker container that hosts a machine's Kubernetes node. */
 export async function runOnNode(machine: Machine, ...command: readonly string[]): Promise<string> {
   const id = await machine.run('docker', 'ps', '--quiet', '--filter', 'name=kubelab_machine-');
   return machine.run('docker', 'exec', id.trim(), ...command);

@@ -1,3 +1,6 @@
+// Follows docs/tasks/swarm.md on three simulated machines, then checks that the cluster survives machine
+// failures.
+
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
@@ -22,7 +25,7 @@ import {
 } from './stack.js';
 
 const waitOptions = { timeoutMs: 180_000, everyMs: 500 };
-/** Long pauses, so that the containers get enough CPU time. */
+/** The pause between writes is long, so that the containers get enough CPU time. */
 const loadPauseMs = 200;
 const configMaps = '/api/v1/namespaces/default/configmaps';
 const replicas = 3;
@@ -81,8 +84,8 @@ async function untilServed(running: readonly Machine[]): Promise<void> {
 }
 
 /**
- * Prints the responses to 20 requests, of which the last two go through the Ingress. Each has its own DNS
- * query and connection, and none is repeated.
+ * A script that prints the responses to 18 requests through the Service and 2 through the Ingress. Each
+ * request makes a new DNS query and connection, and is never retried.
  */
 const serviceClientScript = `(async () => {
   for (let count = 0; count < 20; count += 1) {
@@ -147,7 +150,8 @@ function longestPauseMs({ attempts }: Load): number {
   return Math.max(...times.map((timeMs, index) => timeMs - (times[index - 1] ?? timeMs)));
 }
 
-// The default routes of all machines end here. Their overlay network wraps the packets between nodes.
+// Counts packets for pod or Service addresses that reach the machines' default gateway. There should be none,
+// because the overlay network encapsulates traffic between nodes.
 const leaks = await countLeaks('prerouting', 'iifname "switch"');
 const stopNameServer = await startNameServer();
 t.teardown(async () => {

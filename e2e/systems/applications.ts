@@ -58,6 +58,9 @@ metadata: { name: ${name} }
 spec: { selector: { app: ${name} }, ports: [{ port: 5432 }] }
 `;
 
+/**
+ * A pod under the restricted Pod Security Standard that prints its privileges and lists pods through the API.
+ */
 const lister = (registry: string) => `
 apiVersion: v1
 kind: Namespace

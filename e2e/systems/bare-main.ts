@@ -37,7 +37,8 @@ async function installNodeAndCheckout(root: string): Promise<void> {
   await mustRun('chown', ['--recursive', `${id}:${id}`, copy], { timeoutMs: copyMs });
 }
 
-// In the cache, because hard links do not cross file systems.
+// The root file system is built inside the cache folder, because it hard-links cached files, and hard links
+// cannot cross file systems.
 mkdirSync(cacheFolder, { recursive: true });
 const directory = mkdtempSync(join(cacheFolder, 'bare-'));
 try {

@@ -1,5 +1,6 @@
-// Fills the cache, which CI does in parallel with other steps. The argument `kubectl` selects CI's kubectl,
-// and `test` adds the bare system. The default is each system's Debian and Node.js.
+// Downloads test dependencies into the cache, so that CI can fetch them in parallel with other steps. Without
+// an argument, it fetches Debian and Node.js for the Linux systems in table.ts. With `kubectl`, it fetches
+// only kubectl. With `test`, it fetches kubectl and the minimal Debian that bare-main.ts uses.
 import { isBrief } from '../src/brief.js';
 import { fetchFromCondaForge } from '../src/foreign-clients.js';
 import { fetchDebian, fetchNode } from './downloads.js';

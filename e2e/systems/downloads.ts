@@ -11,7 +11,7 @@ const releases = {
   13: { suite: 'trixie', packages: [...common, 'rust-coreutils', 'git'] },
 };
 
-/** Returns the folder of a minimal Debian. Callers must not change it. */
+/** Returns the path of a cached, minimal Debian root file system. Callers must not modify its files. */
 export async function fetchDebian(version: System['debian']): Promise<string> {
   const { suite, packages } = releases[version];
   const cachePath = await cached([suite, ...packages].join('-'), async (directory) => {
@@ -21,9 +21,9 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
     // Turns off dpkg's fsync, which would take longer than the rest of the installation.
     writeFileSync(join(settings, 'kubelab'), 'force-unsafe-io\n');
     const debootstrap = ['debootstrap', '--variant=minbase', `--include=${packages.join(',')}`, suite, root];
-    // In a mount namespace, so that a run that is killed leaves no mounts below the folder.
+    // debootstrap runs in a new mount namespace, so that it leaves no mounts behind if it is killed.
     await mustRun('unshare', ['--mount', ...debootstrap], { timeoutMs: debootstrapMs });
-    // scripts/build-base.sh needs almost the same packages.
+    // Keep the downloaded packages, because scripts/build-base.sh needs almost the same packages.
     renameSync(join(root, 'var/cache/apt/archives'), join(directory, 'archives'));
     for (const folder of [
       'var/cache/apt',
@@ -37,7 +37,10 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
   return join(cachePath, 'root');
 }
 
-/** Returns a folder with `bin/node`: this machine's if it has that version, or else conda-forge's. */
+/**
+ * Returns a folder with `bin/node`. Uses the running Node.js if its major version matches, and otherwise
+ * downloads conda-forge's build.
+ */
 export async function fetchNode(major: System['node']): Promise<string> {
   if (!process.version.startsWith(`v${major}.`)) return fetchFromCondaForge(`nodejs=${major}`);
   return cached(`node-${process.version}`, async (directory) =>

@@ -1,7 +1,10 @@
 import { existsSync, readdirSync } from 'node:fs';
 import type { MachineImage } from '../src/machine-images.js';
 
-/** Images of this machine's programs, with the users, entrypoints and signals of the public ones. */
+/**
+ * Container images for tests, built from this machine's programs. They imitate the users, entrypoints and
+ * stop signals of the public nginx, curl and postgres images.
+ */
 const busybox = '/bin/busybox';
 const applets = ['sh', 'cat', 'chown', 'id', 'mkdir', 'readlink', 'sleep', 'stat', 'tty'];
 const shell = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));

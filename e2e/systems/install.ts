@@ -19,8 +19,8 @@ export const accountOf = ({ user }: RootFileSystem) =>
   user === 'root' ? { name: 'root', id: 0, home: '/root' } : ordinaryUser;
 
 /**
- * Makes the files of a system in the new folder `root`. Except in /etc, they are hard links to those of the
- * cache: replace them, and never write to them.
+ * Builds the root file system of a test system (see table.ts) in the new folder `root`. Files outside /etc
+ * are hard links into the cache, so replace them instead of writing to them.
  */
 export async function installDebian(system: RootFileSystem, root: string): Promise<void> {
   const debian = await fetchDebian(system.debian);
@@ -30,7 +30,8 @@ export async function installDebian(system: RootFileSystem, root: string): Promi
   writeFileSync(join(root, 'etc/resolv.conf'), 'nameserver 127.0.0.1\n');
   addUser(system, root);
 
-  // The test needs `script` for its own terminal, also where the system lacks it.
+  // The test uses the `script` program to get a terminal. Keep a copy, because some systems have it removed
+  // below.
   mkdirSync(join(root, programsFolder), { recursive: true });
   copyFileSync(join(root, 'usr/bin/script'), join(root, programsFolder, 'script'));
   const missing = [...system.without, ...(system.user === 'without ids' ? ['newuidmap', 'newgidmap'] : [])];
@@ -45,6 +46,7 @@ export async function installDebian(system: RootFileSystem, root: string): Promi
   }
 }
 
+/** Builds the system's root file system in `root`, including Node.js. */
 export async function install(system: System, root: string): Promise<void> {
   await installDebian(system, root);
   const node = await fetchNode(system.node);

@@ -1,8 +1,9 @@
 /**
- * The test's own files in a system. They are outside of /usr and /opt, which containers of the
- * catalogue see. enter.sh mounts the first two.
+ * Where enter.sh mounts the repository inside a test system (see table.ts). All folders in this file are
+ * outside /usr and /opt, which are visible to containers of built-in images.
  */
 export const checkoutFolder = '/srv/checkout';
-/** The package of kubelab, kubectl, and the images. */
+/** Where enter.sh mounts the kubelab npm package, kubectl and the test images. */
 export const suppliesFolder = '/srv/supplies';
+/** Holds programs that the test needs even if the system under test lacks them. */
 export const programsFolder = '/srv/programs';

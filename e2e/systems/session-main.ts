@@ -1,4 +1,5 @@
-// Runs inside a system, as its user. The argument is the name of the system.
+// systems.test.ts runs this test inside one of the Linux systems of table.ts, as that system's user. The
+// argument is the system's name.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import t from 'tap';
@@ -12,7 +13,7 @@ import { assertNothingIsLeft, assertSystem, takeTour } from './tour.js';
 const system = systems.find(({ name }) => name === process.argv[2]);
 assert.ok(system, `no system is called ${process.argv[2]}`);
 
-t.test('from up to down', async (t) => {
+t.test('a cluster starts, runs workloads, and leaves nothing behind after `down`', async (t) => {
   const registry = await serveLayout(join(suppliesFolder, 'images'));
   t.teardown(() => registry.close());
   const session = new Session(system, registry.host);

@@ -11,7 +11,7 @@ export const timeoutMs = 120_000;
 const folder = join(homedir(), 'kubelab');
 const cli = join(folder, 'cli/bin/kubelab.mjs');
 
-/** The commands of a user in one of the systems. */
+/** Runs kubelab and kubectl as a user would, inside one of the Linux test systems of table.ts. */
 export class Session {
   readonly system: System;
   /** The host and port of the registry that has the images of images.ts. */
@@ -28,16 +28,16 @@ export class Session {
     this.registry = registry;
   }
 
-  /** The files get the user's owner and umask, like those of a clone. */
+  /** Unpacks kubelab into the home directory, with the user's ownership and umask, as `git clone` would. */
   async install(): Promise<void> {
     mkdirSync(folder);
     const flags = ['--strip-components=1', '--no-same-owner', '--no-same-permissions'];
     await mustRun('tar', ['-xzf', join(suppliesFolder, 'kubelab.tgz'), '-C', folder, ...flags]);
-    // For lmdb, which is optional and a native module.
+    // The link provides lmdb, an optional native module.
     symlinkSync(join(checkoutFolder, 'node_modules'), join(folder, 'node_modules'));
   }
 
-  /** Returns both outputs, and rejects if the command fails. */
+  /** Returns stderr followed by stdout, and rejects if the command fails. */
   async kubelab(...args: readonly string[]): Promise<string> {
     const { code, stdout, stderr } = await run('node', [cli, ...args], { cwd: folder, timeoutMs });
     if (code !== 0) throw new Error(`kubelab ${args.join(' ')} ended with ${code}:\n${stderr}${stdout}`);
@@ -46,7 +46,7 @@ export class Session {
 
   /** Returns the notes that `up` prints about this system. */
   async up(): Promise<string> {
-    // Replicas do not depend on the system, so only one system starts the default cluster.
+    // Replication works the same on every system, so only one system starts a replicated control plane.
     const config = this.system.hasApplications ? [] : configFlags(homedir(), unreplicated);
     const output = await this.kubelab('up', '--detach', ...config, ...this.system.flags);
     return (output.match(/^(note|warning):.*$/gm) ?? []).join('\n');
@@ -56,7 +56,9 @@ export class Session {
     await this.kubectl.applyText(manifest);
   }
 
-  /** Runs a kubectl command that waits. If it fails, the error has the pods and the warnings. */
+  /**
+   * Runs a kubectl command that waits. If it fails, the error lists the pods, their logs and warning events.
+   */
   async wait(...args: readonly string[]): Promise<void> {
     const { code, stderr } = await this.kubectl.result([...args, '--timeout=55s']);
     if (code === 0) return;

@@ -1,3 +1,6 @@
+// Builds a root file system for each Linux system in table.ts and runs session-main.ts inside it.
+// KUBELAB_SYSTEMS selects systems by name.
+
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
@@ -19,9 +22,11 @@ const chosen = systems.filter(({ name }) => names.length === 0 || names.includes
 const unknown = names.filter((name) => !systems.some((system) => system.name === name));
 if (unknown.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknown.join(', ')}`);
 
-// In the cache, because hard links do not cross file systems.
+// Root file systems are built inside the cache folder, because they hard-link cached files, and hard links
+// cannot cross file systems.
 mkdirSync(cacheFolder, { recursive: true });
 const directory = mkdtempSync(join(cacheFolder, 'systems-'));
+/** Holds kubectl, the kubelab package and the test images. It is mounted into each system. */
 const supplies = join(directory, 'supplies');
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 

@@ -1,11 +1,17 @@
-/** A Linux system, its user, and what that user does on it. docs/tasks/runtimes.md sums them up. */
+/**
+ * A Linux configuration on which systems.test.ts runs kubelab. docs/tasks/runtimes.md summarizes the tested
+ * configurations.
+ */
 export interface System {
   readonly name: string;
   readonly debian: 12 | 13;
   readonly node: 20 | 22 | 24 | 26;
-  /** The folder of Node.js, above `bin/node`. */
+  /** The installation prefix of Node.js: the folder that contains `bin/node`. */
   readonly nodePrefix: string;
-  /** An ordinary user has a range of ids in /etc/subuid and `newuidmap`, or neither. */
+  /**
+   * Who runs kubelab: root, or an unprivileged user with or without subordinate IDs (/etc/subuid and
+   * `newuidmap`).
+   */
   readonly user: 'root' | 'with ids' | 'without ids';
   readonly traits: readonly Trait[];
   /** Programs that are not installed. Otherwise a system has both crun and runc. */
@@ -20,6 +26,7 @@ export interface System {
 
 export type RootFileSystem = Pick<System, 'debian' | 'user' | 'traits' | 'without'>;
 
+/** A way in which a system differs from stock Debian. */
 export type Trait =
   | 'bash-as-sh'
   | 'rust-coreutils'
@@ -137,7 +144,10 @@ export const bareSystem: RootFileSystem = {
   without: ['crun', 'runc', 'nft', 'ip', 'ss', 'tc', 'bridge'],
 };
 
-/** Together these systems cover each Debian, each kind of ordinary user and each runtime. */
+/**
+ * The systems of a shortened test run. Together they cover each Debian version, each kind of ordinary user
+ * and each runtime.
+ */
 export const briefNames: readonly string[] = ['applications', 'like-wsl', 'without-cgroups'];
 
 export function describe({ name, debian, node, user, traits, without, runtime }: System): string {

@@ -1,3 +1,5 @@
+// The checks that session-main.ts runs inside each Linux test system.
+
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Test } from 'tap';
@@ -28,14 +30,17 @@ export async function assertSystem(t: Test, system: System): Promise<void> {
   t.equal(process.getuid?.() === 0, system.user === 'root', 'the user is as described');
 }
 
-/** The first steps of the README, and a pod of a registry's image that has a USER. */
+/**
+ * Runs the first steps of the README. Also checks logs and exec for a pod whose image comes from a registry
+ * and sets USER.
+ */
 export async function takeTour(t: Test, session: Session): Promise<void> {
   const { kubectl } = session;
   await kubectl('apply', '-f', join(session.examples, 'echo.yaml'));
   await kubectl('run', 'greeter', `--image=${session.registry}/greeter`, '--labels=app=greeter');
   await session.wait('rollout', 'status', 'deployment/echo');
   const allRespond = async () => (await podsBehind('http://127.0.0.1:30080/', 6)).size === 3;
-  t.ok(await until('three pods answer', allRespond, { timeoutMs }), 'each pod answers behind the Service');
+  t.ok(await until('three pods answer', allRespond, { timeoutMs }), 'each pod responds through the Service');
 
   await session.wait('wait', '--for=condition=Ready', 'pod/greeter');
   const logs = await until('the pod logs', async () => (await kubectl('logs', 'greeter')) || undefined, {

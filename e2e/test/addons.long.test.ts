@@ -6,8 +6,12 @@ import { root, testCluster, unreplicated } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { until } from '../src/run.js';
 
-/** Add-ons as real pods, with conda-forge's Prometheus and Traefik under the names of the official images. */
-// Prometheus scrapes one apiserver (docs/tasks/addons.md). With two, the scraped one might have no watchers.
+/**
+ * Tests `kubelab addons` with real pods. conda-forge's builds of Prometheus and Traefik replace the official
+ * images.
+ */
+// The cluster has a single apiserver, because Prometheus scrapes only one (docs/tasks/addons.md), and that
+// apiserver must have watchers to report.
 const cluster = testCluster({ port: 27_843, nodes: 1, config: unreplicated });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 60_000, everyMs: 500 };

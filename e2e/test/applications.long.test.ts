@@ -10,8 +10,8 @@ import { writeLayout } from '../src/machine-images.js';
 import { mustRun, until } from '../src/run.js';
 
 /**
- * Applications as people install them: several containers that find each other by name. They need real
- * containers, whose images have programs of this machine.
+ * Tests typical applications whose containers find each other through DNS: a Helm chart and the guestbook.
+ * They run in real containers, with images built from this machine's programs.
  */
 const cluster = testCluster({ port: 24_643, nodes: 2 });
 const kubectl = cluster.kubectl();
@@ -119,7 +119,7 @@ const tier = (name: string, port: number, replicas: number, container: object, s
   },
 ];
 
-t.test('the guestbook finds its leader and its followers by name', async (t) => {
+t.test('the guestbook finds the Redis leader and followers by Service name', async (t) => {
   const nodePort = 31_643;
   const follow = ['--replicaof', 'redis-leader', '6379'];
   const items = [
@@ -139,5 +139,5 @@ t.test('the guestbook finds its leader and its followers by name', async (t) => 
   const read = async () => (await curl(`${url}/get/message`, 10_000)).body === '$5\r\nhello\r\n';
   await until('a follower has the message', read, { timeoutMs });
   const responses = await Promise.all(Array.from({ length: 12 }, read));
-  t.ok(responses.every(Boolean), 'each front end reads it from each follower');
+  t.ok(responses.every(Boolean), 'every read returns the message');
 });

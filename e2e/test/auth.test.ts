@@ -25,7 +25,7 @@ function listPodsWith(token: string): Promise<HttpResponse> {
 const apply = (manifest: string) => admin.applyText(manifest);
 
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
-/** Environment and volumes that the admission plugin ServiceAccount adds to every pod. */
+/** A pod that declares the same token volume that the ServiceAccount admission plugin adds. */
 const inCluster = `
 apiVersion: v1
 kind: Pod

@@ -7,7 +7,11 @@ import { echoWithoutNodePort, untilPods, waitTimeoutMs } from '../src/echo.js';
 import { requireEtcd } from '../src/etcd.js';
 import { mustRun, run, until } from '../src/run.js';
 
-/** reconfigure.long.test.ts tests a restore after the loss of two disks, while a verdict runs. */
+/**
+ * Tests `kubelab backup` and `kubelab restore`. The tests build on each other: the ConfigMap "kept" is in the
+ * backup, and "lost" is created afterwards. reconfigure.long.test.ts covers a restore after the loss of two
+ * disks.
+ */
 const cluster = testCluster({ port: 29_443 });
 const other = testCluster({ port: 29_643, nodes: 1 });
 const kubectl = cluster.kubectl();
@@ -58,7 +62,9 @@ async function versionOf(configMap: string): Promise<number> {
 const hasConfigMap = async (name: string) =>
   (await kubectl('get', 'configmap', name, '--ignore-not-found')) !== '';
 
-/** Runs a block of the guide's section on etcdctl, with this cluster's folder and ports. */
+/**
+ * Runs a shell block from the etcdctl section of docs/tasks/backup.md, with this cluster's folder and ports.
+ */
 function runGuide(block: number): Promise<string> {
   const [, section = ''] = readFileSync(join(root, 'docs/tasks/backup.md'), 'utf8').split('## With etcdctl');
   const script = [...section.matchAll(/```sh\n(.*?)```/gs)][block]?.[1]
@@ -71,7 +77,7 @@ function runGuide(block: number): Promise<string> {
 }
 
 t.test(
-  'a backup is taken; bad files, and a restore that nobody confirms, change nothing',
+  'backup succeeds, and restore changes nothing if the file is damaged or --yes is missing',
   { timeout },
   async (t) => {
     await requireEtcd();
@@ -104,7 +110,7 @@ t.test(
   },
 );
 
-t.test('watches, controllers and kubelets follow a restore', { timeout }, async (t) => {
+t.test('watches, controllers and kubelets resynchronize after a restore', { timeout }, async (t) => {
   await kubectl('delete', 'pod', 'early', '--now');
   await kubectl('run', 'late', '--image=busybox', '--', 'sleep', '36002');
   const watch = kubectl.background('get', 'configmaps', '--watch', '-o', 'json');
@@ -135,7 +141,7 @@ t.test('watches, controllers and kubelets follow a restore', { timeout }, async 
   t.match(incidents.join('\n'), /^.* restores the backup of .*$/, 'the restore is the only incident');
 });
 
-t.test('a restore blocks a second one; if it is killed, the next one repairs it', { timeout }, async (t) => {
+t.test('concurrent restores are rejected, and a killed restore can be run again', { timeout }, async (t) => {
   const highest = await versionOf('kept');
   const killed = cluster.kubelabInBackground('restore', backup, '--yes');
   t.teardown(() => killed.stop());

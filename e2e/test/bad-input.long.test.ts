@@ -1,3 +1,5 @@
+// Tests how kubelab handles user mistakes and damaged data. The tests share one cluster and run in order.
+
 import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -10,7 +12,8 @@ const cluster = testCluster({ port, nodes: 1 });
 
 t.teardown(() => cluster.remove());
 
-t.test('for an occupied port, the error names it, and nothing starts', async (t) => {
+t.test('`up` fails if a port is in use, and the error names the port', async (t) => {
+  // etcd-raft-0 listens on the base port plus 21.
   const occupant = createServer().listen(port + 21, '127.0.0.1');
   await new Promise((done) => occupant.once('listening', done));
   const { code, stderr } = await cluster.kubelabResult('up', '--detach', '--port', String(port));
@@ -20,13 +23,13 @@ t.test('for an occupied port, the error names it, and nothing starts', async (t)
   t.match(stderr, /--port/);
 });
 
-t.test('an unusable data directory is refused with one line', async (t) => {
+t.test('an unusable data directory is rejected with a one-line error', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-bad-'));
   writeFileSync(join(folder, 'file'), '');
   const { code, stderr } = await cluster.kubelabResult(
     'up',
     '--detach',
-    // Otherwise, a machine that allows no containers adds a note.
+    // Without this flag, `up` prints an extra line on machines that cannot run containers.
     '--runtime',
     'process',
     '--data',
@@ -48,7 +51,7 @@ t.test('invalid flags, unknown components and an absent cluster have clear error
   t.match((await cluster.kubelabResult('explode')).stderr, /unknown command/);
 });
 
-t.test('errors in a manifest are those of Kubernetes, and nothing is stored', async (t) => {
+t.test('invalid manifests get the same errors as in Kubernetes, and are not stored', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
   const create = (text: string) => kubectl.result(['create', '-f', '-'], text);
@@ -114,7 +117,7 @@ const filesOf = () =>
     readFileSync(join(cluster.dataDirectory, name), 'utf8'),
   );
 
-t.test('a second cluster in the folder of a running one is refused, and changes nothing', async (t) => {
+t.test('`up` rejects the data directory of a running cluster, and changes nothing', async (t) => {
   const pids = async () => (await cluster.components()).map(({ name, pid }) => ({ name, pid }));
   await cluster.untilReady();
   const [before, pidsBefore] = [filesOf(), await pids()];
@@ -131,7 +134,7 @@ t.test('a second cluster in the folder of a running one is refused, and changes 
   t.strictSame(await pids(), pidsBefore, 'the same processes run');
 });
 
-t.test('pods and data of a cluster that does not respond are kept', async (t) => {
+t.test('`down --wipe` refuses to delete a cluster whose supervisor is not responding', async (t) => {
   const pid = Number(readFileSync(join(cluster.dataDirectory, 'supervisor.pid'), 'utf8'));
   process.kill(pid, 'SIGSTOP');
   const { code, stderr } = await cluster.kubelabResult('down', '--wipe');
@@ -141,7 +144,7 @@ t.test('pods and data of a cluster that does not respond are kept', async (t) =>
   await cluster.untilReady();
 });
 
-t.test('after kill -9 the folder is free immediately', async (t) => {
+t.test('the data directory can be reused immediately after the supervisor is killed', async (t) => {
   process.kill(Number(readFileSync(join(cluster.dataDirectory, 'supervisor.pid'), 'utf8')), 'SIGKILL');
   t.match(await cluster.up(), /kubelab is ready/);
   t.match(await cluster.kubelab('down', '--wipe'), /^removed /m);

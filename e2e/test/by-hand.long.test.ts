@@ -1,3 +1,5 @@
+// Runs the commands of docs/start/by-hand.md, the guide to building a cluster one component at a time.
+
 import {
   chownSync,
   cpSync,
@@ -27,7 +29,10 @@ const port = 10_443;
 const nobody = 65_534;
 const user = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : {};
 
-/** A copy of the package, because the guide makes a folder in it, and because `nobody` must read it. */
+/**
+ * The test runs in a copy of the package, because the guide creates a folder there, and the user "nobody"
+ * needs read access.
+ */
 const copy = mkdtempSync(join(tmpdir(), 'kubelab-by-hand-'));
 const { files }: { files: string[] } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const folders = files.filter((name) => !name.startsWith('!')).map((name) => name.replace(/\/\*.*/, ''));
@@ -38,7 +43,10 @@ for (const name of new Set(['package.json', ...folders]))
   });
 if (user.uid !== undefined) chownSync(copy, user.uid, user.gid);
 
-/** The machine's programs without kubectl, so that `kubelab kubectl` is the built-in one. */
+/**
+ * `programs` links to every program on PATH except kubectl, so that kubelab uses its built-in kubectl.
+ * `stock` holds the upstream kubectl.
+ */
 const [programs, stock] = [join(copy, 'programs'), join(copy, 'stock')];
 for (const folder of [programs, stock]) mkdirSync(folder);
 const searched = [dirname(process.execPath), ...(process.env.PATH ?? '').split(':')].filter(existsSync);
@@ -70,7 +78,7 @@ async function expectRefused(t: Test, command: string, reason: RegExp): Promise<
   t.not(code, 0);
 }
 
-/** Mistakes of a learner, each made after the first run of a command of the guide. */
+/** Mistakes that a learner might make, keyed by the guide command after which the test makes them. */
 const mistakesAfter = new Map<string, (t: Test) => Promise<void>>([
   [
     'kubelab by-hand certificates --port 10443',

@@ -1,3 +1,6 @@
+// Tests that history-0, the component that stores logs centrally, collects pod logs and exports them over
+// OTLP.
+
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -18,7 +21,9 @@ const port = 24_043;
 const historyOffset = 59;
 const waitOptions = { timeoutMs: 90_000, everyMs: 100 };
 
-/** The requests that history-0 has exported, each as its path, its key and its body. */
+/**
+ * The requests that history-0 has exported, each as a string with the path, the `key` header and the body.
+ */
 const exported: string[] = [];
 const receiver = createServer(async (request, response) => {
   exported.push(`${request.url} ${request.headers.key} ${await readText(request).catch(String)}`);
@@ -102,7 +107,7 @@ t.test('the lines are exported by OTLP', async (t) => {
   t.match(request, /^\/logs open .*k8s\.pod\.name.{4}short/s);
 });
 
-t.test('a static pod has its labels, and RBAC can allow the log of a single pod', async (t) => {
+t.test('a static pod\'s log is found by label, and RBAC can grant access to a single pod\'s log', async (t) => {
   const manifests = join(cluster.dataDirectory, 'node-1', 'manifests');
   const spec = { containers: [shell('main', 'echo from a file')], restartPolicy: 'Never' };
   const pod = {

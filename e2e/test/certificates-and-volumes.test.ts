@@ -6,7 +6,7 @@ import { embeddedCluster } from '../src/embedded-cluster.js';
 import { missingKubectl } from '../src/kubectl.js';
 import { mustRun, until } from '../src/run.js';
 
-/** Controllers for certificates and for volumes that outlive their pods. */
+/** Tests the controllers for CertificateSigningRequests and PersistentVolumes. */
 const cluster = embeddedCluster({ nodes: 2 });
 t.teardown(() => cluster.remove());
 

@@ -4,8 +4,8 @@ import { ClusterUnderTest, eventually } from '../src/cluster-under-test.js';
 import { faultNames, faultObjects } from '../src/fault-objects.js';
 
 /**
- * Injects every kind of fault as an API object, also while the chaos engine is killed.
- * Afterwards the verdict must be clean.
+ * Injects every kind of fault as an API object, also while the chaos engine is killed. Afterwards, the
+ * consistency checker (`kubelab verdict`) must report no violations.
  */
 const cluster = testCluster({ port: 22_443, nodes: 2 });
 const subject = new ClusterUnderTest(cluster);
@@ -15,7 +15,10 @@ t.teardown(async () => {
   await cluster.remove();
 });
 
-/** Checks that a fault is in effect. Faults without a check end immediately. */
+/**
+ * For each kind of fault, a check that the fault is in effect. Kinds that are not listed take effect once and
+ * heal immediately.
+ */
 const effects: Readonly<Record<string, () => Promise<boolean>>> = {
   stop: () => subject.isInState('scheduler-1', 'stopped'),
   pause: () => subject.isInState('node-2', 'paused'),
@@ -27,7 +30,7 @@ const effects: Readonly<Record<string, () => Promise<boolean>>> = {
     /InternalError/.test((await cluster.kubectl().result(['get', 'secret', 'unlucky'])).stderr),
 };
 
-t.test('the cluster starts, the API has Fault objects, and the verdict runs', async (t) => {
+t.test('the cluster starts, the API has Fault objects, and the consistency checker starts', async (t) => {
   await cluster.up();
   await cluster.kubelab('verdict', 'start');
   t.match(await cluster.kubectl()('get', 'crd'), /faults\.chaos\.kubelab\.dev/);
@@ -35,7 +38,7 @@ t.test('the cluster starts, the API has Fault objects, and the verdict runs', as
   await subject.runEcho();
 });
 
-t.test('a fault between pods says in its status what it cannot affect', async (t) => {
+t.test('a pod partition reports in its status that no pod matches', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', `${root}/examples/chaos/pod-partition.yaml`);
   await kubectl('wait', '--for=condition=Injected', 'fault/pod-partition', '--timeout=60s');
@@ -43,7 +46,7 @@ t.test('a fault between pods says in its status what it cannot affect', async (t
   await kubectl('delete', 'fault', 'pod-partition', '--timeout=60s');
 });
 
-t.test('faults of all kinds at once; deleting the objects ends them', async (t) => {
+t.test('all kinds of faults can be active at once, and deleting their objects heals them', async (t) => {
   const kubectl = cluster.kubectl();
   const statusOf = (name: string, field: string) =>
     kubectl('get', 'fault', name, '-o', `jsonpath={.status.${field}}`);
@@ -71,7 +74,7 @@ t.test('faults of all kinds at once; deleting the objects ends them', async (t) 
   await subject.untilVerdictIsClean(t);
 });
 
-t.test('a killed chaos engine heals its faults; a killed target gets its fault again', async (t) => {
+t.test('a restarted chaos engine still heals faults, and reapplies them to a restarted target', async (t) => {
   const delayFault = ['link', 'scheduler-0', 'apiserver', '--delay', '10ms', '--duration', '1h'];
   await cluster.kubelab('chaos', 'inject', ...delayFault);
   await cluster.kubelab('chaos', 'inject', 'pause', 'node-2', '--duration', '3s');

@@ -3,8 +3,9 @@ import { testCluster } from '../src/cluster.js';
 import { ClusterUnderTest, eventually } from '../src/cluster-under-test.js';
 
 /**
- * Injects every kind of fault with the command line, checks its effect, and heals it. The live verdict runs
- * all the time and must be clean at the end. chaos-objects.long.test.ts does the same with API objects.
+ * Injects every kind of fault with the command line, checks its effect, and heals it. The consistency checker
+ * (`kubelab verdict`) runs throughout and must report no violations. chaos-objects.long.test.ts does the same
+ * with API objects.
  */
 const cluster = testCluster({ port: 21_443, nodes: 2 });
 const subject = new ClusterUnderTest(cluster);
@@ -19,8 +20,8 @@ async function injectAndHeal(
   words: readonly string[],
   effect: (targets: readonly string[]) => Promise<boolean>,
 ): Promise<void> {
-  // The response names the affected components. They could not be found later, because
-  // leaders may change at any time.
+  // Take the targets from the response, because a role such as "leader" may resolve to another component
+  // later.
   const { id, targets }: { id: string; targets: string[] } = JSON.parse(
     await cluster.kubelab('chaos', 'inject', ...words, '-o', 'json'),
   );
@@ -33,13 +34,13 @@ const pidOf = async (name = '') => (await subject.component(name)).pid;
 const echoPods = async () =>
   (await cluster.kubectl()('get', 'pods', '-l', 'app=echo', '-o', 'name')).trim().split('\n').sort();
 
-t.test('the cluster starts, and the verdict runs', async () => {
+t.test('the cluster and the consistency checker start', async () => {
   await cluster.up();
   await cluster.kubelab('verdict', 'start');
   await subject.runEcho();
 });
 
-t.test('processes: kill, restart, pause, stop', async () => {
+t.test('process faults kill, restart, pause and stop components', async () => {
   const pids = new Map((await subject.components()).map(({ name, pid }) => [name, pid]));
   const isNew = async (name = '') => ![pids.get(name), null].includes(await pidOf(name));
   await injectAndHeal(['kill', 'leader'], ([name]) => isNew(name));
@@ -50,7 +51,7 @@ t.test('processes: kill, restart, pause, stop', async () => {
   await cluster.untilReady();
 });
 
-t.test('partitions: the leader is cut off, and another one is elected', async () => {
+t.test('a new leader is elected when a partition isolates the leader', async () => {
   const isCutOff = async (name: string) => Object.keys((await subject.suffers(name)).links).length === 2;
   for (const flags of [[], ['--one-way']])
     await injectAndHeal(['partition', 'leader', '/', 'etcd-raft', ...flags], async () => {
@@ -60,7 +61,7 @@ t.test('partitions: the leader is cut off, and another one is elected', async ()
     });
 });
 
-t.test('links with delay, limited bandwidth, losses, and filters by kind', async (t) => {
+t.test('link faults delay, throttle and drop messages, and can select a message kind', async (t) => {
   await injectAndHeal(
     ['link', 'apiserver', 'etcd-raft', '--delay', '700ms'],
     async () => (await subject.write()).tookMs >= 700,
@@ -91,7 +92,7 @@ t.test('links with delay, limited bandwidth, losses, and filters by kind', async
   );
 });
 
-t.test('disks and clocks', async () => {
+t.test('disk faults replace the leader or crash a member, and clock faults shift timestamps', async () => {
   await injectAndHeal(['disk', 'leader', '--fsync-delay', '4s'], async ([slow]) => {
     await subject.write().catch(() => undefined);
     return (await subject.withRole('etcd-raft', 'leader')).name !== slow;
@@ -121,7 +122,7 @@ t.test('pods', async (t) => {
   });
 });
 
-t.test('requests to the API: both apiservers count together, and the list shows the hits', async (t) => {
+t.test('both apiservers share the --count of an API fault, and `chaos list` shows its hits', async (t) => {
   const conflicts = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=2'];
   const { id } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...conflicts, '-o', 'json'));
   const create = async () => (await cluster.kubectl().result(['create', 'configmap', 'unlucky'])).code;

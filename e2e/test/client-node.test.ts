@@ -145,7 +145,7 @@ t.test('all four kinds of patch', async (t) => {
   await apps().deleteNamespacedDeployment({ namespace, name: 'web', propagationPolicy: 'Foreground' });
 });
 
-t.test('objects of any kind, found by discovery', async (t) => {
+t.test('the generic object client finds a resource through discovery', async (t) => {
   const objects = KubernetesObjectApi.makeApiClient(config);
   const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'any', namespace } };
   await objects.create(lease);
@@ -232,7 +232,7 @@ async function writeDuringKills(prefix: string, count: number, kill: (round: num
   }
 }
 
-/** Kills one apiserver, and the other one when the first is back. */
+/** Kills apiserver-0 in round 10. Kills apiserver-1 in round 20, after apiserver-0 has restarted. */
 const killApiserverInRound = async (round: number) => {
   if (round === 10) await cluster.kubelab('kill', 'apiserver-0');
   if (round !== 20) return;
@@ -387,7 +387,7 @@ function collectText(stream: PassThrough): () => string {
   return () => Buffer.concat(chunks).toString();
 }
 
-t.test('exec, attach, logs and ports of a pod', async (t) => {
+t.test('exec, attach, logs and port forwarding work', async (t) => {
   const script = 'while read line; do echo "got $line"; done';
   await core().createNamespacedPod({
     namespace,

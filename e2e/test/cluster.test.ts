@@ -56,7 +56,7 @@ t.test('a Service distributes connections over its pods, at its ClusterIP and it
 });
 
 t.test(
-  'kill -9 of the Raft leader: writes and requests continue, acknowledged ones are not lost',
+  'kill -9 of the Raft leader: writes and requests continue, and no acknowledged write is lost',
   async (t) => {
     const { name } = await cluster.withRole('etcd-raft', 'leader');
     const outcome = await underLoad(cluster, 'leader', () => kill(cluster, name));

@@ -1,3 +1,6 @@
+// Checks that commands still behave as recorded for earlier releases. A "fact" is one recorded property of a
+// command's result, such as its exit code or a JSON field. See e2e/fixtures/compatibility/README.md.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { IncidentSummary } from '@kubelab/history/incidents';
@@ -26,6 +29,7 @@ await withSession(root, async ({ cluster, observe }) => {
 });
 
 async function checkRedaction(t: Test, cluster: TestCluster): Promise<void> {
+  // The session's Deployment "broken" fails with an error message that contains this Secret value.
   const secretValue = 'planted-zebra';
   const pods = await cluster.kubelab('kubectl', 'get', 'pods', '-l', 'app=broken', '-o', 'json');
   t.match(pods, secretValue);
@@ -62,6 +66,6 @@ async function checkNamespaces(t: Test, cluster: TestCluster): Promise<void> {
   const isDeleted = async () => (await exitCode('why service/web')) === 1;
   await t.resolves(
     until('history-0 has the Service', isDeleted, { timeoutMs: 30_000 }),
-    'that namespace comes first even if the object is deleted and only in the history',
+    'the context\'s namespace comes first even for a deleted object',
   );
 }

@@ -1,3 +1,6 @@
+// Checks the CLI and the library types against recordings of earlier releases. A "fact" is one recorded
+// property, such as a flag or the type of a JSON field. See e2e/fixtures/compatibility/README.md.
+
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,7 +45,7 @@ t.test('code for the released library types still compiles', async (t) => {
   }
 });
 
-t.test('the long test still makes every recorded call', async (t) => {
+t.test('compatibility.long.test.ts still makes every recorded call', async (t) => {
   t.strictSame(
     lostFacts(
       Object.keys(recordedFacts('observed.json')),
@@ -66,7 +69,7 @@ t.test('a renamed or narrowed option is detected, and a new one passes', async (
   }
 });
 
-t.test('a removed field, another value and another unit are detected, and additions pass', async (t) => {
+t.test('removed fields, changed values and changed units are detected, and additions pass', async (t) => {
   const row = { url: 'http://a', text: 'works', timeMs: 1.8e12 };
   const facts = (rows: readonly object[]) => jsonFacts([rows], { values: /url/ });
   const lost = (...rows: object[]) => lostFacts(facts([row]), facts(rows));
@@ -79,7 +82,7 @@ t.test('a removed field, another value and another unit are detected, and additi
   ]);
 });
 
-t.test('another unit of a duration, and a wrong type in one item, are detected', async (t) => {
+t.test('a changed duration unit and an array item of the wrong type are detected', async (t) => {
   const facts = (tookMs: readonly unknown[]) => jsonFacts([{ tookMs }], { scales: { '.tookMs[]': 100 } });
   const lost = (...tookMs: unknown[]) => lostFacts(facts([1_500, 0]), facts(tookMs));
   t.strictSame(lost(9_000), []);

@@ -27,7 +27,7 @@ t.test('the chapters link to every exercise', async (t) => {
 for (const file of ['first-steps.md', 'README.md', ...chapterFiles].filter((name) =>
   courseText(name).includes('```sh'),
 ))
-  t.test(`the commands of ${file} do what it says`, async (t) => {
+  t.test(`the commands of ${file} work as documented`, async (t) => {
     await runChapterInTab(t, runCommand, file);
     await mustSucceed('sleep 4');
     t.match(

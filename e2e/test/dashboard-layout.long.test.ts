@@ -47,8 +47,8 @@ async function run(command: string): Promise<void> {
 }
 
 /**
- * Returns the layout problems of the open view on each screen. A brief run alternates the themes between
- * views.
+ * Returns the layout problems of the open view on each screen. A shortened test run (`isBrief`) checks only
+ * one theme per view.
  */
 async function layoutProblemsOf(name: string): Promise<string[]> {
   const problems: string[] = [];
@@ -84,7 +84,7 @@ t.test('the topology keeps a failure visible while a client repeats a change', w
   // The usage charts need several samples.
   await page.getByLabel('Speed').selectOption('60');
   await page.getByRole('timer').filter({ hasNotText: /^0:/ }).waitFor();
-  // A paused cluster still serves reads, and its views hold still.
+  // A paused cluster still serves reads, and the views stop changing.
   await press('Pause');
   t.strictSame(await layoutProblemsOf('terminal'), []);
   await press('Hide');
@@ -158,7 +158,7 @@ t.test('an election shows timers, votes and logs', waitOptions, async (t) => {
   t.equal(
     await page.locator('.elector-down :is(.elector-timer, .elector-entry)').count(),
     0,
-    'unknown values',
+    'a member that is down shows no timer or log entries',
   );
   t.ok((await page.locator('.elector-entry-committed').count()) > 0);
   t.strictSame(await layoutProblemsOf('election'), [], 'election');

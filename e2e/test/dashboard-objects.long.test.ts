@@ -5,8 +5,8 @@ import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
 
 /**
- * The dashboard's views of objects, in a browser with a real cluster. Most of its pods are on
- * hollow nodes, without processes.
+ * Tests the dashboard's object views in a browser, against a real cluster. Most pods belong to the Deployment
+ * "crowd" and run on hollow nodes, which start no processes.
  */
 const cluster = testCluster({ port: 18_043, nodes: 1 });
 const waitOptions = { timeoutMs: 60_000 };
@@ -232,7 +232,7 @@ t.test(
   },
 );
 
-t.test('users who cannot list namespaces can type the name of one', { timeout: 150_000 }, async (t) => {
+t.test('users who cannot list namespaces can type a namespace name', { timeout: 150_000 }, async (t) => {
   const { page, open: navigate } = currentDashboard();
   const refuse = (route: Route) =>
     route.fulfill({ status: 403, json: { message: 'namespaces is forbidden' } });
@@ -338,13 +338,13 @@ t.test(
     await card.getByText('Revision 3').waitFor();
     t.notOk(
       await field('deployment', 'web', 'spec.template.metadata.annotations'),
-      'as it was before the restart',
+      'the rollback removes the restart annotation',
     );
     await page.locator('[data-workload="Job/default/sum"]').getByText('2 pods succeeded').waitFor();
   },
 );
 
-t.test('nodes: capacity, and no new pods after a cordon', { timeout: 150_000 }, async (t) => {
+t.test('the nodes view shows capacity, and can cordon and uncordon a node', { timeout: 150_000 }, async (t) => {
   const { page, open: navigate } = currentDashboard();
   await navigate('#/nodes');
   const card = page.locator('[data-node="hollow-3"]');
@@ -363,7 +363,7 @@ t.test('nodes: capacity, and no new pods after a cordon', { timeout: 150_000 }, 
 });
 
 t.test(
-  'time travel: what changed, who wrote it, and any two states compared',
+  'the history view shows each change and its author, and compares any two revisions',
   { timeout: 150_000 },
   async (t) => {
     const { page, open: navigate } = currentDashboard();
@@ -398,7 +398,7 @@ t.test(
 );
 
 t.test(
-  'an expired Event is still shown, and a change leads to its trace',
+  'an expired Event is still shown, and a change links to its trace',
   { timeout: 150_000 },
   async (t) => {
     const { page, open: navigate } = currentDashboard();

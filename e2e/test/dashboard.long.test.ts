@@ -37,7 +37,7 @@ async function cookieOf(url: string): Promise<string> {
   return response.headers.get('set-cookie')?.split(';')[0] ?? '';
 }
 
-t.test('the cluster starts, and its link signs in', async (t) => {
+t.test('the cluster starts, and its login link opens the dashboard', async (t) => {
   const welcome = await cluster.up();
   t.match(welcome, /http:\/\/127\.0\.0\.1:18299\/login\?token=[\w-]{32}/);
   dashboard = await openDashboard(cluster);
@@ -214,7 +214,7 @@ t.test('a component is killed in the dashboard, which shows its recovery', async
   await page.locator('.fault-past', { hasText: 'scheduler-0' }).first().waitFor();
 });
 
-t.test('the Raft view shows a new leader, and earlier moments', async (t) => {
+t.test('the Raft view shows a new leader, and can rewind to the old leader', async (t) => {
   const { page, open } = currentDashboard();
   await open('#/raft');
   await page.locator('.raft-leader').waitFor();
@@ -288,10 +288,10 @@ const faultForms: Readonly<
   API: { typed: { 'Service account': 'default/default' }, healedBy: 'Heal' },
 };
 
-/** These need pods with their own networks. fault-contract.long.test.ts injects them. */
+/** These faults need pods with network namespaces. fault-contract.long.test.ts injects them. */
 const containerFaults = ['Power off', 'Isolate', 'Pod link'];
 
-t.test('the dashboard injects, shows and heals every kind of fault, with a clean verdict', async (t) => {
+t.test('the dashboard injects, shows and heals every kind of fault, without consistency violations', async (t) => {
   const { page, open } = currentDashboard();
   const kubectl = cluster.kubectl();
   await kubectl('create', 'deployment', 'victim', '--image=busybox', '--', 'sleep', '10000');
@@ -321,7 +321,8 @@ t.test('the dashboard injects, shows and heals every kind of fault, with a clean
   }
   await page.getByText('No fault is active.').waitFor();
   await page.locator('.verdict').getByText('Clean', { exact: true }).waitFor();
-  // Delays the response until the page has learned that the verdict is off, which takes up to 0.5 s.
+  // Delays the response until the dashboard has noticed that the consistency checker is stopped, which takes
+  // up to 0.5 s.
   await page.route('**/dashboard/call', async (route) => {
     if (route.request().postData()?.includes('verdict.stop') !== true) return route.fallback();
     const response = await route.fetch();
@@ -415,14 +416,14 @@ t.test('a recording can be opened from a file, compressed or not, and played', a
 t.test('the dashboard can be killed: its page reconnects, and the user stays signed in', async (t) => {
   const { page, open } = currentDashboard();
   await open('#/');
-  // The command ends when dashboard-0 runs again.
+  // Start waiting for the message first, because `kubelab kill` returns only after dashboard-0 has restarted.
   const lost = page.waitForSelector('text=Connection lost');
   await Promise.all([lost, cluster.kubelab('kill', 'dashboard-0')]);
   await page.locator('.health-good, .health-bad', { hasText: 'ready' }).waitFor({ timeout: waitTimeoutMs });
   t.equal(await page.locator('.sign-in').count(), 0);
 });
 
-t.test('the theme follows the system and the switch; the dashboard contacts no other host', async (t) => {
+t.test('the theme follows the system setting and the toggle; the dashboard contacts no other host', async (t) => {
   const { page, foreign, errors } = currentDashboard();
   const waitForTheme = (theme: 'light' | 'dark') => page.locator(`html[data-theme=${theme}]`).waitFor();
   await waitForTheme('light');
@@ -434,7 +435,7 @@ t.test('the theme follows the system and the switch; the dashboard contacts no o
   t.strictSame(errors, []);
 });
 
-t.test('by keyboard: every button of the dashboard has a name', async (t) => {
+t.test('the skip link gets focus first, and every control has an accessible name', async (t) => {
   const { page, open } = currentDashboard();
   await page.reload(); // Resets the focus.
   await page.locator('h1').waitFor();

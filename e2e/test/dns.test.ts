@@ -32,7 +32,7 @@ const objects = [
 ];
 const fullName = (name: string) => `${name}.default.svc.cluster.local`;
 
-/** Queries the server behind the Service `kube-dns`, which the cluster has from its start. */
+/** Returns a resolver that queries the endpoint of the built-in `kube-dns` Service. */
 async function createResolver(): Promise<Resolver> {
   const kubectl = cluster.kubectl();
   const path = '{.items[0].endpoints[0].addresses[0]}:{.items[0].ports[0].port}';

@@ -6,6 +6,7 @@ import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { sleep } from '../src/run.js';
 
+/** After SIGTERM, the echo server exits once it has received no request for this long. */
 const quietMs = 1_000;
 
 t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (t) => {
@@ -31,7 +32,8 @@ t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (
     servedMs = startedMs;
     await sleep(20);
   }
-  // On a busy machine, this client can pause for so long that the server is right to stop.
-  t.ok(failedAfterMs >= quietMs / 2, `no request fails soon after an answer (${failedAfterMs} ms)`);
+  // On a busy machine, this client can pause for so long that the server correctly exits. A failure after a
+  // long pause is therefore allowed.
+  t.ok(failedAfterMs >= quietMs / 2, `no request fails soon after a successful request (${failedAfterMs} ms)`);
   t.strictSame(await exited, [0, null]);
 });

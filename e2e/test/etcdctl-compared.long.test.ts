@@ -245,9 +245,9 @@ t.test('members', async (t) => {
 });
 
 /**
- * Three cases are not compared. Setting a password for a user without one, and maintenance by users other
- * than root, fail in etcd 3.4 with errors that etcd's API does not define; kubelab returns the API's error
- * for such cases. And 3.4 accepts permissions on an empty range.
+ * Three cases are not compared, because kubelab differs from etcd 3.4. That version accepts permissions on an
+ * empty range. It also returns errors that etcd's API does not define when a password is set for a
+ * passwordless user, and when a non-root user runs maintenance. kubelab returns the API's errors instead.
  */
 t.test('users, roles, permissions', async (t) => {
   const root = '--user root:secret';

@@ -18,8 +18,8 @@ import {
 import { run } from '../src/run.js';
 
 /**
- * Moves snapshots between kubelab's store and etcd, with etcdctl and with kubelab's own restore
- * command. Also tests the quota, and a minute of etcdctl's load.
+ * Moves snapshots between kubelab's store and etcd, with etcdctl and with kubelab's own restore command. Also
+ * tests the quota, and `etcdctl check perf`.
  */
 const scratch = mkdtempSync(join(tmpdir(), 'kubelab-snapshot-'));
 const path = (name: string): string => join(scratch, name);
@@ -80,7 +80,7 @@ async function hashOf({ etcdctl }: StoreProcess): Promise<number> {
   return JSON.parse(await etcdctl('endpoint', 'hashkv', '-w', 'json'))[0].HashKV.hash;
 }
 
-/** Writes data to a store. The tests then look for it in the other store. */
+/** Writes data to a store. `verifyTestData` checks this data after a restore. */
 async function writeTestData(store: StoreProcess): Promise<TestData> {
   const { etcdctl } = store;
   const lease = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '600'))?.[1] ?? '';

@@ -13,7 +13,7 @@ const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const options = { timeout: 300_000 };
 const [, guideExample = ''] = /```yaml\n(.*?)```/s.exec(courseText('teachers.md')) ?? [];
 
-/** Starts the example of the guide for teachers, with further steps. */
+/** Starts the example exercise from teachers.md, with additional setup steps. */
 function startCustom(...steps: readonly string[]) {
   const lines = steps.map((step) => `  - ${step}\n`).join('');
   run.cluster.user.files.set('closed.yaml', guideExample.replace('check:', `${lines}check:`));
@@ -24,9 +24,9 @@ const { exercises }: ExerciseList = JSON.parse(await mustSucceed('kubelab exerci
 
 for (const { name, runsInTab } of exercises)
   if (runsInTab)
-    t.test(`right and wrong repairs of ${name}`, options, (t) => tryRepairs(t, runCommand, name));
+    t.test(`correct solutions pass and wrong ones fail in exercise ${name}`, options, (t) => tryRepairs(t, runCommand, name));
 
-t.test('an exercise can be ended without a repair', options, async (t) => {
+t.test('an exercise can be ended unsolved, which reverts its changes', options, async (t) => {
   const nodes = "kubectl get nodes -o 'jsonpath={.items[*].spec}{.items[*].metadata.labels}'";
   await mustSucceed('kubelab exercise end && kubectl taint node node-1 mine=yes:PreferNoSchedule');
   const before = await mustSucceed(nodes);
@@ -84,7 +84,7 @@ t.test('chaos-0 gets no access to Secrets and Roles', options, async (t) => {
     );
 });
 
-t.test("the user's own namespace of the same name is not touched", options, async (t) => {
+t.test("an exercise does not start if the user has already created its namespace", options, async (t) => {
   await mustSucceed('kubelab exercise end && kubectl create namespace exercise');
   t.match(await startCustom(), { code: 1, output: /"exercise" already exists/ });
   t.match(await mustSucceed('kubectl get namespace exercise'), /Active/);

@@ -3,7 +3,8 @@ import { tryExercises } from '../src/course.js';
 import { learnerShell } from '../src/learner-shell.js';
 
 /**
- * Repeats course.long.test.ts with processes and a real kubectl. One file for all levels would take too long.
+ * Runs the course's level 3 exercises on a real cluster with a real kubectl. course.long.test.ts runs the
+ * same exercises on the simulated browser cluster. Each level has its own file to limit the run time.
  */
 const runCommand = await learnerShell(t, 15_643);
 

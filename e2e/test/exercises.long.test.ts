@@ -4,8 +4,8 @@ import { tryExercises, tryRepairs } from '../src/course.js';
 import { learnerShell } from '../src/learner-shell.js';
 
 /**
- * Runs the exercises that the simulated browser cluster cannot run, and one whose objects chaos-0 may not
- * create.
+ * Runs the exercises that the simulated browser cluster cannot run, on a real cluster. Also runs the exercise
+ * "forbidden", whose objects the chaos engine has no permission to create.
  */
 const runCommand = await learnerShell(t, 28_843);
 

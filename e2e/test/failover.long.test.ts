@@ -1,5 +1,6 @@
-// This file runs only a sample of the failover tests. `npm run e2e -- failover` runs all examples and the
-// whole corpus.
+// Tests `kubelab test`, which injects faults into an application and reports whether it stays available. This
+// file runs only one example and one app from the corpus of deliberately misconfigured apps. `npm run e2e --
+// failover` runs all examples and the whole corpus.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { unmetRequirements } from '@kubelab/kubelet';
@@ -18,14 +19,14 @@ const missing = await unmetRequirements(createRealWorld({ host: 'test' }), [
 skipFileIf(missing.length > 0 ? `needs ${missing.join('; ')}` : undefined);
 
 t.test(
-  "a derived plan finds the example's mistake, and verifies its fix",
+  "a generated test plan finds the example's misconfiguration, and the suggested fix passes",
   { timeout: 500_000 },
   async (t) => {
     const file = join(await scratchFolder(t), 'plan.yaml');
     const app = join(failoverExamples, 'web/naive-app.yaml');
     await mustRun(process.execPath, [kubelabEntry, 'test', '--app', app, '--plan', file]);
     const plan = parse(readFileSync(file, 'utf8'));
-    // Other tests keep the machine busy, which must not cause timeouts.
+    // The client timeout is long, because parallel tests keep the machine busy.
     const client = { ...plan.client, timeout: '10s' };
     const suite = { faults: ['pod-deletion'], replicas: 1, observation: '3s' };
     writeFileSync(file, stringify({ ...plan, client, suite, cluster: { nodes: 1 } }));

@@ -1,3 +1,7 @@
+// The fault contract is a table of how each fault affects network connections
+// (docs/faults/nodes-and-pods.md). These tests check the table against plain Linux hosts, and against a
+// cluster in nftables mode.
+
 import t from 'tap';
 import { observeOnHosts } from '../src/fault-contract/on-hosts.js';
 import { checkContract } from '../src/fault-contract/on-processes.js';

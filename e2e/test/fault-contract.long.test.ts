@@ -1,3 +1,6 @@
+// The fault contract is a table of how each fault affects network connections. These tests check that the
+// documentation and a real cluster match the table.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';

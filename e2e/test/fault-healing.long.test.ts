@@ -13,6 +13,7 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   await Promise.all(Object.entries(nodeByPod).map(([name, node]) => startServer(cluster, name, node)));
   const pidOf = async (name: string) => String((await cluster.component(name)).pid);
   const bridges = ['node-1', 'node-2'].map((node) => nodeNames(join(cluster.dataDirectory, node)).bridge);
+  /** Counts what the faults change on the host: nftables tables, routes and stopped processes. */
   const countFaultEffects = async (...commandPrefix: string[]) => {
     const network = await mustRun('env', [...commandPrefix, 'sh', '-c', 'nft list tables; ip route']);
     const processes = await mustRun('ps', ['-eww', '-o', 'state,args']);

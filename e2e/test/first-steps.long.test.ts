@@ -4,8 +4,8 @@ import { launchChromium } from '../src/browser.js';
 import { serveSite } from '../src/site-server.js';
 
 /**
- * Follows the first-steps tutorial in a browser, as a new user would. Each test continues where the one
- * before has ended.
+ * Follows the first-steps tutorial in a browser, as a new user would. Each test continues from the state that
+ * the previous test leaves.
  */
 const waitOptions = { timeout: 240_000 };
 const messagesMax = 60;
@@ -20,7 +20,8 @@ t.teardown(async () => {
 });
 
 /**
- * Disables shared workers, which tab.long.test.ts covers. Notes whether the active worker has been a spare.
+ * Disables shared workers, which tab.long.test.ts covers. Also sets `window.usesSpare` if the active worker
+ * started as a spare: a standby worker that makes rewinding fast.
  */
 const watchWorkers = `delete window.SharedWorker;
   window.Worker = class extends Worker {
@@ -105,7 +106,7 @@ t.test('long output is shown from its top', waitOptions, async (t) => {
 });
 
 t.test(
-  'the pages lead to a repaired application, and then bring in the components',
+  'the slides walk through fixing an application, and then introduce the components',
   waitOptions,
   async (t) => {
     for (const title of ['One name', 'The scheduler', 'Pull the plug', 'A broken', 'Fix it', 'Who did']) {
@@ -126,7 +127,7 @@ t.test('the leader is killed, and nothing is lost', waitOptions, async (t) => {
   t.match(await outputOf('get deployments'), /web +6\/6/);
 });
 
-t.test('a link shows the same message of an election on a phone', waitOptions, async (t) => {
+t.test('a shared link opens the election at the same message on a phone-sized screen', waitOptions, async (t) => {
   await press('Next');
   await press('Kill the leader, and stop time');
   await page.locator('.election-message span', { hasText: 'PreVote' }).waitFor();
@@ -181,7 +182,7 @@ t.test('an exercise is repaired with a hint and kubectl edit', waitOptions, asyn
   t.match(await page.locator('.exercise-check').textContent(), /^Solved/);
 });
 
-t.test('a spare worker undoes the last command, and the text stays', waitOptions, async (t) => {
+t.test('rewinding the last command uses a spare worker, and keeps the slide open', waitOptions, async (t) => {
   await runCommand('kubectl -n exercise delete deployment web');
   await outputOf('exercise delete');
   await press('Rewind');
@@ -194,7 +195,7 @@ t.test('a spare worker undoes the last command, and the text stays', waitOptions
   t.match(await outputOf('exercise get'), /web +2\/2/);
 });
 
-t.test('a rewind undoes commands, and keeps the progress', waitOptions, async (t) => {
+t.test('a rewind undoes commands, but solved exercises stay solved', waitOptions, async (t) => {
   await page.getByRole('link', { name: '‹ Exercises' }).click();
   await press('Rewind');
   await page.locator('.rewind-inputs button', { hasText: '-o yaml' }).click();
@@ -206,7 +207,7 @@ t.test('a rewind undoes commands, and keeps the progress', waitOptions, async (t
 });
 
 t.test(
-  'a chapter opens its view and explains its terms, and a damaged link says so',
+  'a chapter opens its view and explains its terms, and an invalid link shows an error',
   waitOptions,
   async (t) => {
     await page.goto(`${site.url}#/course/13-raft/3`);

@@ -10,8 +10,8 @@ import { layerOfPrograms } from '../src/machine-images.js';
 import { until } from '../src/run.js';
 
 /**
- * Images of a registry in a cluster of real containers. The registry stands in for
- * Docker Hub, as a mirror on loopback.
+ * Tests image pulls in a cluster with real containers. A mock registry on loopback is configured as the
+ * mirror for all registries.
  */
 const cluster = testCluster({ port: 20_443, nodes: 2, config: minimal });
 

@@ -1,12 +1,18 @@
+// Tests the helper that compares an incident's reported availability with what a client observed.
+
 import type { StateInterval } from '@kubelab/history/availability';
 import t from 'tap';
 import { judge } from '../src/incident-judge.js';
 
-/** The client gets no response from second 5 to second 15. */
+/**
+ * The times of the client's successful requests: one every 200 ms, except during an outage from second 5 to
+ * second 15.
+ */
 const successesMs = Array.from({ length: 100 }, (_, at) => at * 200).filter(
   (timeMs) => timeMs <= 5_000 || timeMs >= 15_000,
 );
 
+/** Returns the problems found in a timeline that reports `state` from second 5 until `toMs`. */
 function problemsOf(state: StateInterval['state'], toMs: number): readonly string[] {
   const client = { target: 'api', connections: 'new', periodMs: 200, timeoutMs: 2_000, successesMs } as const;
   const timeline = { target: 'api', intervals: [{ state, fromMs: 5_000, toMs, evidence: [] }] };

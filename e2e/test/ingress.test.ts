@@ -9,7 +9,7 @@ import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { mustRun, until } from '../src/run.js';
 
-/** Ingresses and Services of type LoadBalancer. The backend of all Services is a server of this test. */
+/** Tests Ingresses and LoadBalancer Services. Their backend is an HTTP server in the test process. */
 const cluster = embeddedCluster({ nodes: 1 });
 const backend = createServer((incoming, outgoing) => {
   outgoing.end(JSON.stringify({ url: incoming.url, headers: incoming.headers }));
@@ -116,7 +116,7 @@ function get(host: string, url = '/', headers: IncomingHttpHeaders = {}): Promis
   });
 }
 
-t.test('requests reach the Service of their host, with headers about the client', async (t) => {
+t.test('requests reach the Service of their host, with X-Forwarded headers', async (t) => {
   const { code, text } = await get('WEB.example.com:80', '/a?b=c', { 'x-forwarded-for': '192.0.2.1' });
   t.equal(code, 200);
   const { url, headers } = JSON.parse(text);
@@ -221,7 +221,8 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
     metadata: meta('web'),
     spec: { podSelector: { matchLabels: { app: 'web' } }, policyTypes: ['Ingress'], ingress: rules },
   });
-  // The test's own server acts as a pod that no node runs.
+  // This pod is never scheduled. Its IP is set to the test server's address, so that policies apply to that
+  // server.
   await apply({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -247,7 +248,7 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
 });
 
 t.test(
-  'an Ingress names the address of the load balancer; the Service is deleted with the last Ingress',
+  'an Ingress gets the load balancer\'s address, and deleting the last Ingress removes the load balancer',
   async (t) => {
     const kubectl = cluster.kubectl();
     const ip = '-o=jsonpath={.status.loadBalancer.ingress[0].ip}';

@@ -13,7 +13,9 @@ import { sleep, until } from '../src/run.js';
 import { reserveEchoPort } from '../src/turns.js';
 import { kill, underLoad } from '../src/under-load.js';
 
-/** Kills every component of a cluster of processes, and a node. */
+/**
+ * Kills the process of each component in turn, and then a whole node, and checks that the cluster recovers.
+ */
 const cluster = testCluster({ port: 16_443 });
 
 t.teardown(() => cluster.remove());
@@ -44,7 +46,7 @@ const victims: readonly { title: string; find: () => Promise<string> }[] = [
 ];
 
 for (const [index, { title, find }] of victims.entries()) {
-  t.test(`kill -9 of ${title}: writes and requests go on, nothing acknowledged is lost`, async (t) => {
+  t.test(`kill -9 of ${title}: writes and requests continue, and no acknowledged write is lost`, async (t) => {
     const name = await find();
     const outcome = await underLoad(cluster, `victim-${index}`, () => kill(cluster, name));
     t.strictSame(outcome.lost, []);
@@ -77,7 +79,8 @@ t.test('a watch continues when an apiserver is killed', async (t) => {
   await kubectl('create', 'configmap', 'after-the-kill');
   await kill(cluster, 'apiserver-1');
   await cluster.untilReady();
-  // kubectl ends a watch when its connection breaks, unlike clients with informers. So start a second one.
+  // kubectl ends a watch when its connection breaks, unlike clients with informers. The test therefore starts
+  // a second watch.
   const secondWatch = kubectl.background('get', 'configmaps', '-w', '-o', 'name');
   await kubectl('create', 'configmap', 'after-both-kills');
   await until(
@@ -92,7 +95,7 @@ t.test('a watch continues when an apiserver is killed', async (t) => {
   t.pass('the watch shows the write after both kills');
 });
 
-t.test('pods survive the kill of their kubelet, which finds them again', async (t) => {
+t.test('pods keep running when their kubelet is killed, and the restarted kubelet adopts them', async (t) => {
   const kubectl = cluster.kubectl();
   const before = await untilPods(kubectl, 3);
   const node = before[0]?.node ?? 'node-1';
@@ -113,7 +116,7 @@ t.test('pods survive the kill of their kubelet, which finds them again', async (
   );
 });
 
-t.test('a killed process of a pod is started again', async (t) => {
+t.test('a container restarts after its process is killed', async (t) => {
   const kubectl = cluster.kubectl();
   const [pod] = await untilPods(kubectl, 3);
   const { body } = await curl(`http://${pod?.ip}:8080/`);

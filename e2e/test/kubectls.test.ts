@@ -9,7 +9,9 @@ import { until } from '../src/run.js';
 
 skipFileIf(missingKubectl());
 
-/** The README's example, tokens and roles with unmodified kubectls. */
+/**
+ * Tests the README's example, service account tokens and RBAC with several versions of the upstream kubectl.
+ */
 const cluster = embeddedCluster({ nodes: 2 });
 t.before(() => cluster.up());
 t.teardown(() => cluster.remove());

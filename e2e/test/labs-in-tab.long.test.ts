@@ -5,7 +5,10 @@ import t from 'tap';
 import { mustRunLine, type RunLine } from '../src/course.js';
 import { expectDocumentedResult, expectNoTemporaryGrant, prompt, stepThroughLab } from '../src/labs.js';
 
-/** Tests the labs, their commands and scenario cleanup in the simulated cluster, in virtual time. */
+/**
+ * Tests the labs (guided fault scenarios), their suggested commands and scenario cleanup. They run in virtual
+ * time on the simulated browser cluster. chaos-0 is the component that executes scenarios.
+ */
 const run = await startRun();
 const runCommand: RunLine = (line) => shell(run, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
@@ -27,7 +30,7 @@ async function startCommand(line: string) {
 
 for (const { name, look, show } of labs)
   t.test(`the lab ${name} passes, and its commands work`, options, async (t) => {
-    t.ok(show, 'it chooses the parts of the diagram');
+    t.ok(show, 'the lab specifies which parts of the diagram to show');
     const lab = await startCommand(`kubelab scenario run ${name} --step`);
     const waitForPrompt = () =>
       until(run, () => lab.code !== undefined || (lab.output.endsWith('.\n') && prompt.test(lab.output)));
@@ -53,7 +56,7 @@ for (const { name, look, show } of labs)
     }
   });
 
-t.test('the labs have left incidents', async (t) => {
+t.test('the labs\' faults are recorded as resolved incidents', async (t) => {
   await pass(run, 10_000);
   const output = await mustSucceed('kubelab incidents');
   t.match(output, /resolved .* disk of leader: full$/m);
@@ -70,6 +73,7 @@ t.test('the labs have left incidents', async (t) => {
 const applyPriorityClass = (metadata: string) =>
   `apply: { apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: { ${metadata} }, value: 5 }`;
 
+/** Writes a scenario file with these steps, and returns the command that runs it. */
 function customScenario(...steps: readonly string[]): string {
   run.cluster.user.files.set(
     'own.yaml',
@@ -184,7 +188,7 @@ t.test('an exercise needs permission to create its namespace', options, async (t
   t.match(await runAs('learner', 'exercise.start', { name: 'no-answer' }), 'lacks: create namespaces');
 });
 
-t.test("the clean-up spares the user's objects and keys", options, async (t) => {
+t.test("scenario cleanup keeps the objects and labels that the user created", options, async (t) => {
   await mustSucceed('kubectl create namespace kept && kubectl create configmap shared');
   const scenario = await startCommand(
     customScenario(
@@ -206,7 +210,7 @@ t.test("the clean-up spares the user's objects and keys", options, async (t) => 
   );
 });
 
-t.test('a stopped member does not hold up the clean-up', options, async (t) => {
+t.test('a stopped etcd member does not block scenario cleanup', options, async (t) => {
   const scenario = await startCommand(
     customScenario('store: leave 0 MiB', 'expect: writes stop through etcd-raft-1', 'sleep: 3s'),
   );

@@ -5,17 +5,17 @@ import { isBrief } from '../src/brief.js';
 import { root, testCluster } from '../src/cluster.js';
 import { outageLabs, runLab } from '../src/labs.js';
 
-/** Runs the labs in examples/labs with processes. */
+/** Runs the labs (guided fault scenarios in examples/labs) on a real cluster. */
 const cluster = testCluster({ port: 26_843, nodes: 2 });
 
 t.teardown(() => cluster.remove());
 t.before(async () => {
   await cluster.up();
-  // After the tour in the README this pod exists, and it has the same label as the labs' pods.
+  // A user who followed the README has this pod. The labs must pass although their pods have the same label.
   await cluster.kubelab('kubectl', 'apply', '-f', join(root, 'examples/web.yaml'));
 });
 
-/** These need real processes, a real resolver and real TLS for their checks. */
+/** These labs need real processes, a real resolver and real TLS for their checks. */
 const processOnlyLabs = ['lost-node', 'lost-database', 'expired-certificate'];
 /** labs-in-tab.long.test.ts also runs these labs, in virtual time. */
 const simulatedLabs = [

@@ -7,7 +7,8 @@ import { curl } from '../src/http.js';
 import { until } from '../src/run.js';
 
 /**
- * A cluster must end when the process that started it is killed, for example a test, a script or an editor.
+ * Tests `kubelab up --until-exit-of PID`: the cluster must stop when its owner, such as a test or a script,
+ * is killed.
  */
 const port = 16_643;
 const first = testCluster({ port, nodes: 1, config: minimal });
@@ -19,7 +20,7 @@ t.teardown(async () => {
 
 const isAlive = (pid: number): boolean => {
   try {
-    // Count zombies as dead: only their parent has not noticed yet.
+    // Count zombies as dead: they have exited, but have not been reaped yet.
     return !/^State:\s+[ZX]/m.test(readFileSync(`/proc/${pid}/status`, 'utf8'));
   } catch {
     return false;

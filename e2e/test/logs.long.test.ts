@@ -13,7 +13,7 @@ import { type Background, runInBackground, until } from '../src/run.js';
 const cluster = testCluster({ port: 7_243, nodes: 1 });
 const waitOptions = { timeoutMs: 90_000, everyMs: 300 };
 const prometheusAddress = '127.0.0.1:7240';
-/** More lines than fit into one response of history-0. */
+/** More lines than fit into one response of history-0, the component that stores logs. */
 const manyLines = 10_500;
 
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-logs-'));
@@ -32,7 +32,7 @@ const linesOf = (text: string) => text.split('\n').slice(0, -1);
 const runPod = (name: string, script: string) =>
   cluster.kubectl()('run', name, '--image=busybox', '--restart=Never', '--', 'sh', '-c', script);
 
-t.test('a cluster with pods that write lines', async () => {
+t.test('the cluster starts, with two pods that write logs', async () => {
   await cluster.up();
   // Prometheus needs ten seconds to scrape everything, so it starts here and the last test queries it.
   writeFileSync(config, await cluster.kubelab('env', 'prometheus'));

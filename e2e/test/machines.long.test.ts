@@ -24,7 +24,10 @@ const timeoutMs = 120_000;
 const flags = ['--detach', '--nodes', '1', '--dns-upstream', 'none', '--until-exit-of', String(process.pid)];
 const missing = await unmetRequirements(createRealWorld({ host: 'test' }), ['rights', 'user-namespace']);
 
-/** Makes a machine that forwards no packets. `prefix` comes before each command of kubelab. */
+/**
+ * Creates a simulated machine with IP forwarding disabled. `prefix` is a wrapper command for each kubelab
+ * call.
+ */
 async function createMachine(t: Test, ...prefix: readonly string[]) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-machine-'));
   const data = join(directory, 'data');

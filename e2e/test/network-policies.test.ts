@@ -6,7 +6,8 @@ import { until } from '../src/run.js';
 
 /**
  * Tests NetworkPolicies in the process runtime.
- * services/kubelet/test/runtime-suite/namespace-policies.test.ts tests packets.
+ * services/kubelet/test/runtime-suite/namespace-policies.test.ts tests packet filtering in the namespace
+ * runtime.
  */
 const cluster = testCluster({
   port: 16_843,
@@ -36,7 +37,7 @@ const requestScript = `require('node:http')
   .get({ host: process.env.ECHO_SERVICE_HOST, port: process.env.ECHO_SERVICE_PORT }, (answer) => console.log(answer.resume().statusCode))
   .on('error', (error) => console.log(error.code))`;
 
-t.test('a policy decides which pods reach a Service, and `why` names it', async (t) => {
+t.test('a policy decides which pods reach a Service, and `kubelab why` names the policy', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', echoWithoutNodePort(cluster.dataDirectory));
@@ -57,7 +58,8 @@ t.test('a policy decides which pods reach a Service, and `why` names it', async 
   await waitForResult('200');
   await apply(policyAllowing('other'));
   await waitForResult('ECONNRESET');
-  // Like a program that is not written for Node.js, which connects from the machine's address.
+  // Without NODE_OPTIONS, the client connects from the machine's address, like a non-Node.js program. The
+  // policy must still block it.
   t.equal(
     await sendRequest('--unset=NODE_OPTIONS', `ECHO_SERVICE_PORT=${await clusterIpHttpPort()}`),
     'ECONNRESET',

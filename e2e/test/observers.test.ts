@@ -7,6 +7,7 @@ const [busy = '', unresponsive = '', down = ''] = (['busy', 'unresponsive', 'dow
   (reason) => describeMissing([{ name: 'history-0', reason }]),
 );
 
+/** Counts how often `retryOnTimeout` runs a kubelab command whose first run returns `first`. */
 async function attemptsOf(line: string, first: Partial<Result>): Promise<number> {
   let attempts = 0;
   await retryOnTimeout(line.split(' '), async () => {

@@ -13,13 +13,13 @@ import { mustRun, type Result, run, until } from '../src/run.js';
 const port = 19_443;
 const nodePort = 31_943;
 const timeoutMs = 60_000;
-/** CI is root, and starts the cluster as this user. */
+/** If the test runs as root, as in CI, it starts the cluster as this unprivileged user. */
 const testUser = { name: 'nobody', id: 65_534 };
 const isRoot = process.getuid?.() === 0;
 
 /**
- * Gives the other user a range of ids for this command only: it sees a copy of /etc with
- * other /etc/subuid and /etc/subgid.
+ * Runs a command as `testUser` with a range of subordinate IDs. The range is written to a private copy of
+ * /etc, so the host is not changed.
  */
 const runAsTestUserScript = `set -e
 etc=$1/etc user=$2; shift 2
@@ -28,11 +28,11 @@ mount --bind "$etc" /etc
 [ -z "$group" ] || for root in $roots; do echo $$ >"$root/$group/shell/cgroup.procs"; done
 exec setpriv --reuid "$user" --regid "$user" --clear-groups "$@"`;
 
-/** The folders of cgroups: one, or in version 1 one for each controller. */
+/** The cgroup mount points: a single folder for cgroup v2, or a folder per controller for cgroup v1. */
 const cgroupRoots = existsSync('/sys/fs/cgroup/cgroup.controllers')
   ? ['/sys/fs/cgroup']
   : ['cpu', 'cpuacct', 'memory', 'pids'].map((controller) => `/sys/fs/cgroup/${controller}`);
-/** A cgroup that root has given to the other user. '' if there is none. */
+/** The name of the cgroup that is delegated to `testUser`, or '' if there is none. */
 let group = '';
 
 /** Returns false if this machine's cgroups cannot be written, as in most containers. */
@@ -53,7 +53,7 @@ done`;
   return code === 0;
 }
 
-/** The last process may still be ending, and a group with a process cannot be removed. */
+/** Removes the delegated cgroup. Retries, because the removal fails until the last process has exited. */
 async function removeCgroup(): Promise<void> {
   if (group === '') return;
   const folders = cgroupRoots.flatMap((root) => [`${root}/${group}/shell`, `${root}/${group}`]);
@@ -88,7 +88,9 @@ function kubelab(...args: readonly string[]): Promise<Result> {
   return run(program, rest, options);
 }
 
-/** The processes of this cluster, whoever runs them. A zombie has no command line. */
+/**
+ * Returns the PIDs of all processes whose command line contains the data directory. This excludes zombies.
+ */
 function processes(): string[] {
   return readdirSync('/proc').filter((name) => {
     try {
@@ -184,7 +186,7 @@ t.test('an ordinary user can run real containers', async (t) => {
     await removeCgroup();
     rmSync(directory, { recursive: true, force: true });
   });
-  // The other user may not be able to read the checkout.
+  // Install a copy of the package, because `testUser` may not be able to read the checkout.
   await packKubelab(join(directory, 'kubelab.tgz'));
   await mustRun('tar', ['-xzf', 'kubelab.tgz'], { cwd: directory });
   const started = await up();

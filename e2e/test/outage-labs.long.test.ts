@@ -6,7 +6,10 @@ import { root, testCluster } from '../src/cluster.js';
 import { outageLabs, prompt, stepThroughLab } from '../src/labs.js';
 import { openShell } from '../src/learner-shell.js';
 
-/** Runs the outage labs with real processes. labs-in-tab.long.test.ts simulates all but one of them. */
+/**
+ * Steps through the outage labs (guided failure scenarios) on a real cluster. labs-in-tab.long.test.ts runs
+ * all but one of these labs on the simulated cluster.
+ */
 const cluster = testCluster({ port: 27_043 });
 
 t.teardown(() => cluster.remove());

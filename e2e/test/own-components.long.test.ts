@@ -71,7 +71,7 @@ spec:
       containers: [{ name: echo, image: kubelab/echo }]
 `;
 
-t.test("Kubernetes' programs join as standbys, and take over when ours are gone", async (t) => {
+t.test("upstream components join as standbys, and take over when kubelab's components stop", async (t) => {
   const programs = [
     await kubernetesProgram('kube-scheduler'),
     await kubernetesProgram('kube-controller-manager'),
@@ -85,7 +85,7 @@ t.test("Kubernetes' programs join as standbys, and take over when ours are gone"
   for (const kind of kinds) await untilRole(`${kind}-2`, 'standby');
   await until('four pods exist', async () => (await keptPodUids()).split(' ').length === 4, waitOptions);
   podsBefore = await keptPodUids();
-  // Pause our instances first, so that their Leases are not released and still carry their addresses.
+  // Pause kubelab's instances first, so that their Leases are not released and still carry their addresses.
   await runOnEach(builtIn, 'pause');
   await Promise.all(kinds.map((kind) => untilActive(kind, /-2$/)));
   t.equal(
@@ -155,7 +155,7 @@ t.test('the replacement components roll out a Deployment with a local volume, in
   t.equal(await keptPodUids(), podsBefore, 'the takeover has replaced no pod');
 });
 
-t.test('a pause stops the program, and the program exits when its host process is killed', async (t) => {
+t.test('`pause` stops a custom program, which exits when its wrapper process is killed', async (t) => {
   const children = await childrenOf('scheduler-3');
   await cluster.kubelab('pause', 'scheduler-3');
   t.match(children.map(stateOf).sort(), ['S', 'T'], 'the program is stopped, the watchdog is not');

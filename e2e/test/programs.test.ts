@@ -1,3 +1,5 @@
+// Tests the bundled programs in dist: help output, stack traces and V8's code cache.
+
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,8 +10,8 @@ import { root } from '../src/cluster.js';
 const run = (program: string, ...args: readonly string[]) =>
   spawnSync(process.execPath, [`dist/${program}`, ...args], { cwd: root, encoding: 'utf8' });
 
-t.test('each program in dist prints its description, with the name that starts it', async (t) => {
-  // The library, and programs that only Docker, components or scripts start.
+t.test('each program in dist prints a usage line with its own name', async (t) => {
+  // These files have no --help: the library, and programs that only Docker, components or scripts start.
   const withoutHelp = [
     'end-pod.mjs',
     'envtest-apiserver.mjs',
@@ -31,7 +33,7 @@ t.test('each program in dist prints its description, with the name that starts i
   }
 });
 
-t.test('stack traces have lines of the sources, although the program is one file', async (t) => {
+t.test('stack traces of a bundled program point to the TypeScript sources', async (t) => {
   const common = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'debug'];
   const tls = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
   const { status, stderr } = run('endpoint.mjs', ...common, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3');
@@ -51,7 +53,7 @@ t.test(
         recursive: true,
         filter: (path) => !path.includes('.cache'),
       });
-    // The tag depends on V8's flags.
+    // V8 accepts cached code only if its version tag matches, and the tag depends on V8's flags.
     const tag = "process.on('exit', () => console.log(require('node:v8').cachedDataVersionTag()));";
     writeFileSync(join(folder, 'tag.cjs'), tag);
     const tagAtEnd = (...args: readonly string[]) =>
@@ -85,12 +87,12 @@ t.test(
     const first = limited();
     const withoutFlags = start('main.js', '0');
     t.not(first.tag, withoutFlags.tag, 'the flag is in effect after the start');
-    t.equal(withoutFlags.cacheFile, first.cacheFile, 'a rejected cache would have been replaced');
+    t.equal(withoutFlags.cacheFile, first.cacheFile, 'the cache file is reused, not replaced');
     t.equal(limited().cacheFile, first.cacheFile);
   },
 );
 
-t.test('a program is bundled again when one of its own modules changes', async (t) => {
+t.test('a bundle records its source files, so that a change to them triggers a rebuild', async (t) => {
   const { modules } = JSON.parse(readFileSync(join(root, 'dist/kubelet.modules'), 'utf8'));
   const sourceFiles = ['services/kubelet/src/main.ts', 'packages/world/src/world.ts'];
   for (const module of sourceFiles) t.ok(modules.includes(module), module);

@@ -17,7 +17,7 @@ t.before(async () => {
   for (const name of readdirSync(root))
     if (!['.git', '.kubelab', '.tap', 'node_modules'].includes(name))
       cpSync(join(root, name), join(copy, name), { recursive: true, preserveTimestamps: true });
-  // Other tests download programs into .cache while this one runs.
+  // Skip .cache, because parallel tests download programs into it.
   const packages = readdirSync(join(root, 'node_modules')).filter((name) => name !== '.cache');
   mkdirSync(join(copy, 'node_modules'));
   await mustRun('cp', ['-al', ...packages, join(copy, 'node_modules')], { cwd: join(root, 'node_modules') });
@@ -27,10 +27,10 @@ t.teardown(async () => {
   rmSync(copy, { recursive: true, force: true });
 });
 
-t.test("README's start with Node.js and its tour work as written", async (t) => {
+t.test("the README's Node.js quick start and the tour work as written", async (t) => {
   await reserveEchoPort();
   await untilSubnetIsFree(6443);
-  // The Compose test takes the whole tour.
+  // A shortened test run stops after the first kill, because the Docker Compose test covers the whole tour.
   const afterFirstKill = tour.findIndex(({ command }) => command.endsWith('kill leader')) + 1;
   const steps = isBrief ? tour.slice(0, afterFirstKill) : tour;
   await takeSteps(t, [...startWithNode, ...steps], { cwd: copy, env });

@@ -17,7 +17,10 @@ import { createKubectl, findKubectls } from '../src/kubectl.js';
 import { startRealControlPlane } from '../src/kubernetes.js';
 import { mustRun, until } from '../src/run.js';
 
-/** kubelab's roles, scheduler and controllers alongside Kubernetes' own apiserver, with autoscaling off. */
+/**
+ * Tests kubelab's default roles, scheduler and controllers against the upstream kube-apiserver. The
+ * autoscaling API is disabled, to check that the controllers tolerate a missing API.
+ */
 t.setTimeout(400_000);
 const controlPlane = await startRealControlPlane([
   '--runtime-config=autoscaling/v1=false,autoscaling/v2=false',
@@ -88,7 +91,7 @@ async function actAsKubelet(client: Client): Promise<void> {
   }
 }
 
-t.test('our scheduler and controllers roll out a Deployment over HTTPS', async (t) => {
+t.test('kubelab\'s scheduler and controllers roll out a Deployment over HTTPS', async (t) => {
   const cacheDirectory = join(controlPlane.directory, 'kubectl');
   const kubectl = createKubectl(findKubectls().at(-1) ?? 'kubectl', {
     kubeconfig: controlPlane.kubeconfig('admin'),

@@ -1,4 +1,5 @@
-// Kubernetes' own kubelet joins with kubeadm. The cluster and the node each have a network of their own.
+// Joins an upstream kubelet to a kubelab cluster with kubeadm. The cluster and the node run in separate
+// network namespaces. The pod "real" runs on the upstream node, and the pod "own" on kubelab's node.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -80,7 +81,7 @@ async function serve(name: string, nodeName: string): Promise<void> {
   await kubectl('expose', 'pod', name, '--port', '80', '--target-port', '8080');
 }
 
-/** Returns the status of the API's answer to a client without credentials. */
+/** Returns the HTTP status of the API's response to a client without credentials. */
 async function anonymousStatus(path: string): Promise<string> {
   const flags = ['-sk', '--noproxy', '*', '-o', '/dev/null', '-w', '%{http_code}'];
   return mustRun('curl', [...flags, `https://${machineIp}:${cluster.port}/api/v1/namespaces/${path}`]);
@@ -212,7 +213,7 @@ t.test('top', async (t) => {
   );
 });
 
-t.test('drain; errors without a kubelet; delete', async (t) => {
+t.test('the node can be drained and deleted, and logs and exec fail while its kubelet is down', async (t) => {
   await kubectl('drain', 'real-1', '--force');
   t.equal(await kubectl('get', 'pods', '-o', 'name'), 'pod/own\n');
   await node.shell('kill -9 $(cat /run/kubelet.pid)');

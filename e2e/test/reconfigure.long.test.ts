@@ -1,3 +1,5 @@
+// Adds, removes and replaces etcd members and nodes in a running cluster. The tests build on each other.
+
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
@@ -21,6 +23,7 @@ async function namesOfKind(kind: string): Promise<string[]> {
   );
 }
 
+/** Waits for the result of the consistency checker (`kubelab verdict`), and stops the checker. */
 async function finalVerdictState(): Promise<string> {
   const { state } = await until(
     'the verdict has decided',
@@ -100,7 +103,7 @@ t.test(
 );
 
 t.test(
-  'a drain waits for a PodDisruptionBudget, and the next start finishes it after kill -9',
+  'a drain waits for a PodDisruptionBudget, and resumes after the supervisor is killed and restarted',
   { timeout },
   async (t) => {
     await kubectl(

@@ -53,7 +53,7 @@ t.test('eight replicas come up and respond at both addresses', async (t) => {
   load = serviceLoad(urls, { clients: 2, pauseMs: 30 });
 });
 
-t.test('a rolling update and its undo', async (t) => {
+t.test('no request fails during a rolling update and its rollback', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=120s');
@@ -72,7 +72,7 @@ t.test('no request fails while scaling down to two replicas and up again', async
   expectNoFailures(t, load, 'during scaling');
 });
 
-t.test('an image that does not exist stops a rollout at its deadline; undo restores', async (t) => {
+t.test('a rollout with a missing image exceeds its progress deadline, and can be rolled back', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('patch', 'deployment', 'web', '-p={"spec":{"progressDeadlineSeconds":10}}');
   await kubectl('set', 'image', 'deployment/web', 'web=no-such-image:1');

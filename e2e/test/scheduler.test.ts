@@ -41,7 +41,7 @@ const schedulingMessageOf = async (name: string) => {
   return conditions.find((condition) => condition.at('type') === 'PodScheduled')?.at('message');
 };
 
-t.test('the scheduler decides, explains, and continues after a kill', { timeout: 240_000 }, async (t) => {
+t.test('pending pods are explained, and are scheduled once a node fits, even after a scheduler is killed', { timeout: 240_000 }, async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
 
@@ -95,11 +95,11 @@ t.test('the scheduler decides, explains, and continues after a kill', { timeout:
   t.match(
     await cluster.kubelab('why', 'selective'),
     /was scheduled to node-2/,
-    'history-0 kept the decision',
+    'the earlier decision is still recorded after the scheduler was killed',
   );
 });
 
-t.test('a pod with a higher priority replaces one with a lower priority', { timeout: 120_000 }, async (t) => {
+t.test('a pod with a higher priority preempts a pod with a lower priority', { timeout: 120_000 }, async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('uncordon', 'node-2');
   const cpus = String((await kubectl.json('get', 'node', 'node-1')).at('status.allocatable.cpu'));

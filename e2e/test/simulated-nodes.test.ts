@@ -1,3 +1,6 @@
+// Tests the library's simulated nodes. They run no containers: pod rules determine each pod's readiness, exit
+// code and log.
+
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { startCluster } from 'kubelab';

@@ -75,7 +75,7 @@ async function runInTerminal(kubectl: Kubectl, args: readonly string[], prompt: 
   return { text, code: (await child.exited).exitCode };
 }
 
-t.test('a cluster with a pod of two containers', async (t) => {
+t.test('the cluster starts and runs a pod with two containers', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
   t.equal((await kubectl.result(['apply', '-f', '-'], manifest)).code, 0);

@@ -1,3 +1,6 @@
+// Tests the simulated cluster that runs in a browser tab. A run that is recorded in Node.js must replay to
+// the same state in Chromium and Firefox.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, linkOf, pass, shell, startRun } from '@kubelab/tab/testing';
 import type { Page } from 'playwright-core';
@@ -9,8 +12,8 @@ import { serveSite } from '../src/site-server.js';
 const waitTimeoutMs = 240_000;
 const firstViewBytesMax = 1_000_000;
 /**
- * A browser expression that reads the page's saved moment: the replay link of its simulated cluster, with a
- * state hash.
+ * A browser expression that reads the saved replay link of the simulated cluster. The link includes a hash of
+ * the cluster's state.
  */
 const storedMoment = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
 const site = await serveSite({
@@ -93,13 +96,13 @@ t.test('Chromium', async (t) => {
   const workersStarted = () => site.requests.filter(({ url }) => url.includes('/worker-')).length;
   const before = workersStarted();
   await page.reload();
-  t.equal(await momentOf(page), rewound, 'work survives a reload');
+  t.equal(await momentOf(page), rewound, 'the cluster state survives a reload');
   t.equal(workersStarted(), before, 'the worker outlives the reload, so nothing is replayed');
   await page.getByText('deployment.apps/web created').waitFor();
 
   await page.evaluate(`location.hash = '#/?moment=${moment.slice(0, -20)}'`);
   await page.getByText('This link is damaged').waitFor();
-  t.equal(await page.evaluate(storedMoment), rewound, 'a damaged link leaves the work alone');
+  t.equal(await page.evaluate(storedMoment), rewound, 'an invalid link does not change the cluster state');
   t.strictSame(problems, []);
   t.strictSame(
     site.requests.filter((request) => request.bytes === 0),

@@ -14,6 +14,7 @@ const { changedFiles, testsForChange } = await import(
   new URL('../../../scripts/test-runner/changed-tests.mjs', import.meta.url).href
 );
 
+/** The files of a small repository, for testing which tests a change selects. */
 const project = {
   packages: {
     sums: {
@@ -41,7 +42,7 @@ const project = {
   },
 };
 
-t.test('a change selects the tests that can reach it', async (t) => {
+t.test('a changed file selects the tests that depend on it', async (t) => {
   const root = t.testdir(project);
   const select = (path: string) => testsForChange(new FileGraph(root, [path]), [path]);
   const [add, samples] = ['add', 'samples'].map((name) => `packages/sums/test/${name}.test.ts`);
@@ -52,11 +53,11 @@ t.test('a change selects the tests that can reach it', async (t) => {
     long: ['services/shop/test/load.long.test.ts'],
     steps: ['check', 'test', 'long', 'swarm'],
   });
-  t.strictSame(select('packages/sums/src/types.ts').near, [], 'types are left to the compiler');
+  t.strictSame(select('packages/sums/src/types.ts').near, [], 'a type-only import selects no test');
   t.strictSame(select('packages/sums/src/gone.ts').near, [samples], 'a deleted file');
   t.strictSame(select('packages/sums/test/samples/new.txt').near, [samples], 'a file in a folder of samples');
-  t.strictSame(select('services/shop/table.json').near, [program], 'data that no file names');
-  t.strictSame(select(up).near, [up], 'a test of a cluster itself');
+  t.strictSame(select('services/shop/table.json').near, [program], 'an unreferenced data file selects its package\'s tests');
+  t.strictSame(select(up).near, [up], 'a changed cluster test selects itself');
   t.strictSame(select('tsconfig.base.json').near, [up, add, samples, program], 'common settings');
 });
 
@@ -127,7 +128,7 @@ t.test('Ctrl-C stops a test, its child and its detached child, and starts no oth
   const child = spawn(process.execPath, runnerArguments(folder, 'a.mjs', 'b.mjs'), { stdio: 'ignore' });
   const readPids = async (): Promise<number[]> => JSON.parse(readFileSync(join(folder, 'pids'), 'utf8'));
   const pids = await until('the test runs', readPids, { timeoutMs: 60_000 });
-  // A zombie has no executable.
+  // Zombies do not count as running, because /proc/PID/exe no longer resolves.
   const running = () => pids.filter((pid) => existsSync(`/proc/${pid}/exe`));
   t.equal(running().length, 3);
   child.kill('SIGINT');
@@ -161,7 +162,7 @@ t.test('on macOS and Windows, npm test says what can run instead', async (t) => 
   }
 });
 
-t.test('the check finds empty arrays in patterns, which match any array', async (t) => {
+t.test('the lint check reports empty arrays in tap patterns, because they match any array', async (t) => {
   const { emptyPatternLines } = await import(
     new URL('../../../scripts/checks/empty-patterns.mjs', import.meta.url).href
   );

@@ -3,7 +3,10 @@ import { openDashboard } from '../src/browser.js';
 import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
 
-/** The topology in a browser: its size, and what it shows when the leader, a node or a pod fails. */
+/**
+ * Tests the dashboard's topology view in a browser: its layout, and what it shows when the leader, a node or
+ * a pod fails.
+ */
 const cluster = testCluster({ port: 25_843, nodes: 2 });
 const waitTimeoutMs = 90_000;
 
@@ -53,7 +56,7 @@ t.test(
   'after a click on "Kill the leader", one election follows, and one click leads to the incident',
   async (t) => {
     await page.locator('.health-good').waitFor();
-    await page.reload(); // Empties the list.
+    await page.reload(); // Clears the list of recent events.
     const leading = '[data-component^=etcd-raft].node-leads';
     const before = (await page.locator(leading, { hasText: 'term' }).getAttribute('data-component')) ?? '';
     await page.locator('.node', { hasText: 'term' }).nth(2).waitFor();
@@ -176,7 +179,7 @@ t.test("the binding message of the new pod opens, and the user's changes survive
   await page.getByRole('link', { name: 'You created Deployment default/mover' }).waitFor();
 });
 
-t.test('a view whose styles fail to load says so, and the dashboard tries again', async (t) => {
+t.test('a view whose styles fail to load is retried, and then shows an error', async (t) => {
   const tab = await page.context().newPage();
   await tab.route('**/plane-*.css', (route) => route.abort(), { times: 1 });
   await tab.goto(new URL(page.url()).origin, { waitUntil: 'commit' });
@@ -214,7 +217,7 @@ t.test('a click on a pod offers its faults', async (t) => {
   t.match(await faults.getByText(/Refused/).textContent(), '--runtime namespace');
 });
 
-t.test('opened without quorum or apiservers, the dashboard shows what is known', async (t) => {
+t.test('without a quorum or apiservers, the dashboard shows the last known state', async (t) => {
   await Promise.all(['etcd-raft-0', 'etcd-raft-1'].map((name) => cluster.kubelab('stop', name)));
   await open('#/raft');
   await page.reload();

@@ -52,8 +52,8 @@ function parseSpans(stdout: string): SpanRecord[] {
 }
 
 /**
- * Checks that there is one root, that all parents exist, that times are nested, and that no
- * step to the first byte is missing.
+ * Checks that there is one root, that all parents exist, that times are nested, and that no step is missing
+ * between the apply and the first byte that kube-proxy forwards.
  */
 function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   t.equal(new Set(spans.map(({ traceId }) => traceId)).size, 1, 'one trace');
@@ -137,7 +137,7 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
   t.ok(timings.includes('scheduler.plugin.NodeResourcesFit/filter_ms'), 'plugins are timed');
 
   // A reconciliation has one parent even if several events caused it, so the path to the last revision
-  // varies. It always begins with the apply, and --all has the rest.
+  // varies. The path always begins with the apply, and --all prints the remaining spans.
   const expected = [
     /^ +\d+ {2}[\d:.]{12} {2}kubelab-trace .*created\n +apiserver-\d: PATCH deployments by kubernetes-admin\n/m,
     /status\.readyReplicas = 1/,

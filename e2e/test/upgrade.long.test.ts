@@ -4,8 +4,8 @@ import t, { type Test } from 'tap';
 import { root, testCluster } from '../src/cluster.js';
 import { mustRun, sleep, until } from '../src/run.js';
 
-// Starts a cluster from the data that commit ce9303e0 wrote, and upgrades it. objects.yaml says how it was
-// made.
+// Starts a cluster from the data that commit ce9303e0 wrote, and upgrades it. The fixture's objects.yaml
+// describes how the data was created.
 const released = join(root, 'e2e/fixtures/ce9303e0');
 const cluster = testCluster({ port: 15_643, nodes: 0 });
 const kubectl = cluster.kubectl();
@@ -40,7 +40,10 @@ t.test('fields keep their managers, and components use the field manager names o
   t.match((await kubectl.result([...apply, '-'], JSON.stringify(map))).stderr, 'conflict with "installer"');
 });
 
-/** Applies the same manifests again, and raises the generation of each workload by one. */
+/**
+ * Applies the same manifests again, and checks that no pod is replaced. As a side effect, it increments the
+ * generation of each workload.
+ */
 async function expectNoRollout(t: Test, generation: number): Promise<void> {
   await kubectl(...apply, join(released, 'objects.yaml'), '--field-manager=installer');
   for (const workload of workloads) {

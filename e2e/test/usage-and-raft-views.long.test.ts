@@ -55,7 +55,7 @@ t.test('a deleted pod keeps its chart, with the rollout and an incident on the a
   t.match(await chart('memory').locator('.g-rollout a').last().textContent(), 'Deployment default/web');
 });
 
-t.test('components have their charts, and all charts follow the keyboard and the zoom', async (t) => {
+t.test('component charts share the keyboard cursor, and dragging zooms the time range', async (t) => {
   await open('#/usage?of=components');
   for (const metric of ['commit', 'fsync', 'requests', 'queued', 'pending', 'connections', 'questions'])
     await t.resolves(chart(metric).locator('canvas').waitFor(), metric);
@@ -81,7 +81,7 @@ t.test('the history has the limits that the options set', waitOptions, async (t)
 });
 
 t.test(
-  'followers have timers that run, and the log shows where a new term begins',
+  'followers show a running election timer, and the log shows where a new term begins',
   waitOptions,
   async (t) => {
     await page.setViewportSize(screen);
@@ -100,7 +100,7 @@ t.test(
   },
 );
 
-t.test('a lab shows its question, Continue and its view without scrolling', waitOptions, async (t) => {
+t.test('a lab shows its question, the Continue button and its view without scrolling', waitOptions, async (t) => {
   await open('#/labs/leader-failover');
   const lab = page.locator('.guide');
   await lab.getByRole('button', { name: 'Step by step' }).click();

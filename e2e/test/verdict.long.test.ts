@@ -5,8 +5,8 @@ import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
 
 /**
- * The live verdict must detect a planted bug in the store: followers answer reads
- * from their own, possibly old data.
+ * The live consistency checker (`kubelab verdict`) must detect a deliberately injected etcd bug: followers
+ * serve reads from their local, possibly stale data.
  */
 process.env.KUBELAB_PLANTED = 'followerReadsLocally';
 const cluster = testCluster({ port: 26_443, nodes: 1 });

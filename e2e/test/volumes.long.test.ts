@@ -5,16 +5,22 @@ import { testCluster } from '../src/cluster.js';
 import { runLab } from '../src/labs.js';
 import { until } from '../src/run.js';
 
-/** Disks of the cloud provider, with real kubelets and the real driver. */
+/**
+ * Tests how the `disk` volumes of kubelab's cloud provider move between nodes, with real kubelets and the
+ * real volume driver.
+ */
 const cluster = testCluster({ port: 14_843, nodes: 2 });
 const waitOptions = { timeoutMs: 90_000 };
 
 t.teardown(() => cluster.remove());
 t.before(() => cluster.up());
 
-t.test('lab moving-disk', { timeout: 240_000 }, (t) => runLab(t, cluster, 'moving-disk'));
+t.test('the lab "moving-disk" passes', { timeout: 240_000 }, (t) => runLab(t, cluster, 'moving-disk'));
 
-/** This pod keeps its file open, so it keeps writing until it is killed. */
+/**
+ * A pod, named after its node, that appends the node name and its PID to a file. The file stays open, so the
+ * pod can write until it is killed.
+ */
 const writer = (node: string) => ({
   apiVersion: 'v1',
   kind: 'Pod',

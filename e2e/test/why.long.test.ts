@@ -1,4 +1,4 @@
-// The cases of `kubelab why` that need a kernel or the ingress controller.
+// Tests the diagnoses of `kubelab why` that need real containers or the ingress controller.
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
@@ -46,7 +46,7 @@ async function untilIncident(subject: string, state: IncidentSummary['state']): 
 
 t.teardown(() => cluster.remove());
 
-t.test('a port that is served but not declared raises no alarm', { bail: true }, async (t) => {
+t.test('a port that is served but not declared is not reported as a problem', { bail: true }, async (t) => {
   await cluster.up('--runtime', 'namespace');
   const labels = { app: 'web' };
   const template = { metadata: { labels }, spec: podSpec(server, { ports: [{ containerPort: 9_090 }] }) };
@@ -88,7 +88,7 @@ t.test('a program that binds to loopback is reported, with the change that cause
   await untilIncident('service/default/web', 'resolved');
 });
 
-t.test('active faults are named while the API shows nothing', async (t) => {
+t.test('injected faults are reported as the cause, even if no API object shows a problem', async (t) => {
   for (const fault of [
     'pod-partition app=web *',
     'pause app=web',

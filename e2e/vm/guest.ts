@@ -22,7 +22,9 @@ without: [dns, chaos, history, dashboard, cloud-controller-manager]
 /** Runs a bash script in the guest's checkout. Returns stdout and stderr, and rejects if a command fails. */
 export type Shell = (script: string) => Promise<string>;
 
-/** A running Debian 13 with cgroup v2, systemd and AppArmor. */
+/**
+ * A running Debian 13 virtual machine with cgroup v2, systemd and AppArmor. "ann" is its unprivileged user.
+ */
 export interface Guest {
   /** `prelude` runs before each script. */
   shell(user: 'root' | 'ann', prelude?: string): Shell;
@@ -61,7 +63,10 @@ async function writeFiles(files: string, image: string): Promise<void> {
   });
 }
 
-/** `work` is an empty directory on the cache's file system. `image` is kubelab's, in the host's Docker. */
+/**
+ * Boots the VM. `work` is an empty directory on the same file system as the download cache. `image` names the
+ * kubelab image in the host's Docker engine.
+ */
 export async function bootGuest({ work, image }: { work: string; image: string }): Promise<Guest> {
   const [debian] = await Promise.all([fetchGuest(), writeFiles(join(work, 'files'), image)]);
   mkdirSync(join(work, 'shared'));
@@ -76,6 +81,8 @@ export async function bootGuest({ work, image }: { work: string; image: string }
       (user, prelude = '') =>
       async (script) => {
         jobs += 1;
+        // Scripts reach the VM through a shared folder: the guest runs each .job file, and writes .out and
+        // .code files.
         const job = join(work, `shared/${jobs}.${user}`);
         writeFileSync(job, ['set -e -o pipefail', `cd ${checkout}`, prelude, script].join('\n'));
         renameSync(job, `${job}.job`);

@@ -1,7 +1,9 @@
+// Checks of pod networking, resource limits and AppArmor, which vm.test.ts runs inside a virtual machine.
+
 import type { Test } from 'tap';
 import type { Shell } from './guest.js';
 
-/** The checks need a shell with the function `kubelab`. These shell functions call it. */
+/** Shell functions that the checks use. The caller must also define a shell function named `kubelab`. */
 export const shellHelpers = `kubectl() { kubelab kubectl "$@"; }
 wait_for() { kubectl wait --timeout=90s "$@" || { kubectl get pods,events; exit 1; }; }`;
 
@@ -48,7 +50,10 @@ export async function checkPods(t: Test, shell: Shell): Promise<void> {
   await checkCpu(t, shell);
 }
 
-/** The guest has one CPU, so the busy pods compete. The values are utime and stime of proc_pid_stat(5). */
+/**
+ * Checks CPU limits and requests with pods that compete for the VM's single CPU. CPU time is the sum of utime
+ * and stime in proc_pid_stat(5).
+ */
 async function checkCpu(t: Test, shell: Shell): Promise<void> {
   const busy = (name: string, resources: object) =>
     pod(name, `: ${name}; trap 'while :; do :; done' USR1; sleep 3600 & wait`, { resources });

@@ -1,4 +1,5 @@
-// kubelab on the Linux that most users have: cgroup v2, systemd and AppArmor (e2e/README.md).
+// Runs kubelab with Docker Compose in a virtual machine that has a typical Linux setup: cgroup v2, systemd
+// and AppArmor (e2e/README.md).
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';

@@ -3,9 +3,9 @@ import { durationMs } from '@kubelab/world/duration';
 import { KubectlError } from './contract.js';
 
 /**
- * A flag as help shows it: `-A, --all-namespaces` is a switch, and `-o, --output=FORMAT` takes a value.
- * A switch can be set with `=`, as in `--wait=false`, and `--dry-run[=MODE]` has an optional value. Values
- * called DURATION, COUNT, NUMBER, SECONDS, LINES or PERCENT are checked immediately.
+ * A flag as help shows it: `-A, --all-namespaces` is a switch, and `-o, --output=FORMAT` takes a value. A
+ * switch can be set with `=`, as in `--wait=false`, and `--dry-run[=MODE]` has an optional value. If the
+ * placeholder is DURATION, COUNT, NUMBER, SECONDS, LINES or PERCENT, the value is validated during parsing.
  */
 export type Flag = string;
 
@@ -19,7 +19,7 @@ export class Arguments {
   readonly given: string[] = [];
   readonly #values = new Map<string, string[]>();
 
-  /** `advice` follows the error for an unknown flag. */
+  /** `advice` is appended to the error message for an unknown flag. */
   constructor(raw: readonly string[], flags: readonly Flag[], advice: string) {
     const known = flags.map((flag) => {
       const [, short, name = '', value = ''] = /^(?:-(\w), )?--([\w-]+)(.*)/.exec(flag) ?? [];
@@ -72,7 +72,7 @@ export class Arguments {
     return this.#values.get(name) ?? [];
   }
 
-  /** Like in kubectl, an empty value is the same as none. */
+  /** Returns the last value of a string flag. As in kubectl, an empty value counts as unset. */
   text(name: string): string | undefined {
     return this.all(name).at(-1) || undefined;
   }

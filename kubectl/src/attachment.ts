@@ -1,3 +1,5 @@
+// Helpers for commands that wait for a container to start and then attach to it, such as `kubectl run -i`.
+
 import { ApiError, type ContainerStatus, type Pod, podKind } from '@kubelab/api';
 import { KubectlError } from './contract.js';
 import { connectTo, podPath } from './pods.js';
@@ -34,7 +36,10 @@ export async function attachTo(session: Session, pod: Pod, container: string): P
   await connectTo(session, pod, [], container);
 }
 
-/** Waits for a new container and attaches to it, or prints its log if it has exited or gets no input. */
+/**
+ * Waits for a new container and attaches to it, or prints its log if the container has already exited or
+ * --stdin is not set.
+ */
 export async function followContainer(session: Session, pod: Pod, name: string): Promise<void> {
   const { args, context } = session;
   const timeoutMs = args.durationMs('pod-running-timeout') ?? startTimeoutMs;
@@ -49,7 +54,7 @@ export async function followContainer(session: Session, pod: Pod, name: string):
     for await (const bytes of session.chunks({ method: 'GET', path: podPath(pod, 'log'), query }))
       context.terminal.write(bytes);
   };
-  // Without input, the log is better than attaching: it has the output from the start.
+  // Without --stdin, stream the log, because attaching would miss the container's earlier output.
   if (terminationOf(status) !== undefined || !args.has('stdin')) return printLog();
   await attachTo(session, pod, name).catch((error: unknown) => {
     if (!(error instanceof ApiError || error instanceof KubectlError)) throw error;

@@ -17,8 +17,9 @@ export const commonFlags = [
 ];
 
 /**
- * A client for users without kubectl, with kubectl's output and errors. Returns the exit code. `moreVerbs`
- * are those that only the caller's machine can run.
+ * Runs one command of kubelab's built-in kubectl, which reproduces kubectl's output and errors for users who
+ * have not installed it. Returns the exit code. `moreVerbs` adds subcommands that depend on the caller's
+ * environment.
  */
 export async function builtInKubectl(
   baseContext: KubectlContext,

@@ -12,13 +12,16 @@ interface ContainerChange {
   readonly words: readonly string[];
   /** Changes the containers that `-c` selects, or their object, in place. */
   change(containers: Container[], found: ObjectWithKind): void;
-  /** Follows `failed to` if the server refuses. */
+  /** Completes the error message "failed to ..." if the server rejects the patch. */
   readonly action: string;
   /** Printed after the object's name on success. */
   readonly outcome: string;
 }
 
-/** Changes the containers of the chosen objects. Changes nothing if one of them cannot be read. */
+/**
+ * Patches the containers of the objects that the command line selects, for `kubectl set` subcommands. Changes
+ * nothing if any object cannot be read.
+ */
 export async function changeContainers(
   session: Session,
   { words, change, action, outcome }: ContainerChange,

@@ -21,7 +21,7 @@ export interface KubectlContext {
   readonly timers: Timers;
   /**
    * Reads a file, or the regular files directly in a directory whose names match `wanted`. Returns undefined
-   * if the path does not exist. `isRecursive` includes the directories below.
+   * if the path does not exist. `isRecursive` includes subdirectories.
    */
   readFiles(path: string, wanted?: RegExp, isRecursive?: boolean): Promise<UserFile[] | undefined>;
   /** Returns the manifest at a URL, or throws KubectlError. Without this function, URLs are refused. */
@@ -57,7 +57,7 @@ export interface StreamRequest {
   readonly headers: Readonly<Record<string, string[]>>;
   readonly stdin: boolean;
   readonly tty: boolean;
-  /** Breaks the connection. */
+  /** Aborts the stream. */
   readonly signal?: AbortSignal;
 }
 
@@ -76,7 +76,10 @@ export class KubectlError extends Error {
   }
 }
 
-/** The built-in kubectl rejects a command line that stock kubectl accepts, often by ignoring a part of it. */
+/**
+ * Thrown for a command line that the built-in kubectl does not support although stock kubectl accepts it. In
+ * many such cases, stock kubectl silently ignores part of the command.
+ */
 export class RefusedError extends KubectlError {
   constructor(what: string) {
     super(`the built-in kubectl refuses ${what}`);

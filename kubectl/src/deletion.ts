@@ -14,7 +14,10 @@ interface DeletionOptions {
 
 const encoder = new TextEncoder();
 
-/** Deletes and reports named targets. It does not read them, so the permission to delete is enough. */
+/**
+ * Deletes the targets and prints a line for each. The objects are not read first, so the user needs only the
+ * delete permission.
+ */
 export async function deleteAll(
   session: Session,
   targets: readonly Target[],
@@ -31,7 +34,8 @@ export async function deleteAll(
         .catch(ignoresMissing ? ignoreNotFound : undefined)
         .catch(when('deleting', manifest?.file));
       if (response === undefined) return;
-      // A Status, which has no uid, means that the object is gone.
+      // The response is either the object, which may still be terminating, or a Status (without a uid) if the
+      // deletion is complete.
       if (isKubeObject(response) && response.metadata.uid) terminating.push({ kind, object: response });
     }
     const outcome = `${options.gracePeriodSeconds === 0 ? 'force ' : ''}deleted${kind.namespaced ? ` from ${namespace} namespace` : ''}`;
@@ -45,7 +49,8 @@ export async function deleteAll(
   const deadlineMs = deadlineOf(session);
   for (const found of terminating)
     await waitForDeletion(session, found, deadlineMs).catch((error: unknown) => {
-      // The user may delete but not watch, or the kind has been deleted, too.
+      // Stop waiting on 403 (the user may delete but not watch) and on 404 (the resource type was deleted
+      // too).
       if (!(error instanceof ApiError) || ![403, 404].includes(error.code)) throw error;
     });
 }

@@ -74,7 +74,10 @@ export function preferredVersions(kinds: readonly KindInfo[]): KindInfo[] {
   );
 }
 
-/** Resolves a word such as `po`, `deployments.apps` or the category `all`. Built-in kinds need no request. */
+/**
+ * Resolves a resource name such as `po`, `deployments.apps` or the category `all`. Built-in kinds need no
+ * request.
+ */
 export async function resolveKinds(session: Session, word: string): Promise<KindInfo[]> {
   const builtIn = findResourceByName(word);
   if (builtIn !== undefined) return [builtIn];
@@ -89,7 +92,10 @@ export async function resolveKinds(session: Session, word: string): Promise<Kind
   return found.map((kind) => findKind(kind) ?? kind);
 }
 
-/** Also knows `TYPE.VERSION.GROUP`, and the beginning of a group, as in `roles.rbac`. */
+/**
+ * Whether a name on the command line refers to this kind. Accepts `TYPE`, `TYPE.GROUP`, `TYPE.VERSION.GROUP`
+ * and a group prefix, as in `roles.rbac`.
+ */
 function matchesName(kind: KindInfo, word: string): boolean {
   const [name = '', ...rest] = word.toLowerCase().split('.');
   const group = rest.join('.');

@@ -56,7 +56,7 @@ export function joinErrors(messages: readonly string[]): string {
   return messages.length === 1 ? messages.join() : `[${messages.join(', ')}]`;
 }
 
-/** Returns a handler for `catch` that rethrows an ApiError as `error: failed to WORDS MESSAGE`. */
+/** Returns a handler for `catch` that rethrows an ApiError as `error: failed to ACTION MESSAGE`. */
 export function failedTo(words: string): (error: unknown) => never {
   return (error) => {
     throw error instanceof ApiError ? new KubectlError(`failed to ${words} ${error.message}`) : error;

@@ -6,7 +6,10 @@ function lastSeenMs({ series, lastTimestamp, eventTime }: EventFields): number {
   return Date.parse(series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? '');
 }
 
-/** Most Events have times in whole seconds. Within a second, the order of the writes decides. */
+/**
+ * Sorts Events by when they were last seen. Most timestamps have only whole seconds, so ties are broken by
+ * resourceVersion.
+ */
 export function oldestFirst<T extends EventFields>(events: readonly T[]): T[] {
   const second = (event: T) => Math.floor(lastSeenMs(event) / 1000) || 0;
   const revision = ({ metadata }: T) => Number(metadata?.resourceVersion) || 0;

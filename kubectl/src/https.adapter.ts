@@ -13,7 +13,7 @@ export interface Server {
   /** `https://HOST:PORT` */
   readonly url: string;
   readonly tls: Pick<TlsMaterial, 'caPem' | 'certPem' | 'keyPem'>;
-  /** The certificate names the URL's host, and need not have the name `kubernetes`. */
+  /** Verifies the server certificate against the URL's host instead of the name `kubernetes`. */
   readonly isNamedByUrl?: true;
 }
 
@@ -89,7 +89,10 @@ function connect(server: Server, stdio: Stdio, stream: StreamRequest): Promise<S
   });
 }
 
-/** Passes on the input and the terminal's size. The returned function ends that and restores the terminal. */
+/**
+ * Forwards stdin and terminal resizes to the container. The returned function stops forwarding and restores
+ * the terminal.
+ */
 function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: StreamRequest): () => void {
   if (!hasStdin) return () => undefined;
   const { stdin, stdout } = stdio;

@@ -10,7 +10,7 @@ export function fullPath(text: string): string {
   );
 }
 
-/** Parses one path. It and the returned function throw JsonPathError. */
+/** Parses one JSONPath and returns a function that evaluates it. Both steps can throw JsonPathError. */
 export function fieldPath(text: string): JsonPath {
   const find = parseJsonPathTemplate(fullPath(text));
   return (value) => find(value).flat();

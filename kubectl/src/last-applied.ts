@@ -14,7 +14,10 @@ import type { ObjectWithKind } from './session.js';
 
 export const lastAppliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
 export const applyManager = 'kubectl-client-side-apply';
-/** Earlier releases of the built-in kubectl applied on the server with this name, and wrote no annotation. */
+/**
+ * Earlier releases of the built-in kubectl used server-side apply with this field manager, and wrote no
+ * annotation.
+ */
 const serverSideManager = 'kubelab-kubectl';
 
 export function withLastApplied(object: KubeObject): KubeObject {
@@ -60,10 +63,13 @@ function parseAnnotation(text: string): JsonObject {
 
 const membersOf = (set: unknown) => (isObject(set) ? Object.entries(set).filter(([key]) => key !== '.') : []);
 
-/** Returns the part of a value that a set of managed fields names. `others` are the other managers' sets. */
+/**
+ * Returns the part of `value` that the managedFields set (FieldsV1) covers. `others` are the other managers'
+ * sets.
+ */
 function ownedPart(value: unknown, set: unknown, others: readonly unknown[]): unknown {
   const members = membersOf(set);
-  // A set without members is an atomic value, or an empty map into which others have written.
+  // A set without members is an atomic value, or an empty map into which other managers have written.
   if (members.length === 0 && others.every((other) => membersOf(other).length === 0)) return value;
   const part = (inner: unknown, [key, innerSet]: [string, unknown]) =>
     ownedPart(

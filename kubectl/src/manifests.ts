@@ -6,15 +6,15 @@ import type { ObjectWithKind, Session } from './session.js';
 import { parseFile } from './user-files.js';
 
 export const fileFlag = '-f, --filename=FILE';
-/** Further sources of manifests. */
+/** Flags that read manifests from a directory tree or a kustomization. */
 export const treeFlags = ['-R, --recursive', '-k, --kustomize=DIRECTORY'];
 
 export const hasManifests = ({ args }: Session): boolean =>
   args.list('filename').length > 0 || args.text('kustomize') !== undefined;
 
 /**
- * Visits each object in the `-f` files. A kind is looked up when its turn comes, because an earlier
- * object may define it. Resolves to the number of objects.
+ * Visits each object in the `-f` files. Each object's kind is resolved just before the visit, because an
+ * earlier object may be its CRD. Resolves to the number of objects.
  */
 export async function forEachManifest(
   session: Session,

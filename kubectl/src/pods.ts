@@ -70,7 +70,10 @@ export async function resolvePods(
   return [first, ...others];
 }
 
-/** Returns the container of `-c`, of the pod's annotation, or the first one. */
+/**
+ * Returns the container name given with `-c`. Defaults to the pod's default-container annotation, and then to
+ * its first container.
+ */
 export function containerOf(session: Session, pod: Pod): string {
   const chosen = session.args.text('container');
   if (chosen !== undefined) return chosen;

@@ -25,7 +25,10 @@ export function typeName({ kind, group }: Pick<KindInfo, 'kind' | 'group'>): str
   return group === '' ? kind.toLowerCase() : `${kind.toLowerCase()}.${group}`;
 }
 
-/** Returns a function that aligns rows. Its later calls continue the table, and only the first has titles. */
+/**
+ * Returns a function that aligns rows. Only its first call prints the header. Later calls append rows to the
+ * same table.
+ */
 export function createTableFormatter(args: Arguments): (titles: string[], rows: string[][]) => string[] {
   let widest: string[] = [];
   return (titles, rows) => {
@@ -49,7 +52,7 @@ export async function resolveTemplate(context: KubectlContext, args: Arguments):
   if (path !== undefined) args.add('output', `${format}=${await readText(context, path)}`);
 }
 
-/** Like objectPrinter(), with the further formats of `get`. */
+/** Like objectPrinter(), but also supports the `wide` and `custom-columns` formats of `get`. */
 export function listPrinter(terminal: Terminal, args: Arguments): Printer | undefined {
   const output = args.text('output') ?? '';
   if (output === 'wide') return undefined;
@@ -107,7 +110,8 @@ export function objectPrinter(
       return (value) => terminal.write(encoder.encode(escaped(render(value))));
     }
     default:
-      // kubectl would apply the manifests first, and fail afterwards.
+      // Reject the format before any write. Stock kubectl would apply the manifests first and fail
+      // afterwards.
       if (args.list('filename').length > 0) throw new RefusedError(`--output=${output}; it has ${formats}`);
       throw new KubectlError(
         `unable to match a printer suitable for the output format "${output}", allowed formats are: ${formats}`,
@@ -115,7 +119,10 @@ export function objectPrinter(
   }
 }
 
-/** The List of `apply`, which has no resourceVersion, is a struct in kubectl. So its keys are not sorted. */
+/**
+ * Formats JSON with sorted keys. The exception is the List that `apply` prints, recognized by its empty
+ * metadata: kubectl prints it from a Go struct, in field order.
+ */
 function jsonOutput(value: object): string {
   const text = goJson(value, '    ');
   const end = ',\n    "kind": "List",\n    "metadata": {}\n}';

@@ -4,7 +4,10 @@ import type { KubectlContext, ServerLink } from './contract.js';
 const levels = { requests: 6, bodies: 8 };
 const bodyBytesMax = 1_024;
 
-/** Implements `-v`. */
+/**
+ * Implements kubectl's `-v` flag: wraps the transport so that it logs requests from level 6, and their bodies
+ * from level 8.
+ */
 export function loggedTransport(
   { clock, terminal }: KubectlContext,
   { server, transport }: ServerLink,

@@ -18,7 +18,7 @@ export interface Revision {
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision';
 
-/** Throws unless the kind has rollouts. `part` is kubectl's name for the missing ability. */
+/** Throws unless the kind has rollouts. `part` is the term that kubectl uses in the error message. */
 export function requireRollouts(
   { kind }: ObjectWithKind,
   part: 'history viewer' | 'status viewer' | 'rollbacker',

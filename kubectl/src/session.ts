@@ -20,15 +20,16 @@ import { objectPrinter, type Printer, typeName } from './printers.js';
 import { loggedTransport } from './request-log.js';
 import { withTimeout } from './request-timeout.js';
 
+/** A subcommand of the built-in kubectl, such as `get` or `create namespace`. */
 export interface Verb {
   /** One or more words. `|` separates the spellings of a word: `create namespace|ns`. */
   readonly name: string;
   /** The arguments, for help. */
   readonly usage: string;
   readonly flags: readonly Flag[];
-  /** The name under which kubectl writes. Default: `kubectl-` and the verb's first word. */
+  /** The field manager of the verb's writes. Default: `kubectl-` and the verb's first word. */
   readonly fieldManager?: string;
-  /** All its writes are dry runs on the server. */
+  /** Makes every write of this verb a server-side dry run. */
   readonly isDryRun?: true;
   run(session: Session): Promise<void>;
 }
@@ -88,7 +89,7 @@ export class Session {
       this.warn('Flag --record has been deprecated, --record will be removed in the future');
     this.link = { ...link, transport: withHeaders(transport, this.impersonation) };
     this.namespace = args.text('namespace') || (context.namespace ?? 'default');
-    // In a URL, this would lead to the objects of all namespaces.
+    // In a URL path, `.` or `..` could address the objects of all namespaces.
     if (/^\.\.?$/.test(this.namespace))
       throw new KubectlError(`invalid namespace "${this.namespace}": [may not be '${this.namespace}']`);
     this.dryRun =
@@ -159,7 +160,10 @@ export class Session {
     if (rest !== '') yield rest;
   }
 
-  /** Works on the items in order. An error does not stop the others: it is printed at the end. */
+  /**
+   * Calls `work` for each item in order, and continues after errors. The errors are printed when the command
+   * finishes.
+   */
   async each<T>(items: readonly T[], work: (item: T) => Promise<unknown>): Promise<void> {
     for (const item of items)
       await work(item).catch((error: unknown) => this.errors.push(toKubectlError(error)));
@@ -182,7 +186,7 @@ export class Session {
     return `${objectPath(kind, namespace, name)}/${subresource}`;
   }
 
-  /** The server's name for the mode of `--validate`. */
+  /** The `fieldValidation` query parameter that corresponds to `--validate`. */
   get fieldValidation(): string {
     const given = this.args.text('validate') ?? 'true';
     const mode = getField(
@@ -193,7 +197,10 @@ export class Session {
     return mode;
   }
 
-  /** If further errors follow, kubectl prints a single earlier one without `Error from server`. */
+  /**
+   * If exactly one error has been collected, makes it print without the "Error from server" prefix in case
+   * more errors follow. This matches kubectl.
+   */
   shortenErrors(): void {
     const [first, more] = this.errors;
     if (first && !more)
@@ -223,7 +230,7 @@ export class Session {
     };
   }
 
-  /** With `--dry-run=client`, the patch is applied here. */
+  /** With `--dry-run=client`, the patch is applied locally. */
   async patch(
     { kind, object }: ObjectWithKind,
     type: PatchType,

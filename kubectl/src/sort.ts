@@ -2,7 +2,7 @@ import { type KubeObject, parseQuantity } from '@kubelab/api';
 import { KubectlError } from './contract.js';
 import { fieldPath, fullPath } from './json-path-template.js';
 
-/** Implements `--sort-by`. Objects without the field come first, and like in kubectl in reverse order. */
+/** Implements `--sort-by`. Objects without the field come first. As in kubectl, their order is reversed. */
 export function sortedBy<T extends { readonly object: KubeObject }>(
   path: string | undefined,
   items: readonly T[],

@@ -3,7 +3,7 @@ import type { Arguments } from './arguments.js';
 import { KubectlError } from './contract.js';
 import { createTableFormatter, typeName } from './printers.js';
 
-/** Table of meta.k8s.io/v1. In a watch, only the first one has columns. */
+/** Table of meta.k8s.io/v1. In a watch, only the first Table has column definitions. */
 export interface Table {
   readonly metadata: { readonly resourceVersion?: string };
   readonly columnDefinitions?:
@@ -20,7 +20,10 @@ export function asTable(value: unknown): Table {
   throw new KubectlError('the server responded with something other than a table');
 }
 
-/** Returns a function that formats tables of one kind. Its later calls continue the first table. */
+/**
+ * Returns a function that formats tables of one kind. Later calls append rows without repeating the header,
+ * as a watch needs.
+ */
 export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean): (table: Table) => string[] {
   const showsNamespace = kind.namespaced && args.has('all-namespaces');
   const labelKeys = args.list('label-columns');

@@ -12,19 +12,25 @@ import { ignoreNotFound } from './errors.js';
 import { fileFlag, forEachManifest, hasManifests } from './manifests.js';
 import type { ObjectWithKind, Session } from './session.js';
 
-/** One object, or without a name all objects of a kind that match the selectors. */
+/**
+ * What a kubectl command acts on: one named object or, if `name` is absent, all objects of a kind that match
+ * the selectors.
+ */
 export interface Target {
   readonly kind: KindInfo;
   readonly namespace: string | undefined;
   readonly name?: string | undefined;
-  /** The server ignores it for a single object, so the reader of a named target must ask isSelected(). */
+  /**
+   * The server ignores this selector when it returns a single object, so callers must check named targets
+   * with isSelected().
+   */
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
   readonly manifest?: { readonly object: KubeObject; readonly file: string };
 }
 
 interface TargetOptions {
-  /** Default: all arguments. */
+  /** The arguments that name the objects. Default: all positional arguments. */
   readonly words?: readonly string[];
   /** Whether a type alone stands for all its objects. Otherwise that needs `--all`. */
   readonly listsType?: boolean;
@@ -164,7 +170,7 @@ export function readTarget(
     .object({ method: 'GET', path, query, headers: table ? { accept: table.accept } : {} })
     .catch(async (error: unknown) => {
       if (!(error instanceof ApiError)) throw error;
-      // A missing namespace explains a missing object better.
+      // If the namespace does not exist either, report that error instead.
       if (error.code === 404 && name !== undefined && kind.namespaced && namespace !== 'default')
         throw await session.client
           .for(namespaceKind)
@@ -205,7 +211,7 @@ export async function readSelectedObjects(
   return readObjects(session, await resolveTargets(session, options), options.ignoresMissing);
 }
 
-/** Says that nothing matched, unless an error explains it. */
+/** Prints "No resources found", unless an error occurred or --ignore-not-found is set. */
 export function reportNoResources(session: Session, isNamespaced = true): void {
   if (session.errors.length > 0 || session.args.has('ignore-not-found')) return;
   session.warn(

@@ -13,8 +13,8 @@ import {
 import { KubectlError } from './contract.js';
 
 /**
- * The patch sets what differs between `live` and `wanted`, and removes the fields that are in `earlier` but
- * not in `wanted`.
+ * The three versions of an object that a patch is computed from. The patch sets what differs between `live`
+ * and `wanted`, and removes the fields that are in `earlier` but not in `wanted`.
  */
 interface Versions<T = unknown> {
   readonly earlier: T;
@@ -60,7 +60,8 @@ function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject 
   for (const key of keysOf(versions.wanted)) {
     const { earlier, wanted, live } = fieldOf(versions, key);
     const field = objectType(typeName).get(key);
-    // kubectl always sends such a field, so a PodDisruptionBudget is never `unchanged`.
+    // Like kubectl, always send a field with the `replace` strategy. This is why applying a
+    // PodDisruptionBudget never reports "unchanged".
     if (field?.strategies.includes('replace')) setField(patch, key, wanted);
     else if (isObject(wanted) && isObject(live)) {
       const inner = innerPatch(field, { earlier: mapOf(earlier), wanted, live });
@@ -75,7 +76,7 @@ function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject 
   return patch;
 }
 
-/** For a field's map, or an item of its list. `$retainKeys` clears the other members of a union. */
+/** Computes the patch for a nested map or a list item. `$retainKeys` clears the other members of a union. */
 function innerPatch(field: Field | undefined, versions: Versions<JsonObject>): JsonObject {
   const type = field?.type.is === 'list' ? field.type.of : field?.type;
   const patch = mapPatch(type?.is === 'object' ? type.name : '', versions);
@@ -87,7 +88,10 @@ function innerPatch(field: Field | undefined, versions: Versions<JsonObject>): J
     : patch;
 }
 
-/** Returns the list's entries in the patch of its parent. */
+/**
+ * Returns what a merged list adds to its parent's patch: the changed items, and directives such as
+ * `$setElementOrder`.
+ */
 function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
   const { name, mergeKey } = field;
   const [earlier, wanted, live] = [

@@ -1,6 +1,9 @@
 import { structuredPatch } from 'diff';
 
-/** Texts that differ in more lines count as replaced entirely, because the search takes quadratic time. */
+/**
+ * If more than this many lines differ, the whole text is shown as replaced, because the diff algorithm takes
+ * quadratic time.
+ */
 const editsMax = 2_000;
 
 /** Returns the lines that `diff -u` prints below its header. */

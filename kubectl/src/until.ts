@@ -53,7 +53,7 @@ export async function until<T extends KubeObject>(
   }
 }
 
-/** Waits until an object is gone, or replaced by another one with its name. */
+/** Waits until an object is gone, or replaced by a new object with the same name. */
 export async function waitForDeletion(
   session: Session,
   found: ObjectWithKind,

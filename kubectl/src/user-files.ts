@@ -3,7 +3,7 @@ import { type KubectlContext, KubectlError, type UserFile } from './contract.js'
 
 export type FileContext = Pick<KubectlContext, 'readFiles'>;
 
-/** Also stops symlink cycles. */
+/** The maximum directory depth for `--recursive`. The limit also stops symlink cycles. */
 const depthMax = 32;
 
 /** Implements `readFiles` of KubectlContext over a disk. `resolve` makes the user's path absolute. */
@@ -31,7 +31,7 @@ export function userFiles(disk: Disk, resolve: (path: string) => string): Kubect
       const files: UserFile[] = [];
       const paths = await pathsIn(rootPath, names, isRecursive ? depthMax : 0);
       for (path of paths.filter((candidate) => namePattern?.test(candidate) ?? true)) {
-        // A dangling link is an error only if its name was asked for.
+        // A dangling symlink is an error if it matches `namePattern`. Without a pattern, it is skipped.
         const size = await disk
           .fileSize(resolve(path))
           .catch(ignoreCode(namePattern ? undefined : 'notFound'));

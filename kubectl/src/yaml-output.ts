@@ -1,10 +1,10 @@
 /** Writes YAML with kubectl's order of keys, quotes and line breaks. */
 import { isObject, jsonPathText } from '@kubelab/api';
 
-/** A text continues on the next line at its first space beyond this column. */
+/** A long string is wrapped at the first space after this column. */
 const columnMax = 80;
 const unprintable = /[^\n -~\u00a0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd]/u;
-/** Texts that would be read as a value of another type. */
+/** Strings that need quotes, because YAML would parse them as a boolean, null, number or date. */
 const nonStringPatterns = [
   /^(|~|<<|[yYnN]|[Yy]es|YES|[Nn]o|NO|[Tt]rue|TRUE|[Ff]alse|FALSE|[Oo]n|ON|[Oo]ff|OFF|[Nn]ull|NULL)$/,
   /^[-+]?(0b[01_]+|0o[0-7_]+|0x[\da-f_]+|(\.\d+|\d[\d_]*(\.[\d_]*)?)(e[-+]?\d+)?|\.inf|\.nan)$/i,
@@ -25,7 +25,7 @@ export function yamlOutput(value: unknown): string {
 const keysOf = (value: unknown) =>
   isObject(value) ? Object.keys(value).filter((key) => value[key] !== undefined) : [];
 
-/** The value begins at `column`, and its further lines with `indent`. */
+/** `column` is where the value's first line starts. `indent` is the prefix of its following lines. */
 function renderValue(value: unknown, indent: string, column: number): string {
   const inner = `${indent}  `;
   if (typeof value === 'string') return scalar(value, indent, column);
@@ -41,7 +41,10 @@ function renderValue(value: unknown, indent: string, column: number): string {
   return keysOf(value).sort(compareNaturally).map(entry).join(`\n${indent}`) || '{}';
 }
 
-/** Numbers within keys count by their value, and letters come after all other characters. */
+/**
+ * Orders keys as kubectl does: digit sequences are compared numerically, and letters sort after all other
+ * characters.
+ */
 function compareNaturally(a: string, b: string): number {
   let at = 0;
   while (at < a.length && a[at] === b[at]) at += 1;

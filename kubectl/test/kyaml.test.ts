@@ -6,7 +6,7 @@ import { kyamlOutput } from '../src/kyaml-output.js';
 const read = (name: string) => readFileSync(new URL(`../../test/${name}`, import.meta.url), 'utf8');
 
 // kubectl 1.34.3 printed the expected text: KUBECTL_KYAML=true kubectl label --local -f FILE x- -o kyaml
-t.test("KYAML equals kubectl's, and reads back as the same object", async (t) => {
+t.test("KYAML output matches kubectl's output, and parses back to the same object", async (t) => {
   const input = JSON.parse(read('kyaml-input.json'));
   t.equal(`${kyamlOutput(input)}\n`, read('kyaml-expected.txt'));
   for (const value of [input, { makefile: 'all:\n\techo\r\n \n' }])

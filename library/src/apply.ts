@@ -13,6 +13,7 @@ import { isCrd, type SourcedObject } from './manifest-files.js';
 
 const fieldManager = 'kubelab';
 
+/** What `applyAll` needs from a running cluster. */
 export interface ApplyTools {
   readonly client: Client;
   /** Resolves when the condition is true. Rejects after the cluster's time limit. */
@@ -22,8 +23,8 @@ export interface ApplyTools {
 }
 
 /**
- * Applies the objects in order, server-side. Before the next object, waits until a CRD is served, or
- * until a namespace accepts pods. Throws ManifestError for the first object that the API refuses.
+ * Applies the objects in order with server-side apply. After a CRD, waits until it is served. After a
+ * Namespace, waits until it accepts pods. Throws ManifestError for the first object that the API refuses.
  */
 export async function applyAll(tools: ApplyTools, objects: readonly SourcedObject[]): Promise<void> {
   for (const { object, file } of objects) {

@@ -1,11 +1,11 @@
 import type { Timer, Timers } from '@kubelab/world';
 
-/** The timers of one cluster. All of them end with the cluster. */
+/** Tracks the timers of one in-process cluster, so that stopping the cluster can cancel them all. */
 export interface ClusterTimers {
   readonly timers: Timers;
   /**
-   * Cancels all timers and starts no new ones. Code that then sleeps never
-   * continues, and is garbage-collected.
+   * Cancels all timers and starts no new ones. Pending and later calls of sleep() never resolve, so their
+   * callers are garbage-collected.
    */
   cancelAll(): void;
 }

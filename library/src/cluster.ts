@@ -38,7 +38,7 @@ const defaultTolerationSeconds = 5;
 export interface ApiserverOverrides {
   readonly tokenKeys?: ServiceAccountKeys;
   configure(defaults: ApiserverConfig): ApiserverConfig;
-  /** The cluster closes the store. */
+  /** Opens a store to use instead of the default store. The cluster closes it on stop. */
   openStore?(world: World, config: ApiserverConfig): Promise<Store>;
 }
 
@@ -66,8 +66,9 @@ export function checkStartOptions(options: StartOptions): CheckedOptions {
 }
 
 /**
- * Runs the real apiserver, controller-manager and scheduler over the World. They communicate over a network
- * in this process; only HTTPS uses a socket. If one part fails to start, the others are stopped.
+ * Starts the in-process cluster behind startCluster(): kubelab's apiserver, controller-manager and scheduler.
+ * They communicate over an in-memory network; only HTTPS uses a socket. If one part fails to start, the
+ * others are stopped.
  */
 export async function runCluster(environment: Host, options: CheckedOptions): Promise<Cluster> {
   const { world, directory } = environment;
@@ -84,7 +85,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
     controls = undefined;
     await settled;
     // Stops in reverse order, because nodes and controllers send their last requests to the apiserver. The
-    // list is emptied, so that the caller's Cluster does not keep the memory of a stopped one.
+    // list is emptied, so that a stopped Cluster object does not keep its components in memory.
     const [apiserver, ...others] = running.splice(0);
     await Promise.all(others.reverse().map((component) => component.stop()));
     await apiserver?.stop();
@@ -231,7 +232,7 @@ async function startApi(
 /**
  * Prepares the cluster for the first test: waits for the service account of `default`, if its controller
  * runs, and applies `objects`. The controller of Fault objects starts first, because `objects` may contain
- * some.
+ * Faults.
  */
 async function prepare(
   startup: StartupState,
@@ -267,7 +268,10 @@ function applyTools({ world, options }: StartupState, handler: ApiHandler): Appl
 /** Methods that refer to the components. stop() drops them, so that the components' memory is freed. */
 interface Controls extends Pick<Cluster, 'setPodRules' | 'dashboardLink' | 'heal'> {
   readonly faults: FaultInjector;
-  /** Resolves when no component is starting and no fault is active, so that shutdown is not disturbed. */
+  /**
+   * Heals all faults and waits for a dashboard that is still starting, so that neither interferes with
+   * shutdown.
+   */
   settled(): Promise<unknown>;
 }
 

@@ -13,14 +13,15 @@ export interface Cluster extends ClusterFaults {
   /**
    * Creates a kubeconfig for another user, for example to test RBAC rules. A service account is `{ user:
    * 'system:serviceaccount:NAMESPACE:NAME', groups: ['system:serviceaccounts',
-   * 'system:serviceaccounts:NAMESPACE'] }`. stop() deletes the file. A cluster can have at most 1,000.
+   * 'system:serviceaccounts:NAMESPACE'] }`. stop() deletes the file. A cluster can have at most 1,000
+   * kubeconfigs.
    *
    *  @throws {ClusterOptionError} if a name is invalid
    */
   kubeconfigFor(who: { readonly user: string; readonly groups?: readonly string[] }): Promise<Kubeconfig>;
   /**
    * Replaces the rules of the option `podRules`, also for pods that already run. Resolves when the simulated
-   * nodes have the rules; the statuses of the pods follow.
+   * nodes have the rules; pod statuses are updated afterwards.
    *
    *  @throws {ClusterOptionError} if a rule is invalid, or the cluster has no simulated nodes
    */
@@ -50,8 +51,8 @@ export interface Kubeconfig {
 }
 
 /**
- * Has the types Cluster, User and Context of @kubernetes/client-node. Fields whose
- * names end in `Data` are base64.
+ * The list items match the Cluster, User and Context types of @kubernetes/client-node. Fields whose names end
+ * in `Data` are base64.
  */
 export interface KubeconfigObject {
   readonly clusters: {

@@ -1,12 +1,15 @@
 /**
- * An option is invalid. The message has its name, the allowed values and the
- * given value. Nothing was started.
+ * An option is invalid. The message contains the option's name, the allowed values and the given value.
+ * Nothing was started.
  */
 export class ClusterOptionError extends TypeError {
   override readonly name = 'ClusterOptionError';
 }
 
-/** Keeps the option's name apart, so that the command line can name its flag instead. */
+/**
+ * An option error whose message can be rebuilt with another name, so that the CLI can show its flag instead
+ * of the library option.
+ */
 export class NamedOptionError extends ClusterOptionError {
   readonly option: string;
   readonly messageFor: (name: string) => string;
@@ -36,7 +39,10 @@ export class ClusterTimeoutError extends Error {
   override readonly name = 'ClusterTimeoutError';
 }
 
-/** The API refused an object of `crds` or `manifests`. The message is the API's own, as kubectl prints it. */
+/**
+ * The API refused an object of `crds` or `manifests`. The message comes from the API server, as kubectl
+ * prints it.
+ */
 export class ManifestError extends Error {
   override readonly name = 'ManifestError';
   /** The file that contains the object. Undefined if the object was passed directly. */

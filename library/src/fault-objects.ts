@@ -9,12 +9,15 @@ import type { FaultInjector } from './faults.js';
 export interface FaultObjects {
   /** Resolves when the kind Fault is served, and each Fault object is injected, refused or scheduled. */
   untilHandled(): Promise<void>;
-  /** Ends the active faults. Their objects get the phase Healed. */
+  /** Heals the active faults. Their objects get the phase Healed. */
   heal(): Promise<unknown>;
   stop(): Promise<unknown>;
 }
 
-/** Runs chaos-0's controller of Fault objects, on top of the cluster's inject(). */
+/**
+ * Runs the controller for Fault custom resources inside an in-process cluster, so that tests can inject
+ * faults through the Kubernetes API. `injector` applies the faults.
+ */
 export function startFaultObjects(
   world: World,
   telemetry: Telemetry,

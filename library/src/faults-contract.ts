@@ -1,6 +1,6 @@
 /*
- * The library's public types cannot import other packages, so these duplicate the fault types of
- * packages/chaos. docs/faults/README.md describes their effects.
+ * The library's public types cannot import other packages, so the types in this file duplicate the fault
+ * types of packages/chaos. docs/faults/README.md describes their effects.
  */
 
 /** Selects requests. A request matches if it matches all fields that are present. */
@@ -10,9 +10,9 @@ export interface RequestSelection {
   readonly group?: string;
   /** `NAMESPACE/NAME` */
   readonly serviceAccount?: string;
-  /** The beginning of the header User-Agent. */
+  /** A prefix of the User-Agent header. */
   readonly userAgent?: string;
-  /** Default: all verbs on which Kubernetes can have the effect. */
+  /** Default: all verbs for which the effect can occur in Kubernetes. */
   readonly verbs?: readonly (
     | 'get'
     | 'list'
@@ -29,7 +29,10 @@ export interface RequestSelection {
    */
   readonly resource?: string;
   readonly namespace?: string;
-  /** In a creation, the name or generateName of the body. A final `*` matches any suffix. */
+  /**
+   * The object's name. For a create request, this is the name or generateName in the body. A final `*`
+   * matches any suffix.
+   */
   readonly name?: string;
   /** The number of matching requests to let through before the fault applies. */
   readonly skip?: number;
@@ -79,7 +82,10 @@ export type Fault = { readonly durationMs?: number } & (
 export interface InjectedFault {
   /** `injected-1`, `injected-2`, ..., as in the cluster's log. */
   readonly id: string;
-  /** The number of requests, watches or connections that the fault has hit. It stays after healing. */
+  /**
+   * The number of requests, watches or connections that the fault has hit. The count remains readable after
+   * the fault is healed.
+   */
   readonly hits: number;
   /** Warnings about what the fault cannot affect at the moment, and why. */
   readonly warnings: readonly string[];

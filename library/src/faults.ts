@@ -21,7 +21,7 @@ interface ComponentFault extends FaultActivity {
 /** The components of a cluster that apply faults. */
 export interface FaultTargets {
   readonly api: ApiFaultControl;
-  /** One for each node that runs pods. */
+  /** The kube-proxy of each node that runs real pods. */
   readonly proxies: readonly { add(id: string, fault: PodNetworkFault): Promise<ComponentFault> }[];
 }
 

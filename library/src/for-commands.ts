@@ -1,4 +1,5 @@
-// The parts that `kubelab test`, `envtest`, `shake` and `addons` build on. They are not public.
+// Library internals for the CLI commands `kubelab test`, `kubelab envtest`, `kubelab shake` and `kubelab
+// addons`. These exports are not part of the public API.
 export { type ApplyTools, applyAll, hasServiceAccount, kindOf } from './apply.js';
 export { apiFaultsOf } from './faults.js';
 export { internalsOf } from './internals.js';

@@ -16,7 +16,8 @@ const images = fileURLToPath(new URL('../../../images', import.meta.url));
 const siteDirectory = fileURLToPath(new URL('../../../services/dashboard/dist/site', import.meta.url));
 
 /**
- * Implements startCluster(). It has its own file, because the public types must not import other packages.
+ * Implements startCluster() on Node.js, with optional internal overrides for the apiserver. This function is
+ * separate from startCluster(), because the public type declarations must not import other packages.
  */
 export async function startAdaptedCluster(
   options: StartOptions,
@@ -62,14 +63,18 @@ export async function startAdaptedCluster(
   });
 }
 
-/** Claims a subnet by listening. The system releases the address however the process exits. */
+/**
+ * Locks a subnet by listening on one of its addresses. The operating system releases the lock even if the
+ * process crashes.
+ */
 const claimSubnet: ClaimSubnet = (address) =>
   new Promise((resolve) => {
     const server = createServer((socket) => socket.destroy());
     const release = () => void server.close();
     server.once('listening', () => resolve(release));
     server.once('error', (error: NodeJS.ErrnoException) => {
-      // After any other error the subnet is used unclaimed: macOS, for one, can only listen on 127.0.0.1.
+      // EADDRINUSE means that another cluster holds the subnet. After any other error, the subnet is used
+      // without a lock. For example, macOS can listen only on 127.0.0.1.
       resolve(error.code === 'EADDRINUSE' ? undefined : () => undefined);
     });
     server.listen({ ...address, exclusive: true }).unref();

@@ -10,7 +10,7 @@ export interface Internals {
   readonly store: Store;
 }
 
-/** The references are weak, so that a stopped Cluster does not keep its memory. */
+/** The references are weak, so that a stopped Cluster does not keep its apiserver and store in memory. */
 const internalsByCluster = new WeakMap<
   Cluster,
   { readonly [name in keyof Internals]: WeakRef<Internals[name]> }

@@ -31,7 +31,7 @@ export class Credentials {
     return new Credentials(world, await createAuthority('kubelab-ca', issueOptions(world)));
   }
 
-  /** Issues a certificate for a server with outside clients, or for such a client. */
+  /** Issues a certificate for a server or client that uses real TLS connections. */
   async issue(identity: TlsMaterial['identity'], hosts: readonly string[] = []): Promise<TlsMaterial> {
     const { certPem, keyPem } = await issueCertificate(
       this.authority,
@@ -62,7 +62,7 @@ export class Credentials {
     const { cluster, server, directory, user } = options;
     const file = this.#kubeconfigCount === 1 ? 'kubeconfig' : `kubeconfig-${this.#kubeconfigCount}`;
     const tls = await this.issue({ commonName: user, organizations: options.groups });
-    // Replaces characters that YAML could misread. This is only the name of the entry in the file; the
+    // Replaces characters that YAML could misread. `userName` only names the entry in the kubeconfig; the
     // certificate has the real user name.
     const userName = user.replaceAll(/[^-\w.@]/g, '-');
     const text = kubeconfig({ ...tls, server, clusterName: cluster, userName });

@@ -2,7 +2,9 @@ import { crdKind, isKubeObject, type KubeObject, parseManifests } from '@kubelab
 import { type Disk, DiskError, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { NamedOptionError } from './errors.js';
 
-/** An object to apply, and its file. */
+/**
+ * An object from the `crds` or `manifests` option of startCluster(), with the file that it came from, if any.
+ */
 export interface SourcedObject {
   readonly object: KubeObject;
   readonly file: string | undefined;

@@ -1,3 +1,6 @@
+// Starts the components that an in-process cluster needs to run pods: kubelets, kube-proxies, DNS and the
+// cloud controllers.
+
 import { startCloudControllerManager, tryPort } from '@kubelab/cloud-controller-manager';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type RunningDns, startDns } from '@kubelab/dns';
@@ -94,7 +97,10 @@ export async function startNode(
   };
 }
 
-/** Starts the controllers that give load balancers to Services. Without nodes, nothing could serve them. */
+/**
+ * Starts the cloud-controller-manager, which provides load balancers, Ingress and disks. Only clusters with
+ * nodes need it.
+ */
 export function startCloudControllers(options: NodeOptions): Promise<RunningComponent> {
   const { world, credentials, componentOf, subnet, apiserver } = options;
   const name = 'cloud-controller-manager-0';

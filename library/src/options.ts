@@ -115,8 +115,8 @@ const knownOptions: KnownOptions = {
 };
 
 /**
- * Checks the options and adds the defaults. Throws ClusterOptionError. Callers in
- * JavaScript can pass any value.
+ * Checks the options and adds the defaults. Throws ClusterOptionError. Types are checked too, because
+ * JavaScript callers can pass any value.
  */
 export function checkOptions(options: StartOptions, controllerNames: readonly string[]): CheckedOptions {
   if (typeof options !== 'object' || options === null) throw invalidOption('options', 'an object', options);

@@ -1,16 +1,16 @@
 /**
  * Decides how containers on simulated nodes behave (docs/tasks/simulated-nodes.md). For each field, the last
- * rule that matches counts. Times are written like `500ms`, `5s` or `1m30s`.
+ * matching rule wins. Times are written like `500ms`, `5s` or `1m30s`.
  */
 export interface PodRule {
-  /** All conditions must hold. In the texts except labels, `*` stands for any text. Default: all pods. */
+  /** All conditions must hold. `*` is a wildcard in every field except `labels`. Default: all pods. */
   readonly match?: {
     readonly namespace?: string;
     readonly name?: string;
     readonly labels?: Readonly<Record<string, string>>;
     /** The container's name. Init containers only match rules that have this condition. */
     readonly container?: string;
-    /** The container's image, as the pod spells it. */
+    /** The container's image, as written in the pod spec. */
     readonly image?: string;
   };
   /** The pod stays Pending for this time after it is scheduled. */
@@ -27,7 +27,7 @@ export interface PodRule {
   readonly exitCode?: number;
   /** The container exits with code 137 and the reason OOMKilled, by default after 1 s. */
   readonly oomKilled?: boolean;
-  /** The container fails only in this number of initial runs. */
+  /** Limits the failure to the container's first N runs. */
   readonly failures?: number;
   /** The time that the container needs to stop. The pod's grace period limits it. */
   readonly stopDelay?: string;

@@ -15,7 +15,7 @@ import type { PodRule } from './pod-rule.js';
 
 const name = 'hollow-kubelet-0';
 const nodeIp = '127.0.0.1';
-/** Half of the limit of a ConfigMap. */
+/** The size limit for pod rules: half of the maximum size of a ConfigMap. */
 const rulesBytesMax = 512 * 1024;
 
 /** Starts the hollow kubelet, which simulates all nodes. It uses no socket, process or file. */
@@ -45,7 +45,7 @@ export function startSimulatedNodes(
   });
 }
 
-/** Writes the rules to their ConfigMap, as a client in any language can, and waits for the kubelet. */
+/** Writes the pod rules to their ConfigMap, and waits until the hollow kubelet has loaded them. */
 export async function writePodRules(
   { client, until }: ApplyTools,
   kubelet: RunningHollowKubelet,
@@ -64,7 +64,9 @@ export async function writePodRules(
   await until('the simulated nodes have the pod rules', async () => kubelet.rulesRevision() >= revision);
 }
 
-/** Returns the checked text of the rules, or of their file. Throws ClusterOptionError. */
+/**
+ * Validates pod rules, given as a list or a file path, and returns them as text. Throws ClusterOptionError.
+ */
 export async function podRulesText(disk: Disk, rules: string | readonly PodRule[]): Promise<string> {
   const file = typeof rules === 'string' ? rules : undefined;
   if (file === undefined && !Array.isArray(rules))

@@ -6,14 +6,14 @@ export interface Subnet extends ReturnType<typeof addressesInSubnet> {
 }
 
 /**
- * Listens at an address of the subnet, so that no other cluster of this machine takes it. Returns the
- * function that releases it, or undefined if another cluster has it.
+ * Locks a subnet against other clusters on this machine by listening on `address`. Returns a function that
+ * releases the lock, or undefined if another cluster holds the lock.
  */
 export type ClaimSubnet = (address: Address) => Promise<(() => void) | undefined>;
 
 /**
- * Reserves a subnet. Two clusters with nodes in one subnet would start pods at the same addresses. When all
- * subnets are taken, clusters share them.
+ * Reserves a subnet for a cluster, so that its pod IPs do not collide with those of other clusters on this
+ * machine. When all subnets are taken, clusters share them.
  */
 export async function takeSubnet({ random }: Pick<World, 'random'>, claim: ClaimSubnet): Promise<Subnet> {
   const first = random.int(subnetCount);

@@ -39,7 +39,7 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
     manifests: [example],
   });
   const read = () => client.for(configMapKind).list({ namespace: 'default' });
-  t.match(await statusOf('api-conflicts'), { phase: 'Injected' }, 'a manifest is in effect at the start');
+  t.match(await statusOf('api-conflicts'), { phase: 'Injected' }, 'a Fault from `manifests` is injected when startCluster() resolves');
   await cluster.heal();
   await eventually(async () => (await statusOf('api-conflicts')).phase === 'Healed');
 
@@ -48,7 +48,7 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
   await eventually(async () => (await statusOf('all')).hits === 1);
   await faults.delete({ name: 'all' });
   await eventually(async () => (await faults.list()).items.length === 1);
-  await t.resolves(read(), 'a fault that hits everything can be deleted');
+  await t.resolves(read(), 'a Fault that fails all requests can still be deleted');
 
   t.match(await create('short', { ...failAll, duration: '1ms' }, 'Healed'), { conditions });
   await t.resolves(read());

@@ -70,7 +70,10 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   );
 });
 
-/** This process connects from the address of the pod `client`. */
+/**
+ * Tests partitions and delays between two pods. The test process acts as the pod "client" by connecting from
+ * that pod's IP.
+ */
 async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<void> {
   const between = { from: { name: 'client' }, to: { selector: 'app=server' } };
   const earlyPartition = await cluster.inject({ kind: 'podPartition', ...between });
@@ -133,5 +136,5 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
   const startedMs = performance.now();
   udp.send('ping', port, host);
   await once(udp, 'message');
-  t.ok(performance.now() - startedMs > 150, 'datagrams are late in both directions');
+  t.ok(performance.now() - startedMs > 150, 'datagrams are delayed in both directions');
 }

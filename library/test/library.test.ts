@@ -1,4 +1,4 @@
-// Own process: it measures memory and counts open handles.
+// Own process: this test file measures memory and counts open handles.
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -97,7 +97,8 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
   await eventually('two pods', async () =>
     items((await call(cluster, 'GET', pods)).body).length === 2 ? true : undefined,
   );
-  // A watch that the client never closes, and an idle connection. Its events are several JSON objects.
+  // stop() must close this watch. The watch's body is several JSON objects, so a cleanly closed response
+  // fails in JSON.parse with a SyntaxError.
   const watch = call(cluster, 'GET', `${pods}?watch=true`).catch((error: unknown) => error);
   t.equal((await call(cluster, 'GET', '/api/v1/namespaces/default/serviceaccounts/default')).code, 200);
   await cluster.stop();
@@ -133,7 +134,7 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
   const running = (await usedBytes()) - before;
   await cluster.stop();
   t.ok(running > 20_000_000, `${running} bytes while it ran`);
-  // Sockets release their last buffers some turns later.
+  // Sockets release their last buffers a few event loop iterations later.
   const isFree = async () => ((await usedBytes()) - before < running / 4 ? true : undefined);
   t.ok(await eventually('the memory of the cluster is freed', isFree));
   t.match(cluster.url, /^https:/);
@@ -163,7 +164,7 @@ t.test('many embedded clusters are independent', async (t) => {
   );
 });
 
-t.test('kubeconfigFor() gives another user the permissions of RBAC', async (t) => {
+t.test('a user from kubeconfigFor() has only the permissions that RBAC grants', async (t) => {
   const cluster = await startCluster({ controllers: false, scheduler: false });
   t.teardown(() => cluster.stop());
   const jane = await cluster.kubeconfigFor({ user: 'jane: x', groups: ['devs'] });
@@ -184,7 +185,7 @@ t.test('kubeconfigFor() gives another user the permissions of RBAC', async (t) =
   await t.rejects(cluster.kubeconfigFor({ user: 'a\nb' }), ClusterOptionError);
 });
 
-t.test('without controllers, a Deployment has no effect', async (t) => {
+t.test('without the Deployment controller, a Deployment gets no ReplicaSet', async (t) => {
   const cluster = await startCluster({ controllers: ['replicaset'], scheduler: false });
   t.teardown(() => cluster.stop());
   await call(cluster, 'POST', '/apis/apps/v1/namespaces/default/deployments', deployment);
@@ -248,7 +249,7 @@ for (const [options, message] of invalidOptions) {
   });
 }
 
-t.test('for an occupied port the error names it, and nothing is left behind', async (t) => {
+t.test('startup fails if the port is in use, names the port, and leaves no files', async (t) => {
   const parent = mkdtempSync(join(tmpdir(), 'kubelab-library-'));
   t.teardown(() => rmSync(parent, { recursive: true, force: true }));
   const cluster = await startCluster({ controllers: false, scheduler: false });

@@ -1,4 +1,4 @@
-// Own process: it counts open handles.
+// Own process: this test file counts open handles.
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -39,8 +39,7 @@ metadata: { name: home, namespace: shop }
 const withoutScheduler = { scheduler: false } satisfies StartOptions;
 
 /**
- * Creates a directory like an operator's: a definition, a kustomization, notes, and
- * manifests that depend on each other.
+ * Creates a typical operator project: a CRD, a kustomization, notes, and manifests that depend on each other.
  */
 function createProject(t: Test) {
   const folder = t.testdir({
@@ -73,7 +72,7 @@ function read(cluster: Cluster, object: { apiVersion: string; kind: string; name
 t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
   const pathOf = createProject(t);
   const extra = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings', namespace: 'shop' } };
-  // As in kubebuilder's config/crd.
+  // Move the CRD into a bases/ subfolder, as in kubebuilder's config/crd layout.
   mkdirSync(pathOf('config'));
   renameSync(pathOf('crd'), pathOf('config/bases'));
   writeFileSync(pathOf('config/kustomization.yaml'), 'resources: [bases]');
@@ -102,7 +101,7 @@ t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
   t.has(
     await read(cluster, { apiVersion: 'v1', kind: 'PodTemplate', name: 'settings' }),
     { template },
-    'a repeated key',
+    'duplicate environment variable names are kept',
   );
 });
 
@@ -127,7 +126,7 @@ t.test('if the API refuses an object, the error names it and its file, and the c
   t.equal(process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length, before);
 });
 
-t.test('for unusable sources, the error names them before anything starts', async (t) => {
+t.test('an invalid path or object is rejected with an error that names it', async (t) => {
   const pathOf = createProject(t);
   mkdirSync(pathOf('empty'));
   writeFileSync(pathOf('broken.yaml'), 'a: [b\n');

@@ -8,7 +8,7 @@ import { takeSubnet } from '../src/subnets.js';
 const { random } = createRealWorld({ host: 'test' });
 
 t.test(
-  'clusters take subnets that no other cluster of the machine has, and share when all are taken',
+  'each cluster gets a different subnet until all 31 are taken, and then subnets are shared',
   async (t) => {
     const taken = new Set<string>();
     const claim = async ({ host }: { host: string }) => {

@@ -23,7 +23,7 @@ const extraFiles = [
   ...matchFiles(['deploy/compose/*.sh']),
   'deploy/swarm/run.sh',
 ];
-/** The bundled programs load it by name, because it is native code. */
+/** This package contains native code, so it cannot be bundled and is copied from node_modules instead. */
 const nativePackage = 'lmdb';
 /** Parts of packages that are only needed to build them. */
 const unused = /\/lmdb\/(dependencies|src)$|\.map$|\.d\.c?ts$|\/node_modules\/\.bin$|\.musl\.node$/;
@@ -39,14 +39,17 @@ for (const path of packagesOf(nativePackage))
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
 writeFileSync(join(out, 'start'), containerStart(), { mode: 0o755 });
 
-/** Otherwise each new container would compile its whole program (load-program.cjs). */
+/**
+ * Runs a program once to create its V8 code cache. Otherwise each new container would compile its whole
+ * program (load-program.cjs).
+ */
 function writeCodeCache(name) {
   return promisify(execFile)(process.execPath, [`dist/${name}.mjs`, '--help'], { cwd: root });
 }
 
 /**
- * A checkout from Windows or from a zip file may have CRLF, which shells do not read, and may lack file
- * modes.
+ * Copies a file to the output, and normalizes its mode and a script's line endings. A checkout from Windows
+ * or from a zip file may have CRLF, which shells do not read, and may lack file modes.
  */
 function copy(path) {
   const target = join(out, path);
@@ -80,7 +83,10 @@ function globToRegExpSource(pattern) {
   return pattern.replaceAll(/\*\*\/|\*|[.+?()[\]{}|^$\\]/g, (part) => parts[part] ?? `\\${part}`);
 }
 
-/** Folders of a package and its dependencies. Those for other platforms are not installed. */
+/**
+ * Folders of a package and its dependencies. Optional dependencies for other platforms are not installed, so
+ * they are skipped.
+ */
 function packagesOf(first) {
   const found = new Set();
   const waiting = [first];

@@ -17,7 +17,9 @@ function digest(path) {
   return digests.get(path);
 }
 
-/** The lock file stands for the contents of installed packages. */
+/**
+ * Hashes a bundle's inputs. Files in node_modules are skipped, because package-lock.json already covers them.
+ */
 function hashInputs(modules) {
   const hash = createHash('sha256');
   for (const path of [...commonInputs, ...modules.filter((module) => !module.includes('node_modules/'))]) {

@@ -7,7 +7,10 @@ import { readWithoutTypes } from './sources.mjs';
 
 const original = '?original';
 
-/** `kubelab site` adds the build to each name: `worker-BUILD.js` loads `part-NAME-BUILD.js`. */
+/**
+ * The code that loads parts at run time. `kubelab site` adds a build ID to each file name: `worker-BUILD.js`
+ * loads `part-NAME-BUILD.js`.
+ */
 const loader = String.raw`
 self.parts = {};
 const loaded = {};
@@ -21,7 +24,10 @@ function load(name) {
   return loaded[name];
 }`;
 
-/** Returns a plugin that replaces each function of these modules by one that loads the module first. */
+/**
+ * Returns a plugin that replaces each exported function of the modules in `paths` with a stub that loads the
+ * real module on its first call.
+ */
 export function lazyParts(paths) {
   return {
     name: 'lazy-parts',

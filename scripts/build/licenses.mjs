@@ -8,8 +8,8 @@ export const licensesFile = 'THIRD_PARTY_LICENSES.txt';
 const licenseFilePattern = /^(licen[cs]e|copying|notice|copyright)/i;
 
 /**
- * Returns the licence texts of the packages to which `modules` belong. These are paths, or `\0vite/...` for
- * modules of the bundler. Throws if a package has no licence text.
+ * Returns the licence texts of the packages to which `modules` belong. Each module is a path, or `\0vite/...`
+ * for modules of the bundler. Throws if a package has no licence text.
  */
 export function licensesOf(modules) {
   const packages = [...new Set(modules.flatMap(packageOf))].map(readPackageLicense);

@@ -1,11 +1,11 @@
-// The build copies this file to dist. There it loads the bundled programs with V8's compiled code of an
-// earlier start, which takes a third of the time that compiling takes. That code is in `FILE.cache` beside
-// each file. If it is missing, or belongs to another version of Node.js or to other flags, the file is
+// The build copies this file to dist. It loads the bundled programs with the V8 code cache from an earlier
+// start, which is three times as fast as compiling them. The cache of each file is `FILE.cache` in the same
+// folder. If the cache is missing, or belongs to another version of Node.js or to other flags, the file is
 // compiled.
 
 // V8 refuses compiled code unless all its flags are the same as when the code was made. That includes the
-// code of Node.js' own modules, which is made without flags. The heap has its size by now, so this flag can
-// return to its default, before any of those modules is loaded.
+// code of Node.js' own modules, which is made without flags. The heap is already sized at this point, so
+// --max-semi-space-size can be reset to its default before any of those modules is loaded.
 const givenFlag = (name) => process.execArgv.find((flag) => flag.startsWith(`--${name}=`));
 const setFlag = (flag) => require('node:v8').setFlagsFromString(flag);
 if (givenFlag('max-semi-space-size') !== undefined) setFlag('--max-semi-space-size=0');
@@ -29,9 +29,9 @@ if (growthFlag !== undefined) {
 }
 
 /**
- * For programs whose requests pass through hundreds of functions. By default, V8's optimizing compiler copies
- * each of them into several callers, and takes a fifth of the CPU time of the first 10,000 writes. These
- * limits halve that. Without any inlining, the compiled code would be slower.
+ * Limits function inlining, for programs whose requests pass through hundreds of functions. By default, V8's
+ * optimizing compiler inlines each function into several callers, and takes a fifth of the CPU time of the
+ * first 10,000 writes. These limits halve that. Without any inlining, the compiled code would be slower.
  */
 exports.limitInlining = () =>
   setAfterStart(
@@ -68,14 +68,14 @@ const { crc32 } = require('node:zlib');
 
 /**
  * The cache is saved after this time, because it should include the functions that a start needs. Garbage
- * collections in an idle process (idle-collection.adapter.ts) remove them. A process that ends earlier, such
- * as `--help`, keeps provisional code, which one that runs for longer replaces.
+ * collections in an idle process (idle-collection.adapter.ts) remove them. A process that exits earlier, as
+ * with `--help`, saves a provisional cache. The next long-running process replaces that cache.
  */
 const keepAfterMs = 10_000;
 
 /**
  * V8 checks only the length of compiled code. Damaged code, for example after a power failure, or code for
- * another processor would end each process that loads it.
+ * another CPU architecture would crash each process that loads it.
  */
 const checksumOf = (code) => crc32(code, crc32(`${process.version} ${process.arch}`));
 /** The code is followed by its checksum, and by a byte that is 1 if it is provisional. */
@@ -88,7 +88,7 @@ function readIfWhole(path) {
     const code = file.subarray(0, end);
     return file.readUInt32LE(end) === checksumOf(code) ? { code, provisional: file.at(-1) === 1 } : undefined;
   } catch {
-    return undefined; // The first start, an empty file, or one of another user.
+    return undefined; // The cache file is missing, empty, or owned by another user.
   }
 }
 
@@ -168,7 +168,8 @@ function load(module, path, file) {
 const loadOther = require.extensions['.js'];
 
 require.extensions['.cjs'] = (module, path) => {
-  // Other packages hold text beyond Latin-1, and nothing is written beside their files.
+  // Files outside dist use the default loader: they may contain non-Latin-1 text, and no cache should be
+  // written into their folders.
   if (!path.startsWith(__dirname + sep)) return loadOther(module, path);
   for (const other of readdirSync(dirname(path)).map((name) => join(dirname(path), name)))
     if (other.endsWith('.cjs') && other !== path) parts.set(other, { descriptor: openSync(other, 'r') });

@@ -10,7 +10,10 @@ import { workspaceSources } from './sources.mjs';
 const dashboard = join(root, 'services/dashboard');
 const site = join(dashboard, 'dist/site');
 const record = join(dashboard, 'dist/site.modules');
-/** Imported style sheets are not modules, and Vite finds new course pages by a pattern. */
+/**
+ * All files in these folders count as build inputs, because Vite's module list misses imported style sheets
+ * and newly added course pages.
+ */
 const sourceFiles = [join(dashboard, 'page'), join(root, 'docs/course')].flatMap(filesIn);
 
 function filesIn(folder) {

@@ -57,7 +57,10 @@ const commonJsBundles = new Set([...componentKinds, 'kubelab']);
 /** See limitInlining() in load-program.cjs. */
 const withLimitedInlining = ['apiserver', 'etcd-raft'];
 
-/** The library does without the loader, which would change how its user's process loads modules. */
+/**
+ * Returns the source of `dist/NAME.mjs`, which loads a CommonJS bundle. The library skips load-program.cjs,
+ * because that loader would change how the user's process loads modules.
+ */
 function loadingModule({ name, fileName, exports }) {
   const load = `require('./${fileName}');`;
   const body =
@@ -72,8 +75,8 @@ function loadingModule({ name, fileName, exports }) {
 }
 
 /**
- * A program's first module makes its stack traces readable. The library (`import ... from
- * 'kubelab'`) leaves the stacks of the process that it is loaded into as they are.
+ * A plugin that generates a program's entry module, which first imports stacks.mjs for readable stack traces.
+ * The library omits that import, so that it does not change stack traces in the user's process.
  */
 const entry = (name) => {
   const path = JSON.stringify(sourcePath(programs[name]));
@@ -94,8 +97,8 @@ const siblingProgram = /new URL\('([^']+-main\.js)', import\.meta\.url\)/g;
 const rootMark = 'project-root:';
 
 /**
- * Keeps paths relative to a module correct, and replaces the programs that it starts by the bundled ones.
- * Line numbers do not change.
+ * A plugin that rewrites `import.meta.url`, so that relative paths still work in a bundle and child programs
+ * start from their bundles. Line numbers do not change.
  */
 const modulePaths = {
   name: 'module-paths',
@@ -164,7 +167,7 @@ async function build(name) {
     tsconfig: false,
     transform: { typescript, target: 'es2023' },
     plugins: [...programsIn(name).map(entry), workspaceSources, modulePaths, collectInputs(loaded)],
-    // Only the first module of a program has an effect when it is loaded, so unused ones can be left out.
+    // Only entry modules have side effects, so other unused modules can be left out.
     treeshake: { moduleSideEffects: [{ test: /(?<!main)\.ts$/, sideEffects: false }] },
   });
   const { output: files } = await bundle.write({
@@ -174,7 +177,7 @@ async function build(name) {
     ...(isCommonJs
       ? { format: 'cjs', entryFileNames: `${name}/main-[hash].cjs` }
       : { entryFileNames: '[name].mjs' }),
-    // Loaded when it is needed.
+    // Chunks are loaded on demand.
     chunkFileNames: `${name}/[name]-[hash].${isCommonJs ? 'cjs' : 'mjs'}`,
     ...latin1,
   });
@@ -215,7 +218,7 @@ function copyDescriptions() {
   mkdirSync(to, { recursive: true });
   for (const name of readdirSync(from).filter((file) => file.endsWith('.cts'))) {
     const target = join(to, name.replace(/cts$/, 'cjs'));
-    // Tests may be reading the previous copy.
+    // Replace the file atomically, because tests may be reading it.
     copyFileSync(join(from, name), `${target}.new`);
     renameSync(`${target}.new`, target);
   }

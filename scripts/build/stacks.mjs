@@ -1,4 +1,5 @@
-// The first module of each program in dist. With it, stack traces name lines of the sources. Node.js'
+// The first module of each program in dist. It maps the locations in stack traces from the bundle back to the
+// source files. Node.js'
 // --enable-source-maps would read megabytes of maps at each start.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +7,10 @@ import { fileURLToPath } from 'node:url';
 
 const programs = new URL(import.meta.url.replace(/\/dist\/.*/, '/dist/'));
 const root = fileURLToPath(new URL('..', programs));
-/** The tables that programs.mjs wrote, by file. */
+/**
+ * The line tables that programs.mjs wrote, by bundle file. Each bundled line has two numbers: the index of
+ * its source file, and its source line.
+ */
 const tables = new Map();
 
 /** A file's table may be missing, for example if the file was rebuilt after this process started. */

@@ -1,6 +1,6 @@
-// Bundles the cluster for a Web Worker: tab/dist/worker/worker.js. Modules of Node.js are replaced by those in
-// tab/src/substitutes. All their other functions throw when they are called. `--sizes` lists the largest
-// parts, and `--readable` keeps the names for a profiler.
+// Bundles the cluster for a Web Worker: tab/dist/worker/worker.js. Modules of Node.js are replaced by those
+// in tab/src/substitutes. Functions without a substitute throw when they are called. `--sizes` lists the
+// largest parts, and `--readable` keeps the names for a profiler.
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, relative } from 'node:path';
@@ -54,7 +54,8 @@ const lazyModules = [
 const substitutes = {
   name: 'substitutes',
   resolveId(id, _importer, { kind }) {
-    // Loading takes real time, so a run cannot use such a module.
+    // Dynamic imports are made to reject, because they take real time, which a deterministic simulation
+    // cannot wait for.
     if (kind === 'dynamic-import') return { id: unloaded, external: true };
     if (id === 're2js') return substituteOf(id);
     return isBuiltin(id) || replacedPackages.includes(id) ? stubPrefix + id.replace('node:', '') : null;

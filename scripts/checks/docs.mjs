@@ -1,10 +1,11 @@
-// Checks that references in the docs, and to the docs, lead somewhere.
+// Finds broken links, anchors, file paths and code names in the docs, and broken references to the docs in
+// other files.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { textFiles } from './text-files.mjs';
 
 const manualIndex = 'docs/README.md';
-/** The course and the decisions have indexes of their own. */
+/** The pages that the manual's index must list. The course and the design decisions have separate indexes. */
 const indexedPage = /^docs\/(?!README|course\/|design\/decisions\/).*\.md$/;
 const link = /(?:\]\(|\bsrc(?:set)?=")(?!https?:)([^)#"\s]*)#?([^)"\s]*)[)"]/g;
 /** A page's path in a message, a comment or plain text. URLs and Markdown links do not match. */
@@ -48,7 +49,10 @@ function* brokenReferences(root, path, text) {
   }
 }
 
-/** Pages name source files and their members. The changelog may name earlier ones. */
+/**
+ * Finds source files and identifiers that a Markdown page mentions but that do not exist. The changelog is
+ * exempt, because it describes earlier versions.
+ */
 function* unknownNames({ root, files }, page, text) {
   if (!page.endsWith('.md') || page === 'CHANGELOG.md') return;
   const filesNamed = (path) => files.filter((file) => `/${file}`.endsWith(`/${path}`));

@@ -2,7 +2,8 @@ import { dirname, join } from 'node:path';
 
 /**
  * Returns the groups of files that import each other in a cycle, even if only types are imported. `sources`
- * maps paths to texts. Imports of packages do not matter, because these have an order.
+ * maps paths to texts. Imports of other workspaces are ignored, because rules.mjs already enforces an order
+ * among workspaces.
  */
 export function importCycles(sources) {
   return findCycles(new Map([...sources].map(([path, text]) => [path, importsOf(path, text, sources)])));

@@ -1,5 +1,5 @@
 // This project's own rules, which no linter knows: all I/O through packages/world, the direction of imports,
-// sizes of files and lines, words that promise later work, a README per folder, links and names in the docs.
+// sizes of files and lines, markers of unfinished work, a README per folder, links and names in the docs.
 // docs/architecture.md says why. Prints one line per violation: `file:line: message`, and what to do.
 // biome.json limits the length of functions.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -15,10 +15,11 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const fileLinesMax = 500;
 const lineLengthMax = 140;
 /**
- * Biome breaks code at this length. Texts for people may be longer, so that they can be found by searching.
+ * Biome breaks code at this length. User-facing strings may be longer, so that they can be found by
+ * searching.
  */
 const commentLengthMax = 110;
-/** Comment lines, except those with an address, table rows and indented lines (formats and examples). */
+/** Comment lines, except lines with a URL, table rows and indented lines (formats and examples). */
 const comment = /^\s*(\/\/|\/?\*)(?!.*https?:)(?! *\|| {2,})/;
 
 /** The order of imports: a workspace may only import those of a lower rank. */
@@ -37,8 +38,8 @@ const ranks = [
 ];
 
 /**
- * The folders of a program in their order: a folder may import those before it. Files next to the folders put
- * everything together, and may import all of them, unless `.` gives them an earlier place.
+ * The folders of a program in their order: a folder may import those before it. Top-level files may import
+ * all folders, unless the list places them earlier with a `.` entry.
  */
 const layers = {
   'cli/src/': ['host', 'cluster', 'features', 'actions', 'flags', 'commands', '.', 'reference'],
@@ -95,7 +96,10 @@ const directIoPatterns = [
 const longText = /'[^']{70,}'|"[^"]{70,}"|`[^`]{70,}`|\/.{70,}\/;$/;
 const unfinishedWorkPattern = /\b(TODO|FIXME|XXX|HACK)\b|not implemented|\.skip\(|skip: *true|\.only\(/i;
 const typeEscapePattern = /: any\b|\bas any\b|\bas unknown as\b|@ts-(ignore|nocheck|expect-error)/;
-/** Both return `any`. The trap of a Proxy may pass a read on to its `target`. */
+/**
+ * Matches calls of Object and Reflect.get, which both return `any`. A Proxy trap that forwards a read to its
+ * `target` is allowed.
+ */
 const hiddenCast = /(?<![\w^])Object\(|\bReflect\.get\((?!target, )/;
 const helpersFile = 'packages/world/src/helpers.ts';
 const copiedHelper =

@@ -4,7 +4,10 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../prepare.mjs';
 
-/** Hidden folders hold the data of clusters, with the files of their images. */
+/**
+ * Folders that are not searched. Hidden folders may hold cluster data, including scripts from container
+ * images.
+ */
 const foreignFolder = /^(\.|dist$|node_modules$)/;
 
 function scriptsBelow(folder) {

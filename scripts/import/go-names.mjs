@@ -2,7 +2,7 @@
 // binary, because the published repositories lack the internal structs.
 import { goKinds } from './go-reflection.mjs';
 
-/** Returns `field=type` for the fields whose type is a named string or map, or a list of such. */
+/** Returns `field=type` for the fields whose type is a named string or map, or a list of named strings. */
 function namedTypes(struct, fields) {
   return struct
     .filter(({ json, typeName }) => json && typeName.includes('.'))
@@ -12,6 +12,9 @@ function namedTypes(struct, fields) {
     .map(({ json, typeName }) => `${json[0]}=${typeName}`);
 }
 
+/**
+ * The prefix that encodes a field's zero value in the generated table: false, an empty string or a struct.
+ */
 const zeroMarks = { [goKinds.bool]: '!', [goKinds.string]: '"', [goKinds.struct]: '+' };
 const nullable = [goKinds.interface, goKinds.map, goKinds.pointer, goKinds.slice];
 
@@ -40,6 +43,7 @@ const printedRoots =
     .split(/\s+/)
     .map((name) => `io.k8s.api.${name}`);
 
+/** Returns the rows of the two tables in packages/api/src/generated/go-names.ts. */
 export function goNamesOf(schema, structs) {
   const printed = new Set(printedRoots);
   for (const name of printed) for (const { inner } of schema.get(name) ?? []) printed.add(inner);

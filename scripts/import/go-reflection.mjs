@@ -1,9 +1,10 @@
 // Reads the reflection data of a Go program (conda-forge's build for x86-64; the layouts are those of Go's
-// internal/abi). A type is its position in the file.
+// internal/abi). A Go type is identified by the file offset of its type descriptor.
 export const goKinds = { bool: 1, interface: 20, map: 21, pointer: 22, slice: 23, string: 24, struct: 25 };
 
 const word = (file, offset) => file.readUInt32LE(offset) + file.readUInt32LE(offset + 4) * 2 ** 32;
 
+/** The numbers are field offsets in the ELF64 file header and section headers. */
 function section(file, name) {
   const headers = Array.from({ length: file.readUInt16LE(60) }, (_, at) => word(file, 40) + at * 64);
   const names = word(file, headers[file.readUInt16LE(62)] + 24);
@@ -14,7 +15,7 @@ function section(file, name) {
   return { address: word(file, header + 16), offset: word(file, header + 24), size: word(file, header + 32) };
 }
 
-/** Reads a text with a length of one or two bytes before it. */
+/** Reads a string that is prefixed with its length, a varint of one or two bytes. */
 function textAt(file, offset) {
   const isLong = file[offset] >= 128;
   const start = offset + (isLong ? 2 : 1);

@@ -1,11 +1,15 @@
 // Reads the declarations of Kubernetes' stable API types from git repositories. Types have the names of
-// Kubernetes' OpenAPI documents, such as `io.k8s.api.apps.v1.Deployment`. Of comments, only markers are kept.
+// Kubernetes' OpenAPI documents, such as `io.k8s.api.apps.v1.Deployment`. Go comments are dropped, except for
+// markers such as `+optional`.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 
 const folders = String.raw`(\w+/v\d+|pkg/apis/(meta|apiextensions|apiregistration)/v1|pkg/version)`;
 const typeFile = new RegExp(`^${folders}/(types|types_jsonschema|group_version|watch|register)\\.go$`);
-/** Fields whose types are alpha or beta occur only within fields that are dropped. */
+/**
+ * Matches a field with an alpha or beta type. Such fields can be skipped, because they occur only inside
+ * dropped fields.
+ */
 const unstableField = /^[^`]*v\d+(alpha|beta)\d+\./;
 const outputBytesMax = 2 ** 26;
 
@@ -20,7 +24,9 @@ export function git(repository, ...args) {
 export const hasCommit = (repository, commit) =>
   spawnSync('git', ['-C', repository, 'cat-file', '-e', `${commit}^{commit}`]).status === 0;
 
-/** `commits` has a commit for each repository in `folder`. */
+/**
+ * Parses the Go types of the clones in `folder`. `commits` maps each repository name to the commit to read.
+ */
 export function readSources(folder, commits) {
   const aliases = ['UID', 'NodeName'].map((name) => [`io.k8s.apimachinery.pkg.types.${name}`, 'string']);
   const sources = { structs: new Map(), aliases: new Map(aliases), groups: new Map() };
@@ -55,7 +61,10 @@ function addFile({ structs, aliases, groups }, packagePath, text) {
   }
 }
 
-/** Returns a function that gives a type of the file its full name, and writes `{}T` for a map. */
+/**
+ * Returns a function that expands a type name used in this Go file to its fully qualified name, and writes
+ * `{}T` for a map.
+ */
 function qualifier(packagePath, text) {
   const lines = [...text.matchAll(/^(?:import |\t)(\w+ )?"(k8s\.io\/.*?(\w+))"/gm)];
   const imports = new Map(lines.map(([, alias, path, last]) => [alias?.trim() ?? last, dotted(path)]));

@@ -1,8 +1,9 @@
-// TypeScript interfaces of the stored kinds and a few others.
+// Generates TypeScript interfaces for the kinds that are stored in etcd, and for a few request kinds such as
+// Binding.
 import { shortName } from './go-sources.mjs';
 import { sortedFields } from './schema.mjs';
 
-/** Code works with the stored versions of these kinds. */
+/** These API versions get no interface, because kubelab's code uses the storage version of each kind. */
 const otherVersions = ['io.k8s.api.autoscaling.v1.HorizontalPodAutoscaler', 'io.k8s.api.events.v1.Event'];
 const unstoredKinds = [
   'io.k8s.api.core.v1.Binding',
@@ -45,7 +46,10 @@ export function interfacesOf(schema, resources) {
   return `import type { KubeObject, ObjectMeta } from '../contract.js';\n\n${declarations.join('\n')}`;
 }
 
-/** The first type with a name keeps it; later ones get their group as a prefix. */
+/**
+ * Chooses an interface name for each type. If the short name is already taken, the API group becomes a
+ * prefix.
+ */
 function namesOf(schema, roots) {
   const names = new Map();
   const visit = (type) => {

@@ -1,6 +1,6 @@
 // `npm run import -- CLONES KUBE-APISERVER`: writes the tables of Kubernetes' API from the inputs that
-// inputs.json pins (docs/reference/versions.md). Names, numbers and types are facts of the API; no text is
-// copied.
+// inputs.json pins (docs/reference/versions.md). Only names, field numbers and types are extracted. No
+// documentation text is copied.
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ function fail(message) {
   process.exit(2);
 }
 
-/** packages/api/test/versions.test.ts checks the sum in the first line. */
+/** packages/api/test/versions.test.ts verifies the checksum in the file's first line. */
 function write(path, text) {
   const sum = sha256(JSON.stringify(inputs) + text).slice(0, 16);
   writeFileSync(
@@ -36,12 +36,13 @@ function table(name, rows) {
   return `export const ${name}: Readonly<Record<string, string>> = {\n${lines.join('')}};\n`;
 }
 
+/** Returns the table row that says how Go serializes the unset fields of a type, if the type needs one. */
 function unsetRow([type, fields]) {
   const marked = fields.filter(({ unset }) => unset).map(({ unset, name }) => unset + name);
   return type.endsWith('List') || marked.length === 0 ? [] : [[type, marked.join(' ')]];
 }
 
-/** Prints the kinds and fields that a version has and another one lacks, with their feature gates. */
+/** Prints the kinds and fields that exist in `version` but not in `other`, with their feature gates. */
 function printDifference(label, version, other) {
   for (const { type } of resourcesOf(version.sources))
     if (!other.schema.has(type)) console.log(`${label}: the kind ${shortName(type)}`);

@@ -1,4 +1,5 @@
-// The numbers, names and types of the fields of protobuf messages.
+// Extracts the protobuf field numbers, names and types from Kubernetes' Go structs, for the apiserver's
+// protobuf codec.
 import { resolve, shortName } from './go-sources.mjs';
 
 /** Lists that are wrapped in a message of their own. */
@@ -23,7 +24,8 @@ export function messagesOf(sources, schema) {
 function fieldText(sources, field, history = []) {
   const { protobuf } = field.tags;
   const { prefix, name } = resolve(sources, field.type, wrapped);
-  // An added struct counts as a pointer, so that earlier versions do not write it as an empty message.
+  // A struct field that a later Kubernetes version added counts as a pointer, so that earlier versions do not
+  // write it as an empty message.
   const isAdded = history.some(({ name, since, inner }) => name === field.name && since && inner);
   const type = `${prefix || (isAdded ? '*' : '')}${shortName(name)}`.replace(/\{\}(.*)/, '{$1}');
   const jsonName = field.isInline ? '^' : field.name || /name=(\w+)/.exec(protobuf)[1];

@@ -1,15 +1,15 @@
-// The stable resources, from the markers for Kubernetes' generator of clients.
+// Derives the stable API resources from the `+genclient` markers in Kubernetes' Go sources.
 import { jsonFields, markerValues, packageOf, shortName } from './go-sources.mjs';
 
 const allVerbs = 'create,delete,deletecollection,get,list,patch,update,watch'.split(',');
 const readWrite = 'get,patch,update';
 const connect = (name, options) => `${name}:connect:-/v1/${options}Options`;
 
-/** Facts that only the apiserver's code has. */
+/** Verbs and subresources that kube-apiserver defines in code, and that the markers do not show. */
 const unmarked = {
   Binding: { verbs: ['create'] },
   ComponentStatus: { verbs: ['get', 'list'] },
-  // Its status belongs to an alpha feature.
+  // The status of a CSINode belongs to an alpha feature.
   CSINode: { hasStatus: false },
   Namespace: { subresources: ['finalize:update'] },
   Node: { subresources: [connect('proxy', 'NodeProxy')] },
@@ -24,6 +24,7 @@ const unmarked = {
   Service: { verbs: allVerbs, subresources: [connect('proxy', 'ServiceProxy')] },
 };
 
+/** Subresources whose request body has a different kind than the parent resource. */
 const withOwnBody = {
   scale: `scale:${readWrite}:autoscaling/v1/Scale`,
   token: 'token:create:authentication.k8s.io/v1/TokenRequest',

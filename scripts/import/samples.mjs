@@ -1,5 +1,6 @@
-// `npm run import:check -- CLONES`: compares the tables with the samples in kubernetes/api, which have every
-// field of every kind as JSON, YAML and protobuf. Prints the differences, and exits with 1 if there are any.
+// `npm run import:check -- CLONES`: compares the generated API tables with the samples in kubernetes/api,
+// which have every field of every kind as JSON, YAML and protobuf. Prints the differences, and exits with 1
+// if there are any.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { compile } from '../prepare.mjs';

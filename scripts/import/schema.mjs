@@ -1,4 +1,5 @@
-// The fields of all types, by the rules of Kubernetes' generator of OpenAPI documents.
+// Builds the schema of the API types from their Go declarations, following the rules of Kubernetes' OpenAPI
+// generator.
 import { jsonFields, markerValues, resolve, shortName } from './go-sources.mjs';
 import { resourcesOf } from './resources.mjs';
 
@@ -71,7 +72,10 @@ function mergingOf(field, struct) {
   ].filter(Boolean);
 }
 
-/** How Go's JSON treats a field that is not set: `-` omits also a zero, `+` writes a zero, `?` writes null. */
+/**
+ * How Go's JSON treats a field that is not set: `-` omits the field, even if it is set to its zero value, `+`
+ * writes the zero value, `?` writes null.
+ */
 function unsetMark({ options }, type, prefix, name) {
   if (options.includes('omitzero')) return undefined;
   if (prefix === '' && name.includes('.')) return '+';
@@ -80,8 +84,8 @@ function unsetMark({ options }, type, prefix, name) {
 }
 
 /**
- * Kubernetes often corrects which fields it publishes as required. The interfaces and the stored form of
- * objects must not follow that, so they keep the choice of this version.
+ * The set of required fields often changes between Kubernetes releases. The TypeScript interfaces and the
+ * stored form of objects must stay stable, so they use the required fields of this minor version.
  */
 const storedFormMinor = 36;
 

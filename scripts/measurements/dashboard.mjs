@@ -1,7 +1,8 @@
 // Measures the dashboard of a running cluster: `node scripts/measure-page.mjs DATA_DIRECTORY
-// [MESSAGES_PER_SECOND]`. First the size and time of a first load, five times. Then frames per second, and
-// the CPU time for each, while the cluster's links seem to carry MESSAGES_PER_SECOND (1000). The page
-// receives these numbers in the server's format, so the result does not depend on the cluster.
+// [MESSAGES_PER_SECOND]`. The script measures the size and duration of an uncached load five times. It then
+// measures the frame rate and the CPU time per frame while it injects synthetic traffic of
+// MESSAGES_PER_SECOND (default 1000) into the dashboard's WebSocket, so the result does not depend on the
+// cluster's real load.
 import { execFileSync } from 'node:child_process';
 import { chromium } from 'playwright-core';
 import { entry } from '../prepare.mjs';
@@ -81,7 +82,7 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
   const names = { edges: { first: 0, names: edges }, kinds: { first: 0, names: kinds } };
   const noNewNames = { edges: { first: 0, names: [] }, kinds: { first: 0, names: [] } };
   let isFirst = true;
-  // The page gets the cluster's real states, but not its traffic.
+  // Forwards the cluster's real state updates, but drops its traffic updates.
   server.onMessage((text) => {
     if (!String(text).includes('"traffic"')) socket.send(text);
   });

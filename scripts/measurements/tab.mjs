@@ -9,6 +9,7 @@ const rounds = Number(process.argv[2] ?? 3);
 const settleMs = 15_000;
 const idleMs = 20_000;
 const replayedMinutes = 15;
+/** The length of a clock tick, the unit of CPU times in /proc. */
 const tickMs = 10;
 
 const site = await serveSite();
@@ -40,6 +41,7 @@ async function measure(browser) {
     await page.evaluate(() => sessionStorage.getItem(`kubelab-moment:${location.pathname}`)),
   );
   await page.close();
+  // Rewrites the saved replay position to a later time, in microseconds.
   const later = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
   const replay = await open(browser, `#/?moment=${later.join('~')}`);
   const replayed = await cpuTimesMs(system);
@@ -86,8 +88,8 @@ async function undoAndReload(page, system) {
 }
 
 /**
- * The page first writes its replay position to sessionStorage when the cluster is ready. Animations would be
- * drawn without a GPU here.
+ * Opens the site and waits for the cluster to be ready, which is when the replay position appears in
+ * sessionStorage. Animations are disabled, because this browser would render them without a GPU.
  */
 async function open(browser, hash) {
   const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, reducedMotion: 'reduce' });

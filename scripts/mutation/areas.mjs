@@ -1,4 +1,5 @@
-// The parts whose tests are scored. `sources` and `tests` match paths below the workspace's src/ and test/.
+// The code areas that mutation testing (`npm run mutate`) can run on. `sources` and `tests` match paths below
+// the workspace's src/ and test/.
 export const areas = new Map([
   [
     'raft',

@@ -1,4 +1,4 @@
-// Runs an area's tests against its mutants.
+// Mutation testing: runs the tests of a code area (areas.mjs) against each mutant, a small deliberate bug.
 import { Runner } from './runner.mjs';
 
 /** Yields each mutant with its verdict: killed, survived, uncovered or stalled. */
@@ -18,7 +18,8 @@ export async function* judge(mutants, suite, omittedTests) {
       }
       const covering = tests.filter(({ reached }) => reached.includes(mutant.id));
       let verdict = await runUntilFailure(runner, mutant.id, covering, { confirm: true });
-      // An expression that runs during an import is only mutated if its switch is on from the start.
+      // An expression that runs during an import is only mutated if the mutant is active before the modules
+      // load, which needs a new process.
       if (verdict !== 'killed' && loaded.reached.includes(mutant.id))
         verdict = await runInOwnProcess(suite, mutant.id, tests);
       else if (verdict === 'unconfirmed') verdict = await runInOwnProcess(suite, mutant.id, covering);
@@ -29,7 +30,10 @@ export async function* judge(mutants, suite, omittedTests) {
   }
 }
 
-/** `confirm` repeats a failed test without the mutant, because an earlier one may have damaged shared state. */
+/**
+ * `confirm` repeats a failed test without the mutant, because an earlier mutant may have damaged shared
+ * state.
+ */
 async function runUntilFailure(runner, mutant, tests, { confirm }) {
   for (const { index: test, cpuSeconds } of tests) {
     const cpuSecondsMax = 2 + 5 * cpuSeconds;

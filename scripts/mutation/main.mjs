@@ -1,5 +1,5 @@
-// `npm run mutate`: makes small mistakes in an area's code, and lists those that its tests do not notice.
-// docs/design/simulation.md has the method and the scores.
+// `npm run mutate`: mutation testing. Injects small bugs (mutants) into one code area, and lists the mutants
+// that the area's tests do not detect. docs/design/simulation.md has the method and the scores.
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -50,7 +50,10 @@ for await (const { verdict, path, line, original, replacement } of verdicts) {
 const summary = Object.entries(counts).map(([verdict, count]) => `${count} ${verdict}`);
 console.log(`${sample.length} of ${candidates.length} mutants, seed ${seed}: ${summary.join(', ')}`);
 
-/** A rank does not depend on other files, comments or names, so a sample outlasts most edits. */
+/**
+ * Returns a pseudo-random sort key for sampling. The key does not depend on other files, comments or
+ * identifiers, so most edits leave the sample unchanged.
+ */
 function rankOf(path, position) {
   return createHash('sha256')
     .update(`${seed} ${basename(path)} ${position}`)

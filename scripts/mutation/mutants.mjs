@@ -1,4 +1,5 @@
-// Finds the mutants of a TypeScript file, and compiles the file with a switch for each of them.
+// Finds the mutants of a TypeScript file, and compiles the file so that each mutant can be switched on at run
+// time.
 import { parseSync, transformSync } from 'rolldown/utils';
 
 const opposites = [
@@ -13,7 +14,9 @@ const opposites = [
   ['some', 'every'],
 ];
 const oppositeOf = new Map([...opposites, ...opposites.map((pair) => pair.toReversed())]);
-/** Log lines are no behaviour, and a test cannot violate an assertion of correct code. */
+/**
+ * Calls that are not mutated: logging does not affect behaviour, and assertions never fail in correct code.
+ */
 const unmutatedCall = /\blog\.(debug|info|warn|error)$|^assertRaft$|^super$/;
 
 /** Returns the expressions to replace, as `{ start, end, line, original, replacement }`. */

@@ -21,14 +21,15 @@ export class Runner {
   #respond = () => {};
 
   constructor() {
-    // tap sends messages of its own.
+    // Ignores tap's IPC messages, which have no outcome.
     this.#child.on('message', (message) => message.outcome !== undefined && this.#respond(message));
     for (const event of ['exit', 'error']) this.#child.on(event, () => this.stop('failed'));
   }
 
   /**
-   * Resolves with the `outcome`: passed, failed or stalled. Only CPU time can fail a test, so a busy
-   * machine kills no mutant. A test that stops using the CPU has stalled, which proves nothing.
+   * Resolves with the `outcome`: passed, failed or stalled. The timeout counts CPU time, so a busy machine
+   * cannot make a mutant appear killed. A test that stops using the CPU is reported as stalled, which is
+   * inconclusive.
    */
   async request(request, cpuSecondsMax = 120) {
     const startSeconds = secondsOfProcess(this.#child.pid);

@@ -53,7 +53,7 @@ async function record(isOver) {
   for (let nowMs = startMs; !(await isOver(nowMs - startMs)); ) {
     if (nowMs - startMs > sceneMsMax) throw new Error(`a scene did not end within ${sceneMsMax} ms`);
     const path = join(scratch, `${frames.length}.png`);
-    // Only the view is shown, because the time bar has the speed of the recording.
+    // Crops out the time bar, because it would show the slow-motion speed.
     await page.screenshot({ path, clip: await page.locator('main').boundingBox() });
     while ((await clusterMs()) < nowMs + frameMsMin) await page.waitForTimeout(200);
     const endMs = await clusterMs();

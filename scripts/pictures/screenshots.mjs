@@ -1,7 +1,7 @@
 // Takes the docs' pictures of the dashboard: `node scripts/page-pictures.mjs DATA_DIRECTORY [VIEW...]`. The
 // cluster must be running; some workloads are created in it. Each view becomes two files,
-// docs/images/page-VIEW-light.webp and -dark.webp. `election` and `exercise` show a cluster in a tab, and
-// need no other. animation.mjs records the README animation.
+// docs/images/page-VIEW-light.webp and -dark.webp. `election` and `exercise` use the in-browser cluster, and
+// need no running cluster. animation.mjs records the README animation.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -73,7 +73,9 @@ async function untilPodsHaveMoved(page) {
   await page.locator('.pod-flight').last().waitFor({ state: 'detached' });
 }
 
-/** Functions that prepare a view for its picture. `incident` shows the failure of `topology`. */
+/**
+ * Functions that prepare a view for its picture. `incident` shows the node failure that `topology` injects.
+ */
 const views = {
   topology: async (page) => {
     await showHealthyTopology(page);

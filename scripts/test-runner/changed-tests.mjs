@@ -6,7 +6,10 @@ import { bundles, workspaceOf } from './file-graph.mjs';
 /** A change to one of these can break any test. */
 const globalFiles = /^(package(-lock)?\.json|tsconfig(\.base)?\.json|scripts\/(test-runner|prepare).*)$/;
 
-/** The files with which the steps of .ci/run begin, besides those that run on every change and the tests. */
+/**
+ * The entry files of the CI steps in .ci/run. The test steps, and steps that run on every change, are not
+ * listed.
+ */
 const stepEntries = {
   'sim-store': /^sim\/src\/(?!kubernetes\/|main\.ts|index\.ts)[\w-]+\.ts$/,
   'sim-cluster': /^sim\/src\/main\.ts$/,
@@ -27,7 +30,8 @@ export const testsOf = (graph) =>
   );
 
 /**
- * Returns the files that differ from `commit`, new and deleted ones too. Throws if git does not know it.
+ * Returns the files that differ from `commit`, including new and deleted files. Throws if the commit is
+ * unknown.
  * @type {(root: string, commit: string) => string[]}
  */
 export function changedFiles(root, commit) {
@@ -46,8 +50,9 @@ export function changedFiles(root, commit) {
 }
 
 /**
- * Divides the tests that `changed` can reach. Nearly every change to a service or package reaches all tests of
- * whole clusters, which take minutes. So these are left out for such a change, like the long tests.
+ * Groups the tests that depend on the `changed` files. `near` tests run now. `long` tests and whole-cluster
+ * tests (`clusters`) are left to the CI `steps`, because they take minutes and nearly every change to a
+ * service or package affects them.
  * @param {import('./file-graph.mjs').FileGraph} graph
  * @param {readonly string[]} changed
  * @returns {{ near: string[], clusters: string[], long: string[], steps: string[] }}
@@ -76,7 +81,8 @@ export function testsForChange(graph, changed) {
 }
 
 /**
- * Settings, and data that no code names, count as a change of all files that they may affect.
+ * A changed configuration file, or a data file that no code refers to, counts as a change to every file that
+ * it may affect.
  * @type {(graph: import('./file-graph.mjs').FileGraph, path: string) => string[]}
  */
 function affectedPaths(graph, path) {

@@ -1,3 +1,5 @@
+// The option and result types of the test runner behind `npm test`.
+
 /** The result of one test file. */
 export interface FileResult {
   /** The compiled file, relative to the repository root. */
@@ -24,7 +26,9 @@ export interface RunOptions extends ProcessOptions {
   readonly jobs: number;
   /** If at most this many files fail, each is retried alone. */
   readonly again?: number;
-  /** Selects files that mostly wait. `jobs` of them run in parallel with `jobs` other files. */
+  /**
+   * Selects test files that mostly wait and use little CPU. They run in a second pool, also of size `jobs`.
+   */
   readonly waitsMuch?: (file: string) => boolean;
   /** Files in the same group share a process. */
   readonly groupOf?: (file: string) => string | undefined;

@@ -1,6 +1,7 @@
 // @ts-check
-// Finds the files that each source file uses when it runs: those that it imports, and those that it names in a
-// string, such as a program that it starts or a folder of samples. All paths begin at the project's root.
+// Finds the files that each source file uses when it runs: those that it imports, and those that it names in
+// a string, such as a program that it starts or a folder of samples. All paths are relative to the repository
+// root.
 import { readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 
@@ -32,7 +33,7 @@ export class FileGraph {
 
   /**
    * @param {string} root
-   * @param {readonly string[]} [deleted] Files that others may still name.
+   * @param {readonly string[]} [deleted] Deleted files that other files may still refer to.
    */
   constructor(root, deleted = []) {
     this.files = new Set(filesBelow(root, ''));
@@ -53,7 +54,7 @@ export class FileGraph {
    * @type {(paths: readonly string[]) => Set<string>}
    */
   usersOf(paths) {
-    // Code names these folders only to begin other paths there.
+    // Code uses these folders only as a prefix of other paths, so it does not depend on all their contents.
     const isBase = (/** @type {string} */ folder) =>
       ['packages', 'services'].includes(folder) || this.files.has(`${folder}/package.json`);
     const found = new Set([...paths, ...paths.flatMap(foldersOf).filter((folder) => !isBase(folder))]);
@@ -79,7 +80,8 @@ function filesBelow(root, folder) {
 }
 
 /**
- * The folders above a file of data. Code is left out, because it is reached by its own name.
+ * Returns the ancestor folders of a data file, because code may refer to a whole folder. Returns none for
+ * source files, which are referenced individually.
  * @type {(path: string) => string[]}
  */
 function foldersOf(path) {
@@ -126,8 +128,9 @@ function importedPaths(file, text, exported) {
 }
 
 /**
- * The product finds its files relative to the compiled module. Tests also begin at their workspace or at the
- * root. A path with a variable stands for the folder before it.
+ * Finds the paths in a file's string literals. In production code, they are relative to the compiled module.
+ * In tests, they may also be relative to the workspace or the repository root. A path that contains a
+ * variable counts as the folder before the variable.
  * @type {(file: string, text: string) => string[]}
  */
 function namedPaths(file, text) {

@@ -9,12 +9,13 @@ import { pathToFileURL } from 'node:url';
 import { root } from '../prepare.mjs';
 import { secondsOfProcess } from './process-tree.mjs';
 
-/** Connections, processes and files that a test has just closed need a moment to end. */
+/** How long to wait for a test file's handles to close before they count as leaked. */
 const closingMs = 20_000;
 const connections = new Set(['PipeWrap', 'TCPSocketWrap', 'TLSWrap', 'TTYWrap']);
 
 const [limitSeconds, ...files] = process.argv.splice(2);
-// tap names its root, and the folders of testdir(), after the arguments.
+// tap is imported after the arguments are removed, because it names its root test and the testdir() folders
+// after them.
 const { default: t } = await import('tap');
 const originalPrototype = Object.getPrototypeOf(t);
 const initialResources = openResources();
@@ -41,7 +42,8 @@ for (const file of files) {
   };
   process.stdout.write(`\n# end of file ${JSON.stringify(result)}\n`);
   usedSeconds = seconds;
-  // The timers and servers of a failed file could disturb later files, so these get a new process.
+  // The timers and servers of a failed file could disturb later files, so the remaining files run in a new
+  // process.
   if (!result.ok) {
     await new Promise((done) => process.stdout.write('', done));
     process.exit(1);
@@ -68,8 +70,9 @@ function redirectRootTo(test) {
 }
 
 /**
- * Counts the resources that keep the process alive, by kind. Node.js also lists connections that nobody reads
- * from, which keep no process alive, so the runner notices open connections after the last file.
+ * Counts the resources that keep the process alive, by kind. Connections are excluded, because Node.js also
+ * lists those that nobody reads from and that do not keep the process alive. The runner detects leaked
+ * connections after the last file.
  */
 function openResources() {
   const counts = new Map();

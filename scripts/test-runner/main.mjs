@@ -1,5 +1,6 @@
 // @ts-check
-// `npm test`: set up, then run the compiled tap tests; `npm run test:long`: those named *.long.test.ts.
+// The entry point of `npm test`: installs and compiles what is needed, then runs the tap tests. `npm run
+// test:long` runs the files named *.long.test.ts.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -31,14 +32,18 @@ Runs all tests but the long ones, or those whose path has one of the words.
   npm test -- --changed main            after some commits on a branch
   npm test -- services/scheduler wire   one service, and the files with "wire" in their path`;
 
-/** These compute for minutes on one thread. They run together: beside whole clusters they would starve. */
+/**
+ * Tests that keep one thread busy for minutes. They are scheduled together, because tests that start whole
+ * clusters would starve them of CPU.
+ */
 const simulations = /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
 /**
- * These depend on no real timer, so CI runs them with the lowest priority. They must not set tap timeouts.
- * page-server paces its simulation in real time, and only `.ci/run --all` runs sim's cluster test.
+ * Tests that run in virtual time depend on no real timer, so CI runs them with the lowest priority. They must
+ * not set tap timeouts. Two tests are excluded: page-server paces its simulation in real time, and only
+ * `.ci/run --all` runs sim's cluster test.
  */
 const virtualTime = /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!page-server|cluster).*)\.long/;
-/** A job may have two clusters, or a cluster and a browser. */
+/** Enough memory for a job that runs two clusters, or a cluster and a browser. */
 const jobBytes = 2 * 1024 ** 3;
 
 const { values, positionals: words } = argumentsOrUsage();
@@ -70,7 +75,7 @@ async function run(tests) {
     again: Number(values.again),
     isolate: values.isolate,
     limitSeconds: values.time === 'virtual' ? 4_800 : 480,
-    // End-to-end tests mostly wait for their cluster, so unit tests run beside them.
+    // End-to-end tests mostly wait for their cluster, so unit tests run in parallel with them.
     waitsMuch: (file) => file.startsWith('e2e/') && !isLong(file),
     groupOf: sharedProcessKey,
     setUpOf: (file) => (needBundles.has(file) ? bundled : undefined),
@@ -78,7 +83,7 @@ async function run(tests) {
   });
 }
 
-/** Runs the bundlers beside the unit tests. Resolves to whether they succeeded. */
+/** Runs the bundlers in parallel with the unit tests. Resolves to whether they succeeded. */
 async function bundle() {
   const child = spawn(process.execPath, [join(root, 'scripts/build.mjs')], { stdio: ['ignore', 2, 2] });
   const [code] = await once(child, 'exit');

@@ -1,8 +1,7 @@
 // @ts-check
-// Loaded before each test, except with --isolate.
-// tap follows every promise, timer and socket, to tell which subtest an uncaught
-// error belongs to, and that costs a tenth of a file's CPU time. Without it, an uncaught error
-// ends the file and shows its stack.
+// Disables tap's async hooks. Preloaded into each test process, except with --isolate. tap tracks every
+// promise, timer and socket to attribute uncaught errors to subtests, which costs a tenth of a file's CPU
+// time. Without the hooks, an uncaught error aborts the test file and prints its stack.
 const asyncHooks = require('node:async_hooks');
 
 const { createHook } = asyncHooks;

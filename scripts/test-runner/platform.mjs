@@ -3,7 +3,8 @@ const inDocker = `With Docker, run this in the checkout to test the last commit:
   docker run --rm --init --volume .:/src:ro node:22 sh -c "git config --global safe.directory '*' && git clone /src /kubelab && cd /kubelab && npm test"`;
 
 /**
- * Returns what to do instead if the tests cannot run on `platform`. Other Unix systems may run a selection.
+ * Returns what to do instead if the tests cannot run on `platform`. The full suite needs Linux; other Unix
+ * systems can run selected tests.
  * @type {(platform: NodeJS.Platform, hasSelection: boolean) => string | undefined}
  */
 export function platformAdvice(platform, hasSelection) {

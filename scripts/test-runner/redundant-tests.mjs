@@ -6,29 +6,31 @@ const redundant = [
   /^conformance\/.*\.long/,
   // The course and the labs also run in virtual time.
   /^e2e\/test\/(outage-labs|(exercises-level|chapters)-\d)\.long/,
-  // The Compose test has these faults and changes too.
+  // The Docker Compose test also covers these faults and configuration changes.
   /^e2e\/test\/(kills|chaos|chaos-objects|reconfigure|disruption)\.long/,
-  // The Compose test also restores a backup, solves an exercise, and runs the verdict.
+  // The Compose test also restores a backup, solves an exercise, and checks the cluster's guarantees.
   /^e2e\/test\/(backup|exercises|verdict)\.long/,
-  // The step sim-cluster runs the same simulation.
+  // The CI step sim-cluster runs the same simulation.
   /^sim\/test\/cluster\.long/,
   // The tests of the CLI, the apiserver and the Raft log cover invalid input.
   /^e2e\/test\/bad-input\.long/,
   // e2e/systems runs applications, and starts clusters without forwarding or privileges.
   /^e2e\/test\/(applications|machines)\.long/,
-  // real-kubelet also combines kubelab's components with those of Kubernetes.
+  // The real-kubelet test also combines kubelab's components with those of Kubernetes.
   /^e2e\/test\/(real-apiserver|own-components)\.long/,
-  // In this order, these overlap with Compose's backup, etcdctl, central-logs, labs and exercises.
+  // Covered by, respectively: the backup in the Compose test, and the etcdctl, central-logs, labs and
+  // exercises tests.
   /^e2e\/test\/(etcdctl-snapshot|etcdctl-compared|logs|labs-in-tab|exercise-rules)\.long/,
-  // dashboard and tab open the same views in a browser.
+  // The dashboard and tab tests open the same views in a browser.
   /^e2e\/test\/(usage-and-raft-views|dashboard-(objects|layout)|topology|first-steps)\.long/,
-  // The controller's own tests cover its decisions.
+  // The autoscaler's unit tests cover its decisions.
   /^e2e\/test\/autoscaling\.long/,
-  // fault-contract has a sample of these faults, and the engine's tests kill it in virtual time.
+  // The fault-contract test covers a sample of these faults, and the chaos engine's tests cover engine
+  // crashes in virtual time.
   /^e2e\/test\/fault-(contract-kernel|healing)\.long/,
-  // The diagnosis also runs in virtual time.
+  // `kubelab why` is also tested in virtual time.
   /^e2e\/test\/why\.long/,
-  // shake-command runs the same command.
+  // The shake-command test also runs `kubelab shake`.
   /^cli\/test\/shake-examples\.long/,
 ];
 

@@ -11,7 +11,7 @@ import { sendSignal } from './process-tree.mjs';
 /** @import { FileResult, ProcessOptions } from './contract.js' */
 /** @typedef {ProcessOptions & { tree: import('./process-tree.mjs').ProcessTree }} Options */
 
-/** After a timeout, tap lists the open handles within this time. */
+/** Extra time after a timeout, so that tap can list the open handles before the process is killed. */
 const timeoutReportMs = 10_000;
 const speedFlags = [
   // Most test code runs too briefly to repay its optimization. Later versions of Node.js lack this flag.
@@ -19,7 +19,10 @@ const speedFlags = [
   '--require',
   join(root, 'scripts/test-runner/no-async-hooks.cjs'),
 ];
-/** Fewer garbage collections. Not for a short file with its own process, which may measure memory. */
+/**
+ * Reduces garbage collections. Not used for short test files that run in a separate process, because those
+ * may measure memory.
+ */
 const largeYoungHeap = '--max-semi-space-size=64';
 const outputCharactersMax = 50_000_000;
 /** group-main.mjs prints this after each file. */

@@ -35,10 +35,10 @@ function tlsOf(commonName: string, organization: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [organization] } };
 }
 
-/** One host of the cluster. */
+/** One simulated etcd member. */
 interface Member {
   readonly name: string;
-  /** Whether it was started after its last crash. */
+  /** Whether the member has been started since its last crash. */
   started: boolean;
   server: EtcdServer | undefined;
   state: ReplicatedState | undefined;
@@ -52,11 +52,16 @@ interface Member {
   readonly platter: DurableData;
   /** Whether the member votes. A new member starts as a learner. */
   votes: boolean;
-  /** Bits of its log have been flipped, or are about to be, so the member is right to refuse to start. */
+  /**
+   * The member's write-ahead log has been corrupted, or is about to be, so a failure to start is expected.
+   */
   rotten: boolean;
 }
 
-/** Members of the real store in simulated worlds. They can be crashed, restarted, added and removed. */
+/**
+ * An etcd cluster that runs the real etcd-raft code on simulated hosts and checks the Raft invariants.
+ * Members can be crashed, restarted, added and removed.
+ */
 export class SimulatedStore {
   readonly #simulation: Simulation;
   readonly #startEtcdRaft: StartMember;
@@ -81,7 +86,7 @@ export class SimulatedStore {
   constructor(
     simulation: Simulation,
     options: {
-      /** Default: the store without planted bugs. */
+      /** Replaces the etcd implementation, for example with a copy that has a deliberately planted bug. */
       readonly startEtcdRaft?: StartMember;
       readonly settings: Settings;
       /** Adds the members' logs to the timeline. */
@@ -124,7 +129,10 @@ export class SimulatedStore {
     return [...this.#members.keys()].sort();
   }
 
-  /** Starts a host for a new member, which was already added to the group. Its directory is empty. */
+  /**
+   * Starts a host for a new member, which must already have been added to the Raft group. The member's data
+   * directory is empty.
+   */
   join(name: string): void {
     this.#joinCount += 1;
     this.#members.set(name, newMember(name, this.#joinCount));
@@ -149,7 +157,9 @@ export class SimulatedStore {
     return this.#members.get(name)?.server !== undefined;
   }
 
-  /** Changes when the member restarts; undefined while it does not serve. */
+  /**
+   * Returns an ID that changes whenever the member restarts, or undefined while the member is not serving.
+   */
   incarnation(name: string): string | undefined {
     return this.isServing(name) ? `${name}#${this.#starts.get(name)}` : undefined;
   }
@@ -179,7 +189,10 @@ export class SimulatedStore {
     return undamaged.length > voters.length / 2;
   }
 
-  /** Marks a member whose log is about to be damaged, so that no other member is removed. */
+  /**
+   * Marks a member whose log is about to be damaged, so that `canSpare` no longer counts the member towards
+   * the quorum.
+   */
   condemn(name: string): void {
     const member = this.#members.get(name);
     if (member !== undefined) member.rotten = true;
@@ -239,7 +252,7 @@ export class SimulatedStore {
     }
   }
 
-  /** Whether all members that can serve do so, and have the same state. */
+  /** Whether all members with an intact log are serving and have the same state. */
   areEqual(): boolean {
     const states = this.#states();
     const expected = this.members().filter((name) => !this.hasCorruptLog(name)).length;
@@ -323,8 +336,8 @@ export class SimulatedStore {
   }
 
   /**
-   * Handles a member that does not start. It tries again later if its disk fails or is full, or if it is new
-   * and no member responds. If its log was damaged, it stays down. Any other reason violates a property.
+   * Handles a member that does not start. The start is retried after a disk failure, or if a new member
+   * cannot reach its peers. A member with a corrupt log stays down. Any other error is a violation.
    */
   #handleStartFailure({ name, rotten }: Member, error: unknown): void {
     if (rotten) {
@@ -351,7 +364,8 @@ function newMember(name: string, joined: number): Member {
 }
 
 /**
- * Each member on a host has a directory of its own, so that a removed member does not return after a crash.
+ * Successive members on the same host use different directories, so that a replacement never loads the data
+ * of a removed member.
  */
 function directoryOf({ joined }: Member): string {
   return `/data/${joined}`;
@@ -365,7 +379,10 @@ function isDiskFailure(error: unknown): boolean {
   );
 }
 
-/** Compares the name, because a store with a planted bug has its own copy of the class. */
+/**
+ * Compares the error name instead of using instanceof, because an etcd module with a planted bug has its own
+ * copy of the class.
+ */
 function isUnreachable(error: unknown): boolean {
   const name: ClusterUnreachableError['name'] = 'ClusterUnreachableError';
   return error instanceof Error && error.name === name;

@@ -9,10 +9,14 @@ import { createLinks } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import type { SimulationRecorder } from './recording.js';
 
+/** What a simulation records about its components. The timeline is the text log of a simulation run. */
 export interface ObservationOptions {
   /** Adds the components' logs to the timeline. */
   readonly withLogs: boolean;
-  /** Components keep journals and record their starts and stops, for a history-0. */
+  /**
+   * Makes components record their starts, stops and other events in journals, which the history service
+   * collects.
+   */
   readonly withHistory?: boolean | undefined;
   readonly recorder?: SimulationRecorder | undefined;
   /** Adds a line to the timeline. */
@@ -21,7 +25,10 @@ export interface ObservationOptions {
 
 export type ComponentDependencies = Pick<ComponentConfig, 'name' | 'telemetry' | 'links' | 'debug'>;
 
-/** Does for a simulated component what runComponent() does for a process. */
+/**
+ * Starts a component inside the simulation, after creating its telemetry, links and debug service. This is
+ * the simulated counterpart of runComponent().
+ */
 export function runSimulated(
   world: World,
   component: string,

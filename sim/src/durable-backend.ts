@@ -12,7 +12,7 @@ import {
 } from '@kubelab/etcd-raft';
 import type { DiskFaults, World } from '@kubelab/world';
 
-/** Content of a member's database, which survives a crash. */
+/** The part of a simulated etcd member's database that survives a crash. */
 export interface DurableData {
   /** Undefined for an empty database, or after an interrupted restore. */
   state: BackendState | undefined;
@@ -33,14 +33,16 @@ interface Batch {
   readonly meta: readonly (readonly [string, Uint8Array | undefined])[];
 }
 
-/** Longest duration of a write. Commits that arrive meanwhile become part of the next one. */
+/**
+ * The maximum duration of a simulated disk write. Commits that arrive during a write go into the next write.
+ */
 const writeMsMax = 60;
 const retryMs = 50;
 
 /**
- * Simulates the guarantees of the database on disk: commits become durable later, in order,
- * completely, and often several at once. A crash keeps the durable ones. While the host's disk
- * fails, nothing becomes durable.
+ * An in-memory etcd storage backend with the durability guarantees of the on-disk database: commits become
+ * durable asynchronously, atomically and in order, often several at once. A crash loses the commits that are
+ * not durable yet. While the host's disk fails, nothing becomes durable.
  */
 export class DurableBackend implements Backend {
   readonly #memory = new MemoryBackend();

@@ -1,6 +1,6 @@
 import type { RaftObservation } from '@kubelab/etcd-raft';
 
-/** A property that was violated, with the observed values. */
+/** Thrown when a simulation violates a correctness property. The message includes the observed values. */
 export class Violation extends Error {
   override readonly name = 'Violation';
   readonly property: string;
@@ -18,8 +18,8 @@ interface AppliedEntry {
 }
 
 /**
- * Checks Raft's five safety properties (paper, figure 3) after every step of every member. An entry counts as
- * committed when any member has applied it.
+ * Checks Raft's five safety properties (Raft paper, figure 3) after every step of every member. An entry
+ * counts as committed when any member has applied it.
  */
 export class RaftInvariants {
   readonly #leaders = new Map<number, string>();
@@ -30,7 +30,7 @@ export class RaftInvariants {
     { appliedIndex: number; role: string; term: number; lastIndex: number }
   >();
 
-  /** The member restarts from its disk and has lost its memory. */
+  /** Forgets a member's progress when it restarts, because its applied index may legitimately go back. */
   restarted(name: string): void {
     this.#progress.delete(name);
   }

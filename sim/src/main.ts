@@ -1,3 +1,6 @@
+// The entry point of `npm run sim`, the deterministic simulator. A seed determines a whole run. A planted bug
+// is inserted on purpose, to verify that the simulator detects it.
+
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';

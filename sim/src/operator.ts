@@ -5,14 +5,14 @@ import { membersMax, nameOf, peerUrlOf, type SimulatedStore } from './cluster.js
 
 const retryMs = 150;
 /**
- * Attempts before a change is given up, for example if a new member cannot catch up. The
- * schedule of faults ends before that.
+ * The number of attempts before a membership change is abandoned, for example because a new member cannot
+ * catch up.
  */
 const attemptsMax = 60;
 
 /**
- * Changes the membership like a person with etcdctl: asks the leader, retries refused requests, and gives up
- * after a while. Only one change at a time.
+ * Changes the membership and leadership of the simulated etcd cluster, like an administrator with etcdctl.
+ * Requests go to the leader and are retried on failure. A change is ignored while another is in progress.
  */
 export class EtcdAdmin {
   readonly #simulation: Simulation;
@@ -25,7 +25,7 @@ export class EtcdAdmin {
     this.#store = store;
   }
 
-  /** Starts no more changes; the current one is completed. */
+  /** Ignores further changes. A change in progress still completes. */
   stop(): void {
     this.#stopped = true;
   }
@@ -108,7 +108,10 @@ export class EtcdAdmin {
     return list?.members.find(({ peerUrls }) => peerUrls.includes(peerUrlOf(name)))?.id;
   }
 
-  /** Asks the leader until a request succeeds. Returns undefined if all attempts fail. */
+  /**
+   * Sends a request to the current leader, and retries until it succeeds. Returns undefined if all attempts
+   * fail.
+   */
   async #request<T>(
     query: (server: EtcdServer, caller: Caller) => Promise<T>,
     attempts = attemptsMax,
@@ -123,7 +126,7 @@ export class EtcdAdmin {
       const leader = this.#store.leader();
       const server = leader === undefined ? undefined : this.#store.server(leader);
       try {
-        // Promises of a crashed member never settle, so the wait ends with the member.
+        // Promises of a crashed member never settle, so stop waiting if the leader crashes.
         if (server !== undefined) return await this.#whileUp(leader ?? '', query(server, caller));
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;

@@ -10,8 +10,8 @@ import {
 import type { Simulation } from '@kubelab/world';
 
 /**
- * Interval for changes of the commit index alone, which moves with each write. Changes of
- * role or term are recorded immediately.
+ * The minimum time between two records of a member that differ only in log indexes, which change with each
+ * write. Changes of role or term are recorded immediately.
  */
 const raftEveryMs = 100;
 
@@ -25,8 +25,8 @@ export interface RecorderOptions {
 }
 
 /**
- * Records a run in the format of `kubelab trace record`, in virtual time. It only listens: it draws no random
- * numbers and schedules nothing, so the run is the same with and without it.
+ * Records a run in the format of `kubelab trace record`, in virtual time. The recorder draws no random
+ * numbers and schedules nothing, so recording does not change the run.
  */
 export class SimulationRecorder {
   readonly #simulation: Simulation;
@@ -61,7 +61,7 @@ export class SimulationRecorder {
     this.#add({ t: this.#simulation.nowMs, note });
   }
 
-  /** `forMs` undefined: the fault lasts until everything is repaired. */
+  /** Records an injected fault. If `forMs` is undefined, the fault lasts until everything is repaired. */
   fault(id: string, fault: object, text: string, forMs: number | undefined): void {
     const record: InjectedFault = {
       id: `f${id}`,
@@ -106,7 +106,7 @@ export class SimulationRecorder {
     this.#add({ t: this.#simulation.nowMs, status: [status] });
   }
 
-  /** Called after each step of a member. */
+  /** Records an etcd member's Raft state if it has changed. Called after each step of the member. */
   raft(name: string, { status, raft }: RaftObservation): void {
     this.#names.set(status.id, name);
     const memberName = (id: string | undefined) => (id === undefined ? '' : (this.#names.get(id) ?? id));

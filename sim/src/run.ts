@@ -22,6 +22,7 @@ import { SimulationRecorder } from './recording.js';
 import { describeSettings, drawSettings, type Settings } from './settings.js';
 import type { Schedule } from './shrink.js';
 
+/** Faults are injected until this virtual time. Clients then continue without faults until `quietUntilMs`. */
 const faultsUntilMs = 9_000;
 const quietUntilMs = 10_500;
 const finishMs = 10_000;
@@ -34,8 +35,8 @@ const deadlineMs = 3_000;
 const shortDeadlineMs = 150;
 const leaseTtlSeconds = 1;
 /**
- * Bounds for a lease's expiry. An election restarts a lease's time, then the leader must notice the expiry
- * and replicate the revocation. Without faults that takes at most this long.
+ * Bounds for a lease's expiry. An election resets a lease's TTL, and then the leader must notice the expiry
+ * and replicate the revocation. Without faults, the revocation is at most `lateMs` late.
  */
 const leaseBounds = { lateMs: 4_000, earlyMs: 5 };
 
@@ -44,7 +45,7 @@ export interface RunOptions {
   readonly plantedBug?: StoreBug | undefined;
   /** Adds the members' logs to the timeline. */
   readonly withLogs?: boolean;
-  /** The part of the seed's schedule to run; absent: all of it. */
+  /** The part of the seed's schedule to run. Default: the whole schedule. */
   readonly schedule?: Partial<Schedule>;
   /** Receives the recording line by line. */
   readonly record?: ((text: string) => void) | undefined;
@@ -68,7 +69,10 @@ export interface RunResult {
   readonly page: string | undefined;
 }
 
-/** Runs a seed: members and clients under faults, then quiet, then all checks. */
+/**
+ * Simulates an etcd cluster and its clients for one seed: first with faults, then without. Then checks
+ * recovery and consistency.
+ */
 export async function runSeed(options: RunOptions): Promise<RunResult> {
   const { startEtcdRaft } = await importWith('@kubelab/etcd-raft', options.plantedBug);
   return new Run(options, startEtcdRaft).run();
@@ -295,7 +299,7 @@ class Run {
     return timeoutViolation('convergence', `members did not converge (${this.#store.describeStates()})`);
   }
 
-  /** Crashes one member permanently. The others must still be a majority. */
+  /** Crashes one member permanently. The remaining members must still accept writes. */
   async #checkAvailability(store: Store): Promise<Violation | undefined> {
     const members = this.#store.members();
     const name = members[Math.floor(this.#settings.lastCrash * members.length)] ?? '';

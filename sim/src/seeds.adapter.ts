@@ -4,7 +4,9 @@ import { fileURLToPath } from 'node:url';
 export interface SeedRange {
   readonly from: number;
   readonly count: number;
+  /** The number of worker processes. */
   readonly jobs: number;
+  /** The name of a deliberate bug to inject (planted/bugs.ts). */
   readonly planted: string | undefined;
   /** Additional flags for the workers. */
   readonly flags?: readonly string[];
@@ -19,15 +21,15 @@ export interface Tally {
 }
 
 /**
- * Real time limit per seed. It is sixty times what a seed of the whole cluster takes, because the machine may
- * be shared.
+ * Real time limit per seed. It is sixty times the usual duration of a whole-cluster simulation, because the
+ * machine may be shared.
  */
 const seedMsMax = 600_000;
 
 /**
  * Runs seeds in parallel processes, each taking every `jobs`-th seed. `onResult` is called as seeds finish;
- * if it returns false, all processes exit. If a seed crashes its process or does not finish, it is recorded,
- * and a new process continues with the next one.
+ * if it returns false, all processes exit. If a seed crashes its process or does not finish, the seed is
+ * added to `crashed`, and a new process continues with the next seed.
  */
 export async function runSeeds<R extends { readonly violation?: object | undefined }>(
   range: SeedRange,

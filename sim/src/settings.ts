@@ -1,13 +1,15 @@
 import type { Random } from '@kubelab/world';
 
 /**
- * Configuration of the members and frequency of the faults, drawn for each seed, because no
- * single setting reaches all states.
+ * The configuration of the simulated etcd members and the fault frequency. Each seed chooses random settings,
+ * because no single setting reaches all states.
  */
 export interface Settings {
   /** Reads use the leader's lease. */
   readonly leaseReads: boolean;
-  /** The state is in a database, as in production; otherwise in memory and in snapshots. */
+  /**
+   * If true, members store their state in a database, as in production; otherwise in memory and in snapshots.
+   */
   readonly durableState: boolean;
   readonly snapshotEntries: number;
   readonly snapshotKeepEntries: number;

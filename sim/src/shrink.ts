@@ -1,15 +1,18 @@
 import { omissions } from '@kubelab/checker';
 
-/** The remaining part of a failing run: ids of faults, and names of clients. */
+/** The faults (by ID) and clients (by name) that a simulation run includes. */
 export interface Schedule {
   readonly faults: readonly number[];
   readonly clients: readonly string[];
 }
 
-/** Limit of runs for one schedule. */
+/** The maximum number of runs spent on shrinking one schedule. */
 const runsMax = 300;
 
-/** Omits faults, then clients, as long as the run still fails. `fails` runs a schedule. */
+/**
+ * Minimizes a failing run: omits faults, then clients, as long as the run still fails. `fails` runs a
+ * schedule.
+ */
 export async function shrinkSchedule(
   whole: Schedule,
   fails: (schedule: Schedule) => Promise<boolean>,

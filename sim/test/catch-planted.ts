@@ -4,8 +4,8 @@ import { runSeed } from '../src/run.js';
 
 /**
  * For each bug, a seed that exposes it, and the violated property. Changes of messages or random numbers may
- * change which seed exposes a bug; the test then tries the next ones, and `npm run sim -- --planted all`
- * prints new values.
+ * change which seed exposes a bug; the test then tries the following seeds, and `npm run sim -- --planted
+ * all` prints new values.
  */
 const exposingSeeds: Readonly<Record<StoreBug, { seed: number; property: string }>> = {
   ackBeforeFsync: { seed: 13, property: 'leader completeness' },
@@ -22,7 +22,10 @@ const exposingSeeds: Readonly<Record<StoreBug, { seed: number; property: string 
 };
 const triesMax = 60;
 
-/** Other violations do not count, because a bug in the simulation itself could cause them. */
+/**
+ * Runs the simulation with a deliberate etcd bug and asserts that the expected property is violated.
+ * Violations of other properties do not count, because a bug in the simulation itself could cause them.
+ */
 export async function catchPlanted(t: Test, plantedBug: StoreBug): Promise<void> {
   const { seed: first, property } = exposingSeeds[plantedBug];
   for (let seed = first; seed < first + triesMax; seed += 1) {

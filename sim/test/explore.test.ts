@@ -1,3 +1,6 @@
+// Tests `explore`, which searches all states of a small Raft group, within given bounds, for safety
+// violations.
+
 import t from 'tap';
 import { explore } from '../src/explore/explore.js';
 
@@ -12,7 +15,7 @@ t.test('every run with two elections and one entry has the required properties',
   t.end();
 });
 
-t.test('the search ends at its limit, and says that it is incomplete', (t) => {
+t.test('the search stops at statesMax and reports that it is incomplete', (t) => {
   const bounds = { members: 3, campaigns: 2, proposals: 1, crashes: 1, deviations: 2 };
   const { complete, states } = explore(bounds, { statesMax: 500 });
   t.notOk(complete);
@@ -20,7 +23,7 @@ t.test('the search ends at its limit, and says that it is incomplete', (t) => {
   t.end();
 });
 
-t.test('the simulation detects an acknowledgement before the write, with a short example', (t) => {
+t.test('the search finds a counterexample if members acknowledge before fsync', (t) => {
   const bounds = { members: 3, campaigns: 2, proposals: 1, crashes: 1, deviations: 0 };
   const { violation } = explore(bounds, { statesMax, plantedBug: 'ackBeforeFsync' });
   t.equal(violation?.property, 'election safety', 'a member votes twice');

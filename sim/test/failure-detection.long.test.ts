@@ -4,7 +4,7 @@ import { createSimulation, type Simulation, type TimingsName } from '@kubelab/wo
 import t, { type Test } from 'tap';
 import { SimulatedCluster } from '../src/kubernetes/hosts.js';
 
-// Measures in virtual time how soon each component counts as dead
+// Measures in virtual time how soon the failure of each component is detected
 // (docs/design/failure-detection.md).
 
 const managers = ['controller-manager-0', 'controller-manager-1'];
@@ -40,7 +40,7 @@ class Scene {
     return scene;
   }
 
-  /** Waits until everything serves and every lease was renewed. */
+  /** Waits until all components and nodes are ready and every lease has been renewed. */
   async calm(): Promise<void> {
     await this.secondsUntil('the cluster is ready', () => this.cluster.ready());
     await this.secondsUntil('all nodes are Ready', async () => (await this.lost()).length === 0);
@@ -94,7 +94,7 @@ class Scene {
 const scene = await Scene.start(t);
 t.beforeEach(() => scene.calm());
 
-t.test('a machine failure is detected within 7 s, without affecting others', async (t) => {
+t.test('a machine failure is detected within 7 s, and other nodes stay Ready', async (t) => {
   scene.cluster.crash('node-1');
   const seconds = await scene.secondsUntil('node-1 is lost', async () => (await scene.lost()).length > 0);
   t.ok(seconds > 4 && seconds <= 7, `after ${seconds} s`);
@@ -135,14 +135,14 @@ t.test('a paused or partitioned node is detected after 30 to 55 s', async (t) =>
   }
 });
 
-t.test('an observer that was blocked for minutes considers no component dead', async (t) => {
+t.test('controller managers that were paused for 100 s mark no node NotReady', async (t) => {
   for (const name of managers) scene.simulation.pause(name);
   await scene.pass(100);
   for (const name of managers) scene.simulation.resume(name);
   await scene.loseNobody(t, 50);
 });
 
-t.test('while the store is unavailable, no component counts as unresponsive', async (t) => {
+t.test('no node becomes NotReady after an etcd outage', async (t) => {
   scene.cluster.crash('etcd-raft-0');
   await scene.pass(100);
   scene.cluster.restart('etcd-raft-0');

@@ -2,11 +2,15 @@ import type { Incident, IncidentStep } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
 import { IncidentScene, type ObservedEvent } from '../src/incidents/scene.js';
 
-// Compares the reports of history-0 with what a witness saw in the simulation.
+// Compares the incident reports of the history service (history-0) with the events that an independent
+// observer recorded in the simulation.
 
-/** KUBELAB_STORY_SEEDS=50 tries more. */
+/** KUBELAB_STORY_SEEDS=50 runs 50 seeds instead of one. */
 const seeds = Array.from({ length: Number(process.env.KUBELAB_STORY_SEEDS ?? 1) }, (_, at) => at + 1);
-/** A step has the time of its decision, and the witness sees the result after a write and a watch event. */
+/**
+ * The allowed time difference. A reported step is timestamped when a component decides to act, but the
+ * observer sees the result only after a write and a watch event.
+ */
 const witnessMs = 250;
 const witnessed =
   /^(component\.(ended|started)|node\.(notReady|tainted|ready)|pod\.(?!started|unschedulable))/;
@@ -32,7 +36,8 @@ function compare(
     [],
     'every step happened, and at the reported time',
   );
-  // A kubelet reports an evicted pod as not ready when it stops the pod. That is not a separate fact.
+  // A kubelet reports an evicted pod as not ready when it stops the pod. Reports have no separate step for
+  // that event.
   const isReportable = (fact: ObservedEvent) =>
     fact.kind !== 'pod.notReady' ||
     !scene.facts.some(
@@ -53,7 +58,7 @@ function compare(
     .map((ms) => scene.simulation.startMs + ms)
     .filter((ms) => ms >= fromMs);
   const elected = new Set(steps.filter(({ kind }) => kind === 'raft.elected').map(({ timeMs }) => timeMs));
-  t.strictSame([...elected].map(Math.round), elections.map(Math.round), 'each election once, at its time');
+  t.strictSame([...elected].map(Math.round), elections.map(Math.round), 'each election is reported once, with the correct time');
   const early = incidents.flatMap(({ steps: all }) =>
     all.filter(({ number, timeMs, causes }) =>
       causes.some(({ step }) => step >= number || (all[step - 1]?.timeMs ?? 0) > timeMs),
@@ -96,7 +101,7 @@ async function play(
   await act();
   const incidents = await scene.incidents();
   compare(t, scene, incidents, fromMs, slackMs);
-  // A pause is dated between two ticks of the component.
+  // The start of a pause is estimated from the component's periodic ticks, so the reported time can be early.
   return incidents.filter(({ startMs }) => startMs >= fromMs - 1_000);
 }
 
@@ -241,7 +246,7 @@ for (const seed of seeds)
       if (node === undefined || manager === undefined) return;
       t.strictSame(mainChain(node), ['component.silent', ...eviction]);
       t.match(stepOf(node, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
-      t.not(stepOf(node, 'pod.evicted')?.instance, active, 'the successor continues the incident');
+      t.not(stepOf(node, 'pod.evicted')?.instance, active, 'the new controller-manager leader evicts the pod');
       t.equal(stepOf(node, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
       t.strictSame(mainChain(manager), ['component.ended', 'lease.holderLost', 'lease.acquired']);
     });

@@ -5,11 +5,12 @@ import { disagreements } from '../src/incidents/checks.js';
 import { Trial } from '../src/incidents/trial.js';
 import type { HistoryBug } from '../src/planted/bugs.js';
 
-// A sample of `npm run sim -- --stories`.
+// Injects faults into a simulated cluster and compares the incident reports with what clients observed
+// (`truth`). These cases are a sample of `npm run sim -- --stories`.
 
 const trial = await Trial.start(1);
 
-await t.test('a lost quorum and the wait for manual action are reported, but not as timers', async (t) => {
+await t.test('a lost quorum is reported, and the wait for a manual restart is not attributed to a timeout', async (t) => {
   const { truth, incidents } = await trial.play([
     { action: 'kill', role: 'leader', gapMs: 0, lastsMs: 16_000 },
     { action: 'kill', role: 'follower', gapMs: 3_000, lastsMs: 14_000 },
@@ -53,6 +54,7 @@ await t.test('the incidents of a dead node and a paused leader agree with the cl
       },
     },
   ]);
+  // Deliberate bugs in the history service, each with the name of the check that must detect it.
   const noticedBy: readonly (readonly [HistoryBug, RegExp])[] = [
     ['recoveryAtRepair', /^workedAgain/m],
     ['outageBeginsLate', /^toldWrites/m],

@@ -1,3 +1,5 @@
+// Injects each deliberate etcd bug of src/planted/bugs.ts and checks that the simulation detects it.
+
 import t from 'tap';
 import { isStoreBug, storeBugs } from '../src/planted/bugs.js';
 import { catchPlanted } from './catch-planted.js';

@@ -1,3 +1,6 @@
+// Tests planted bugs: deliberate edits to a service's compiled code, which prove that the simulation's checks
+// detect real bugs.
+
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { controllerBugs, historyBugs, type PlantedBug, plant, storeBugs } from '../src/planted/bugs.js';

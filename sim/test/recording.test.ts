@@ -14,7 +14,7 @@ t.test('recording does not change a run, and the recording is complete', async (
   t.strictSame(
     notes,
     plain.story.map((line) => line.replace(/^ *[\d.]+ s {2}/, '')),
-    'the timeline, line by line',
+    'the recording has a note for each timeline line',
   );
   const leaders = entries.flatMap((entry) =>
     'raft' in entry ? entry.raft.filter(({ role }) => role === 'leader').map(({ name }) => name) : [],
@@ -24,12 +24,12 @@ t.test('recording does not change a run, and the recording is complete', async (
   const faults = entries.flatMap((entry) => ('fault' in entry ? [entry.fault] : []));
   const states = (state: string) => faults.filter((fault) => fault.state === state).map(({ id }) => id);
   t.ok(states('active').length > 5);
-  t.strictSame(states('healed').sort(), states('active').sort(), 'each fault ends');
+  t.strictSame(states('healed').sort(), states('active').sort(), 'each fault is healed');
   const partition = faults.find(({ fault }) => /partition/.test(JSON.stringify(fault)));
   t.match(partition?.fault, { groups: [[String], [String, String]] }, 'a partition names its sides');
 });
 
-t.test('the effect of a planted bug is reported at the end', async (t) => {
+t.test('the last note of a recording reports the violation that a planted bug caused', async (t) => {
   let lines: string[] = [];
   let violation: RunResult['violation'];
   for (let seed = 1; violation === undefined && seed <= 20; seed += 1) {

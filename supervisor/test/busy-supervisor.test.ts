@@ -36,11 +36,11 @@ t.test('a supervisor whose handshake takes 2.4 s does not count as absent', asyn
   t.strictSame(await outcomeWithin(simulation, 10_000), status);
 });
 
-t.test('a supervisor that does not listen is reported after 2 s', async (t) => {
+t.test('a supervisor that is not listening is reported as absent after 2 s', async (t) => {
   t.type(await outcomeWithin(createSimulation({ seed: 1 }), 2_100), NoSupervisor);
 });
 
-t.test('a supervisor container that never responds is reported after 4 s', async (t) => {
+t.test('a supervisor container that never responds is reported as absent after 4 s', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { host } = supervisorAddress({ ...cluster, containers: true });
   simulation.network.setFaults('command', host, { blocked: true });
@@ -53,7 +53,7 @@ t.test('a supervisor process that never responds is not reported as absent', asy
   t.match(await outcomeWithin(simulation, 30_000), { message: /is running, but .* not responding/ });
 });
 
-t.test('a change reaches a supervisor whose handshake takes 9 s exactly once', async (t) => {
+t.test('a control request is delivered exactly once, even if the handshake takes 9 s', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   let calls = 0;
   const control = async () => {

@@ -1,3 +1,7 @@
+// Checks that packets for pod and Service addresses never leak to a machine's default route. Each test builds
+// two machines and a router from network namespaces, sends datagrams, and counts those that reach the
+// router's external interface.
+
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { createRealWorld, type World } from '@kubelab/world';
@@ -84,9 +88,9 @@ async function testSwarm(t: Test) {
   for (const { run } of [first, second]) run(sysctlsOf('deploy/swarm/stack.yml'));
   first.run(`'${closeScript}'; ip addr add 10.244.1.5 dev lo
     ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`);
-  t.equal(leaving('10.244.2.7'), 0, 'a container that starts, or has the address of a lost node');
+  t.equal(leaving('10.244.2.7'), 0, 'nothing leaks through a container that has not run the script');
   second.run(sysctlsOf('deploy/swarm/namespace.yml'));
-  t.ok(leaving('10.244.2.8') > 0, 'the exception of docs/reference/ports.md, with namespace.yml');
+  t.ok(leaving('10.244.2.8') > 0, 'packets leak with namespace.yml, as docs/reference/ports.md documents');
   second.run(`${sysctlsOf('deploy/swarm/stack.yml')}; '${closeScript}'; ip addr add 10.244.2.7 dev lo
     ip route add 10.244.1.0/24 via 192.0.2.1`);
   t.throws(() => first.run('echo >/dev/tcp/10.244.2.7/9'), /refused/, 'pods that are processes are reached');
@@ -122,7 +126,7 @@ async function testProcessCluster(t: Test) {
   const routes = () => first.run('ip route show type unreachable; ip -6 route show type unreachable');
   for (const starting of [cluster, sameRangesCluster]) await closeRanges(world, starting);
   await releaseRanges(world, sameRangesCluster);
-  t.equal(leaving('10.64.2.7', '10.96.0.10'), 0, 'also after a cluster with the same ranges has stopped');
+  t.equal(leaving('10.64.2.7', '10.96.0.10'), 0, 'the ranges stay blocked after another cluster with the same ranges stops');
   t.match(routes(), 'fd6b:7562:6500::/48');
   for (const stopping of [cluster, cluster]) await releaseRanges(world, stopping);
   t.equal(routes(), '');
@@ -130,19 +134,19 @@ async function testProcessCluster(t: Test) {
 
   const joinable = { ...cluster, runtime: 'process', advertiseAddress: '192.0.2.1' } as const;
   await closeRanges(world, joinable);
-  t.equal(leaving('10.64.128.7'), 0, 'the pods of joined nodes, with the process runtime');
+  t.equal(leaving('10.64.128.7'), 0, 'the process runtime blocks the pod range of joined nodes');
   await releaseRanges(world, joinable);
   t.equal(routes(), '');
 
   const mixed = { ...cluster, hollowNodes: 259 };
   const rules = first.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
   for (const starting of [mixed, mixed]) await closeRanges(world, starting);
-  t.equal(leaving('10.128.0.2'), 1, "the machine's programs keep their network");
+  t.equal(leaving('10.128.0.2'), 1, "host programs can still reach the hollow pod range");
   const pod = await namespace(t);
   first.run(`ip link add pod up type veth peer name eth0 netns ${pod.pid}; ip addr add 10.64.1.1/24 dev pod`);
   pod.run(`ip link set eth0 up; ip addr add 10.64.1.2/24 dev eth0; ip route add default via 10.64.1.1
     echo >/dev/tcp/10.64.1.1/9 || :`);
-  t.equal(leavingFrom(pod, ['10.128.0.2', '10.128.255.2', '10.129.2.2']), 0, 'a pod that dials hollow pods');
+  t.equal(leavingFrom(pod, ['10.128.0.2', '10.128.255.2', '10.129.2.2']), 0, 'packets from a real pod to hollow pods do not leak');
   t.equal(leavingFrom(pod, ['10.129.3.2']), 1, 'no hollow node has this address');
   await releaseRanges(world, mixed);
   t.equal(first.run('ip rule'), rules);
@@ -155,6 +159,6 @@ if (spawnSync('unshare', ['--net', 'nft', 'list', 'tables']).status === 0) {
   t.test("a starting machine's response to a pod does not leave docker compose", testResponsePackets);
   t.test('a machine that has started reaches other networks, with and without nftables', testOtherNetworks);
   t.test('no ICMP error for a pod leaves Swarm if pods are processes', testSwarm);
-  t.test('the route of docs/reference/ports.md closes the range of hollow pods', testDocumentedRoute);
+  t.test('the route of docs/reference/ports.md blocks the range of hollow pods', testDocumentedRoute);
   t.test('no packet for pods or Services leaves a machine on which no node runs', testProcessCluster);
 } else t.pass('no packet leaves the cluster', { skip: 'needs root and nftables' });

@@ -5,7 +5,7 @@ import t from 'tap';
 import { readCluster, writeCluster } from '../src/cluster/cluster-file.js';
 import { components } from '../src/cluster/topology.js';
 
-/** See e2e/test/format-1.test.ts. */
+/** A cluster.json that the first release wrote. e2e/test/format-1.test.ts uses the same fixture. */
 const format1Fixture = fileURLToPath(new URL('../../../e2e/fixtures/format-1/cluster.json', import.meta.url));
 const world = createRealWorld({ host: 'cluster-file-test' });
 
@@ -19,7 +19,7 @@ t.test('the state of the first release is read, and its file becomes private', a
   t.equal(statSync(`${directory}/cluster.json`).mode & 0o777, 0o600);
 });
 
-t.test('data of a newer version is not reported as damaged; damaged data gets instructions', async (t) => {
+t.test('a newer format and a damaged file each have their own error message', async (t) => {
   const directory = t.testdir();
   writeFileSync(`${directory}/cluster.json`, '{"format":4,"port":6443,"nodes":2}');
   await t.rejects(readCluster(world, directory), {

@@ -51,7 +51,7 @@ t.test(
   },
 );
 
-t.test('private keys of certificate authorities are only where they are used', async (t) => {
+t.test('private keys of certificate authorities go only to the containers that need them', async (t) => {
   const holders = (file: string) =>
     [...identityFiles(topology)].filter(([, files]) => files.includes(file)).map(([name]) => name);
   t.strictSame(holders('ca.key'), ['controller-manager-0', 'controller-manager-1']);

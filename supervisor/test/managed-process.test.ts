@@ -9,7 +9,7 @@ import { reportedStatus } from '../src/processes/prober.js';
 import { createProgress } from '../src/processes/progress.js';
 import { recordDataLoss } from '../src/processes/restarts.js';
 
-t.test('the output file of a component is limited, and contains the reason for its exit', async (t) => {
+t.test('the output file of a component is truncated when too large, and contains the reason for its exit', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-output-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const real = createRealWorld({ host: 'supervisor' });

@@ -43,7 +43,7 @@ t.test('Loki keeps its data in a volume, reports no usage, and only Grafana reac
   t.strictSame(
     Object.keys(services).filter((name) => services[name].environment?.OTEL_EXPORTER_OTLP_LOGS_ENDPOINT),
     ['history-0'],
-    'turning the export on replaces no other container',
+    'only history-0 has the log export variable, so setting it recreates no other container',
   );
 });
 

@@ -1,3 +1,6 @@
+// Adds, removes and replaces members of a simulated etcd cluster. In member lists, a trailing `?` marks a
+// learner.
+
 import { StoreError } from '@kubelab/store';
 import t from 'tap';
 import type { Change } from '../src/control/reconfigure-contract.js';
@@ -43,7 +46,7 @@ function keepWriting(store: SimulatedStore) {
 const seeds = Number(process.env.KUBELAB_RESHAPE_SEEDS ?? 2);
 
 t.test(
-  'membership changes finish even if the supervisor, or everything, is killed at any time',
+  'membership changes finish even if the supervisor, or every process, is killed at any time',
   async (t) => {
     for (let seed = 1; seed <= seeds; seed += 1) {
       const store = await startStore(seed);
@@ -51,7 +54,8 @@ t.test(
       const { random } = store.simulation.world('killer');
       for (const change of [add, add, remove(0), replace(1), remove(2), replace(4)]) {
         await store.run(store.reconfigurer.accept(change));
-        // Steps take milliseconds, with waits of up to a second between them.
+        // Mix short and long delays, so that kills happen both during steps (milliseconds) and between them
+        // (up to a second).
         for (let kills = 0; kills < 3; kills += 1) {
           await store.pass(
             (change === add || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
@@ -108,7 +112,7 @@ t.test('a removal waits if a member fails after it was accepted', async (t) => {
   t.strictSame(await store.members(), memberNames(1, 2));
 });
 
-t.test('without a quorum, nothing changes', async (t) => {
+t.test('without a quorum, all membership changes are refused', async (t) => {
   const store = await startStore(3);
   for (const name of memberNames(1, 2)) store.kill(name);
   await store.pass(5_000);

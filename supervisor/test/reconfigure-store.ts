@@ -19,7 +19,8 @@ function tlsOf(commonName: string, group: string): TlsMaterial {
 const operatorTls = tlsOf('kubernetes-admin', 'kubelab:operators');
 
 /**
- * Real members and a real Reconfigurer in simulated time. Its instance driver mimics a cluster of processes.
+ * A fixture for membership tests, which runs real etcd members and a real Reconfigurer in simulated time. Its
+ * instance driver mimics a cluster of processes.
  */
 export class SimulatedStore {
   readonly simulation;

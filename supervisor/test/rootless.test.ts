@@ -38,7 +38,7 @@ t.test('in the user namespace, the user is root and has their ranges from /etc/s
   ]);
 });
 
-t.test('in its user namespace root keeps its ids, except the last of a complete map', async (t) => {
+t.test('in its user namespace root keeps its ids, except the highest id if all ids are mapped', async (t) => {
   t.strictSame(identityMappings('         0          0 4294967295\n'), [
     { inside: 0, outside: 0, count: 4_294_967_294 },
   ]);
@@ -116,7 +116,7 @@ t.test('a client that closes its sending side first receives the whole response'
     socket.on('end', () => void socket.end(`${bytes}`));
   });
   const port = await listenOnFreePort(target);
-  // A received socket does not allow half-open connections by itself.
+  // Like a server that is received over IPC, this server starts without allowHalfOpen.
   const outside = createServer();
   const close = serveOutside(world, outside, { host: '127.0.0.1', port });
   const client = connect({ port: await listenOnFreePort(outside), host: '127.0.0.1', allowHalfOpen: true });
@@ -124,7 +124,7 @@ t.test('a client that closes its sending side first receives the whole response'
   t.equal(await readUntilClose(client), '3000000');
   target.close();
   const refused = connect({ port: listeningPort(outside), host: '127.0.0.1' });
-  t.equal(await readUntilClose(refused), 'ECONNRESET', 'nothing listens inside');
+  t.equal(await readUntilClose(refused), 'ECONNRESET', 'the client is reset if the target is not listening');
   close();
 });
 
@@ -168,7 +168,7 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, 'egress');
   const egress = await serveEgress(path, ['127.96.0.0/16']);
-  t.equal(statSync(path).mode & 0o777, 0o600, 'for this user only');
+  t.equal(statSync(path).mode & 0o777, 0o600, 'only the owner can open the socket');
   const target = createServer({ allowHalfOpen: true }, (socket) => void socket.pipe(socket));
   const port = await listenOnFreePort(target);
   const request = (text: string) => {
@@ -244,7 +244,7 @@ t.test('the egress proxy and published ports survive running out of file descrip
   const port = await listenOnFreePort(published);
   const close = serveOutside(world, published, { host: '127.0.0.1', port });
   t.equal(servers.length, 2);
-  // As Node.js reports a failed accept(2), once for each client that tries.
+  // Node.js emits an error for each failed accept(2). Emit two, to check that the handler stays installed.
   for (const _ of [1, 2])
     for (const server of servers)
       t.ok(server.emit('error', Object.assign(new Error('accept EMFILE'), { code: 'EMFILE' })));

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Test } from 'tap';
 
+/** The script that makes the pod and Service ranges unreachable in a container. */
 export const closeScript = fileURLToPath(new URL('../../../deploy/close-ranges.sh', import.meta.url));
 
 export async function namespace(t: Test) {
@@ -21,7 +22,10 @@ export async function namespace(t: Test) {
   return { pid: holder.pid, flag, run };
 }
 
-/** Makes two machines. Their default route leads to a router that counts and drops what it would pass on. */
+/**
+ * Creates two network namespaces that act as machines. Their default route leads to a router that counts and
+ * drops every outbound packet.
+ */
 export async function twoMachines(t: Test) {
   const [router, first, second] = await Promise.all([namespace(t), namespace(t), namespace(t)]);
   router.run(`ip link add lan up type bridge; ip addr add 192.0.2.254/24 dev lan
@@ -39,7 +43,8 @@ export async function twoMachines(t: Test) {
     run(addresses.map((address) => `echo >/dev/udp/${address}/9 || :`).join('\n'));
     return packetCount() - before;
   };
-  // The bridge's ports need a moment until they forward. A refusal shows that both ways work.
+  // The bridge's ports need a moment until they forward. A refused TCP connection proves that packets pass in
+  // both directions.
   for (const [{ run }, to] of [
     [first, 2],
     [first, 254],
@@ -50,7 +55,10 @@ export async function twoMachines(t: Test) {
   return { router, first, second, leaving, leavingFrom };
 }
 
-/** Makes the router count its own packets for the cluster too, and no longer those for other networks. */
+/**
+ * Changes the router's counter to count only packets for 10.0.0.0/8, including the ICMP errors that the
+ * router itself sends.
+ */
 export function countIcmpErrors(router: { run(commands: string): string }): void {
   router.run(`nft 'delete table ip test; table ip test { chain out {
     type filter hook postrouting priority 0; oifname "out" ip daddr 10.0.0.0/8 counter drop; }; }'`);

@@ -4,19 +4,22 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 import type { Tty } from './pods/system/tty.js';
 
 /**
- * The boundary between the cluster (cluster/), its nodes and pods (pods/) and the shell (shell/).
+ * Interfaces of the cluster that is simulated in a browser tab. They connect the cluster (cluster/), its
+ * nodes and pods (pods/) and the shell (shell/).
  *
- * A run is a function of its seed and its inputs. So this code waits only for its world: no import() that is
- * awaited during the run, no streams of Node.js, no Intl, and no state in modules.
+ * The simulation must be deterministic for a given seed and user input. Simulated code may therefore await
+ * only operations of its `World`, and must not use dynamic import(), Node.js streams, Intl or module-level
+ * state.
  *
- * The dashboard reads `kubelet.containerLogs`, `kubelet.stats` and `kubelet.page` from outside of the run,
- * also during a pause. So these methods must respond immediately, draw no random numbers, and change nothing.
+ * The dashboard reads `kubelet.containerLogs`, `kubelet.stats` and `kubelet.page` from outside the
+ * simulation, even while it is paused. So these methods must respond immediately, draw no random numbers, and
+ * change nothing.
  */
 
 /** The user's machine, which is a host of the simulation. */
 export interface ShellContext {
   readonly wire: WireContext;
-  /** Has the groups system:masters and kubelab:operators. */
+  /** The user's certificate, with the groups system:masters and kubelab:operators. */
   readonly tls: TlsMaterial;
   readonly api: ApiTransport;
   /** The wire addresses of all components. */
@@ -30,9 +33,9 @@ export interface ShellContext {
 export interface CommandIo {
   stdout(text: string): void;
   stderr(text: string): void;
-  /** The keyboard. Without one, the input is empty. */
+  /** The terminal input. If absent, the input is empty. */
   readonly stdin?: Tty;
-  /** Aborts at Ctrl+C, unless a program in a pod takes that key. */
+  /** Aborts at Ctrl+C, unless a program in a pod handles that key. */
   readonly signal: AbortSignal;
   /** Opens the editor. Returns the saved text, or undefined if the user cancels. */
   edit(name: string, text: string): Promise<string | undefined>;
@@ -42,8 +45,8 @@ export interface Shell {
   /** Returns the exit code. Several commands may run at a time. */
   run(line: string, io: CommandIo): Promise<number>;
   /**
-   * Returns the words that can replace the last word. Completion is not part of the run: it may only use
-   * `reader` and read files, and must leave nothing behind that run() uses, such as a cache of discovery.
+   * Returns the words that can replace the last word. Completion must not affect the simulation: it may only
+   * use `reader` and read files, and must not change state that run() uses, such as the discovery cache.
    */
   complete(line: string, reader: ApiTransport): Promise<readonly string[]>;
 }

@@ -1,3 +1,5 @@
+// The entry point of the Web Worker that runs the simulated cluster and serves the dashboard.
+
 import type { ToWorker } from '@kubelab/dashboard/tab';
 import { decodeMoment, momentBefore } from './run/moment.js';
 import { Replayer } from './run/replica.js';
@@ -8,7 +10,9 @@ interface Port {
   postMessage: Post;
 }
 
-/** A dedicated worker is its own port. A shared worker gets a port for each load of the page. */
+/**
+ * A dedicated worker receives messages directly on `self`. A shared worker gets a new port on each page load.
+ */
 declare const self: Port & {
   onconnect: (event: { readonly ports: readonly [Port] }) => void;
   onerror: (message: string) => void;

@@ -1,3 +1,6 @@
+// Tests the encoding of shareable links. A link holds a `Moment`: the seed, time and user inputs from which a
+// simulated cluster is replayed.
+
 import { randomBytes } from 'node:crypto';
 import { deflateRawSync } from 'node:zlib';
 import t from 'tap';

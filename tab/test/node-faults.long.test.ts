@@ -24,12 +24,12 @@ for (const [command, losesNode] of [
   ['isolate node-1', true],
   ['power-off node-of/role=primary', true],
 ] as const) {
-  t.test(`${command} silences the pod until it is healed`, async (t) => {
+  t.test(`${command} makes the pod unreachable until healed`, async (t) => {
     t.match(await sh(`kubelab chaos inject ${command}`), /^f\d+: /);
     for (const host of ['web', podIp]) t.match(await get(host), /timed out/, host);
     if (losesNode) {
       await pass(run, 20_000);
-      t.match(await sh('kubectl get node node-1'), ' Ready', 'only the heartbeat timeout reveals the loss');
+      t.match(await sh('kubectl get node node-1'), ' Ready', 'the node stays Ready until the heartbeat timeout');
       await pass(run, 25_000);
       t.match(await sh('kubectl get node node-1'), 'NotReady');
     }
@@ -55,7 +55,7 @@ t.test('a frozen program makes no progress, and a killed one restarts in place',
   );
 });
 
-t.test('a Fault object records its pods, and does not follow the label', async (t) => {
+t.test('a Fault object records its pods, and ignores later label changes', async (t) => {
   const apply = (name: string, target: string) => {
     const object = {
       apiVersion: 'chaos.kubelab.dev/v1',

@@ -1,11 +1,16 @@
 /**
- * Each case has a namespace with the same name, with the application below. `K` stands for `kubectl -n NAME`.
+ * A change that may break an application, for outages.long.test.ts. Each case runs in a namespace named after
+ * the case, which `application` sets up. In commands, `K` stands for `kubectl -n NAMESPACE`.
  */
 export interface OutageCase {
+  /** The shell commands that make the change. */
   readonly change: string;
-  /** The argument of `why`. Default: service/web. */
+  /** The argument of `kubelab why`. Default: service/web. */
   readonly ask?: string;
-  /** Both `why` and the report contain these texts. Empty: it is not an incident. */
+  /**
+   * Texts that both `kubelab why` and the incident report must contain. Empty if the change must not open an
+   * incident.
+   */
   readonly tells: readonly (string | RegExp)[];
   /** The outage shows only if a client connects. */
   readonly needsClient?: true;
@@ -78,7 +83,7 @@ const pvcSpec = {
   storageClassName: 'fast',
 };
 
-/** Breaks objects of the kinds that the application lacks. */
+/** Commands that create broken StatefulSets, a DaemonSet, a CronJob and a PVC. */
 export const otherKinds = [
   workload('StatefulSet', 'undone'),
   workload('StatefulSet', 'canary', { updateStrategy: { rollingUpdate: { partition: 1 } } }),

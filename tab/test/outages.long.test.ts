@@ -3,9 +3,10 @@ import { application, otherKinds, outageCases } from './outage-cases.js';
 import { pass, shell, startRun } from './support.js';
 
 const run = await startRun();
+/** Runs a command in the simulated cluster's terminal. `K` stands for `kubectl -n NAMESPACE`. */
 const sh = async (line: string, namespace = 'default') =>
   (await shell(run, line.replaceAll('K ', `kubectl -n ${namespace} `))).output;
-/** The later tests need these cases. `KUBELAB_OUTAGES=all` runs the others, too. */
+/** The later tests need these cases. `KUBELAB_OUTAGES=all` runs every case of outage-cases.ts. */
 const sample = ['selector', 'port', 'image', 'webhook', 'good', 'deletion'];
 const cases = Object.entries(outageCases).filter(
   ([name]) => process.env.KUBELAB_OUTAGES === 'all' || sample.includes(name),
@@ -47,13 +48,13 @@ t.test(
       t.notMatch(
         why + report,
         /swordfish|c3dvcmRmaXNo|HARMLESS|labels\.team/,
-        `${name}: no secret, no other change`,
+        `${name}: the output has no secret values or unrelated changes`,
       );
     }
   },
 );
 
-t.test('the other forms of `kubelab why` lead to the cause, in the namespace of the context', async (t) => {
+t.test('`kubelab why` explains pods, connections, deletions and nodes, and uses the context namespace', async (t) => {
   await sh('kubectl config set-context --current --namespace=image');
   const pod = await sh('kubectl get pods -o jsonpath={.items[0].metadata.name}');
   t.match(await sh(`kubelab why ${pod}`), /was scheduled.*cannot pull the image.*kubernetes-admin changed/s);
@@ -69,7 +70,7 @@ t.test('the other forms of `kubelab why` lead to the cause, in the namespace of 
   t.match(await sh('kubelab logs --grep check.example.com'), /a pod cannot be created/);
 });
 
-t.test('an outage ends with its repair, also after a restart of history-0', async (t) => {
+t.test('an incident is resolved when its cause is fixed, even after history-0 restarts', async (t) => {
   t.match(
     await sh('kubelab stop history-0; kubelab why service/web -n selector'),
     /which matches no pod.*cannot be read/s,

@@ -41,7 +41,7 @@ const reads: readonly (readonly [string, object?])[] = [
   ),
 ];
 
-/** Returns the reads that have failed. */
+/** Sends every kind of read request, and returns the response texts of those that failed. */
 async function readEverything(page: FakeDashboard): Promise<string[]> {
   const queries = ['scheduler-0', 'scheduler-1'].flatMap((name) => [
     wireCall(name, 'debug.whatIf', { pod }),
@@ -55,7 +55,7 @@ async function readEverything(page: FakeDashboard): Promise<string[]> {
     .map(({ text }) => text);
 }
 
-t.test('reads, watches and speed changes do not affect the run', async (t) => {
+t.test('reads, watches and speed changes do not affect the simulation', async (t) => {
   const page = openDashboard(t);
   await page.call('setSpeed', 5);
   const live = page.socket('/dashboard/live', { contents: true });
@@ -96,13 +96,13 @@ t.test('reads, watches and speed changes do not affect the run', async (t) => {
   const moment = await page.call('moment');
   t.ok(moment.length < 800, `the link is short: ${moment.length}`);
   const other = openDashboard(t, moment);
-  t.equal(await other.call('moment'), moment, 'a replay without any view has the same hash');
+  t.equal(await other.call('moment'), moment, 'a replay without dashboard reads has the same hash');
   t.equal(other.output, page.output);
   t.match(other.phases[0], { type: 'replaying', totalMs: page.elapsedMs });
   t.strictSame(other.phases.at(-1), { type: 'ready' });
 });
 
-t.test('time is paused in a hidden tab, and the dashboard can be read without a store', async (t) => {
+t.test('time is paused in a hidden tab, and the dashboard can read objects while etcd is down', async (t) => {
   const page = openDashboard(t);
   await page.call('setHidden', true);
   const before = await page.call('moment');
@@ -136,7 +136,7 @@ t.test('a lab that waits for the user continues after a reload', async (t) => {
   t.strictSame(page.labels, other.labels, 'the reload has not stopped the lab');
 });
 
-t.test('a link of another version says so, and its replay can be stopped', async (t) => {
+t.test('a link from another version shows a notice, and its replay can be stopped', async (t) => {
   const page = openDashboard(
     t,
     encodeMoment({ version: '0.1.2', build: 'older', seed: 1, atUs: 3_600e6, hash: '', inputs: [] }),

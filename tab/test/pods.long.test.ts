@@ -21,7 +21,7 @@ const env = (name: string, value: string) => ({ env: [{ name, value }] });
 const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
 const mount = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
 
-t.test('pods fail for the same reasons as real pods', async (t) => {
+t.test('simulated pods fail for the same reasons as real pods', async (t) => {
   await createPod('tag', { image: 'nginx:1.161' });
   await createPod('crash', env('REQUIRED_ENV', 'TOKEN'));
   await createPod('hungry', { ...env('MEMORY_MB', '100'), resources: { limits: { memory: '64Mi' } } });
@@ -71,7 +71,10 @@ t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) 
   t.equal(await sh('for i in 1 2 3 4; do curl -s web; done | sort -u | wc -l'), '2\n');
   const direct = `${await sh('kubectl get pods -l app=web -o jsonpath={.items[0].status.podIP}')}:8080`;
   const service = await sh('kubectl get service web -o jsonpath={.spec.clusterIP}');
-  /** Returns curl's exit codes for the name, the Service's address and the pod's address. */
+  /**
+   * Runs a command, then returns curl's exit codes for the Service name, the ClusterIP and the pod IP. 6 is a
+   * DNS failure, 7 a failed connection, 28 a timeout and 56 a reset.
+   */
   const exitCodesAfter = (before: string) =>
     sh(
       `{ ${before}; sleep 1; } &>/dev/null; kubectl exec client -- sh -c 'for to in web ${service} ${direct}; do curl -sm 0.5 -o /dev/null $to; printf "$? "; done'`,
@@ -89,7 +92,7 @@ t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) 
   t.equal(await exitCodesAfter('kubelab chaos inject pod-partition app=client app=web'), '28 28 28 ');
   t.equal(await exitCodesAfter('kubelab chaos heal'), '0 0 0 ');
   await sh('kubectl delete netpol/web deploy/web service/web');
-  t.notMatch(await sh('kubectl delete pod client --timeout=2s'), /timed out/, 'the trap ends the pod');
+  t.notMatch(await sh('kubectl delete pod client --timeout=2s'), /timed out/, 'the SIGTERM trap makes the pod exit promptly');
 });
 
 t.test('pods survive a kubelet failure, and PVCs survive a machine failure', async (t) => {

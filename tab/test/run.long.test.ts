@@ -15,7 +15,7 @@ async function stepTo(kind: string): Promise<PendingMessage> {
   }
 }
 
-t.test('an election advances message by message, and a dropped vote costs a term', async (t) => {
+t.test('an election advances message by message, and a dropped vote forces another term', async (t) => {
   await pass(run, 3_000);
   const fault = { kind: 'pause', target: 'leader' };
   await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
@@ -41,10 +41,10 @@ t.test('an election advances message by message, and a dropped vote costs a term
   t.strictSame(rewound.moment(), before, 'a rewind reaches the moment before the drop');
   t.ok(rewound.isPrefixOf(run.moment()));
   t.notOk(rewound.isPrefixOf({ ...run.moment(), seed: before.seed + 1 }));
-  t.notOk(rewound.isPrefixOf(run.momentAt(before.atUs - 1)), 'a run cannot go back');
-  t.notOk(run.isPrefixOf({ ...run.moment(), inputs: before.inputs }), 'a run cannot forget an input');
+  t.notOk(rewound.isPrefixOf(run.momentAt(before.atUs - 1)), 'a run is not a prefix of an earlier moment');
+  t.notOk(run.isPrefixOf({ ...run.moment(), inputs: before.inputs }), 'a run is not a prefix of a moment that lacks one of its inputs');
   await rewound.replay(run.moment());
-  t.strictSame(rewound.moment(), run.moment(), 'the same inputs lead to the same hash, without steps');
+  t.strictSame(rewound.moment(), run.moment(), 'a replay without single-stepping reaches the same hash');
 });
 
 t.test('a dropped request breaks its connection, and never arrives', async (t) => {

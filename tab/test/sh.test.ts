@@ -1,3 +1,5 @@
+// Tests the simulated shell and its programs, which run in the browser terminal and in simulated pods.
+
 import { spawnSync } from 'node:child_process';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import t from 'tap';
@@ -42,7 +44,7 @@ const scripts = [
   'echo a | tr -d a b',
 ];
 
-t.test("scripts have the output and the exit code that this machine's sh gives", async (t) => {
+t.test("scripts give the same output and exit code as the real /bin/sh", async (t) => {
   const cwd = t.testdir();
   for (const script of scripts) {
     const { stdout, status } = spawnSync('/bin/sh', ['-c', script], {
@@ -54,7 +56,7 @@ t.test("scripts have the output and the exit code that this machine's sh gives",
   }
 });
 
-t.test("bash's additions, jq and yq work", async (t) => {
+t.test("bash extensions, jq and yq work", async (t) => {
   const cases = [
     [
       'echo a{1..2} {x,y}; for ((i=0; i<2; i++)); do [[ a$i == *1 && -n a ]] && cat <(echo $i) - <<< b; done',
@@ -104,7 +106,7 @@ t.test('scripts beyond the limits fail with a message', async (t) => {
   for (const [script, stderr] of cases) t.match(await simulated(script), { stderr });
 });
 
-t.test('features outside of the subset are refused by name', async (t) => {
+t.test('an unsupported feature fails with an error that names the feature', async (t) => {
   const cases = [
     ['a=(1 2); echo never', 'arrays'],
     ['declare -i a; echo never', 'the builtin declare'],
@@ -131,6 +133,6 @@ t.test('features outside of the subset are refused by name', async (t) => {
   }
 });
 
-t.test('an endless loop lets time pass, and can be killed', async (t) => {
+t.test('an endless loop does not block simulated time, and can be killed', async (t) => {
   t.hasStrict(await simulated('timeout 2 sh -c "while :; do :; done"'), { status: 143, stderr: '' });
 });

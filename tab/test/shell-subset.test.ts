@@ -13,7 +13,7 @@ interface Suite {
   readonly name: string;
   readonly generate: (choose: Chooser) => string;
   readonly reference?: ReferenceShell;
-  /** Mutants may be outside of the subset, or invalid. */
+  /** Whether the scripts have random edits, so that they may be invalid or use unsupported features. */
   readonly isMutated?: boolean;
 }
 

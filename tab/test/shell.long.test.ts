@@ -4,7 +4,10 @@ import { pass, runUntilSettled, shell, startRun } from './support.js';
 const run = await startRun();
 const sh = async (line: string) => (await shell(run, line)).output;
 
-/** Each function of `edits` stands for one editor session. */
+/**
+ * Starts a command in the browser terminal without waiting for it. Each time the command opens the editor,
+ * the next function in `edits` changes the text.
+ */
 function start(line: string, edits: ((text: string) => string)[] = []) {
   const interrupt = new AbortController();
   const pieces: string[] = [];
@@ -64,7 +67,7 @@ t.test('kubectl edit opens the editor again after a mistake', async (t) => {
   t.equal(cancelled.output(), 'Edit cancelled, no changes made.\n');
 });
 
-t.test('Ctrl+C ends a watch and the rest of its line', async (t) => {
+t.test('Ctrl+C stops a watch and skips the rest of the command line', async (t) => {
   const watch = start('kubectl get configmaps -w -o name | grep new; echo after');
   await sh('sleep 0.1; k create configmap new-1; sleep 0.1');
   watch.interrupt.abort();

@@ -1,3 +1,5 @@
+// Compares the browser replacements in src/substitutes with the modules that they replace.
+
 import * as nodeCrypto from 'node:crypto';
 import * as nodeZlib from 'node:zlib';
 import { compilePattern } from '@kubelab/api';
@@ -52,7 +54,7 @@ t.test('compressed data has the formats of Node.js', async (t) => {
   t.equal(zlib.inflateSync(zlib.deflateSync(text)).toString(), text);
 });
 
-t.test('RE2 accepts each pattern that is taken as valid without it', async (t) => {
+t.test('RE2 accepts every pattern that passes the quick validity check', async (t) => {
   const parts = ['', ...'a^$.|+*?()', '\\.', '[+-]', '[9-0]', '[a-c-e]', '(?='];
   const extend = (patterns: string[]) => patterns.flatMap((start) => parts.map((part) => start + part));
   const plain = extend(extend(parts)).filter(isPlainlyValid);

@@ -1,3 +1,5 @@
+// Helpers for tests that drive the browser's simulated cluster (a `Run`) in virtual time.
+
 import { fileURLToPath } from 'node:url';
 import { readSiteFiles } from '@kubelab/cli/site';
 import type { ShellEvent, Site } from '@kubelab/dashboard/tab';
@@ -17,7 +19,7 @@ export async function testSite(): Promise<Site> {
   };
 }
 
-/** Returns a ready cluster. It has no real timers, so nothing has to stop it. */
+/** Returns a ready cluster. It has no real timers, so it needs no teardown. */
 export async function startRun(seed = 1, site?: Site): Promise<Run> {
   const run = new Run(site ?? (await testSite()), seed);
   await run.start();
@@ -37,7 +39,8 @@ export async function until(run: Run, condition: () => boolean): Promise<void> {
 }
 
 /**
- * Lets time pass until work within the simulation has finished, such as a request of `run.cluster.user.api`.
+ * Advances virtual time until work within the simulation has finished, such as a request of
+ * `run.cluster.user.api`.
  */
 export async function runUntilSettled<T>(run: Run, work: Promise<T>): Promise<T> {
   let isSettled = false;
@@ -67,7 +70,7 @@ export async function call<T>(run: Run, component: string, method: string, head:
   return JSON.parse((await perform(run, { type: 'call', component, method, head })).join('')).answer;
 }
 
-/** Runs a command to its end. `output` has both of its streams. */
+/** Runs a shell command until it exits. `output` combines stdout and stderr. */
 export async function shell(run: Run, line: string): Promise<{ code: number; output: string }> {
   const events: ShellEvent[] = [];
   const listener = (event: ShellEvent) => void events.push(event);

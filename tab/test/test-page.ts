@@ -11,7 +11,10 @@ import type {
 import { propertiesOf } from '@kubelab/world/helpers';
 import { DashboardServer } from '../src/view/page-server.js';
 
-/** Speaks to the worker's server as the dashboard does. */
+/**
+ * A test client that sends the dashboard's messages to a `DashboardServer` and records what the server sends
+ * back.
+ */
 export class FakeDashboard {
   readonly server: DashboardServer;
   readonly phases: Phase[] = [];
@@ -24,7 +27,7 @@ export class FakeDashboard {
     this.server = new DashboardServer(site, beginning, (message) => this.#receive(message));
   }
 
-  /** Acts as the next load of a page whose worker is still there. */
+  /** Simulates a page reload during which the Web Worker keeps running. */
   reload(): Promise<void> {
     this.labels.length = 0;
     this.output = '';
@@ -55,7 +58,7 @@ export class FakeDashboard {
     return { status: replies.find((reply) => reply.type === 'head')?.status, text: textOf(replies) };
   }
 
-  /** Returns a function that returns everything received so far. */
+  /** Opens a socket. The returned function gives all text received so far. */
   socket(url: string, head?: object): () => string {
     const replies: Reply[] = [];
     const id = this.#replies.push(replies) - 1;

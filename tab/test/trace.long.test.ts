@@ -33,7 +33,7 @@ const parseMessages = (output: string): OpenedMessage[] =>
     .split('\n')
     .map((line) => JSON.parse(line));
 
-t.test("the scheduler's binding shows its purpose, content, response and difference", async (t) => {
+t.test("a traced binding request shows its purpose, body, response and the resulting pod changes", async (t) => {
   const output = await traced('--bodies --from scheduler', () =>
     sh('kubectl create deployment web --image=nginx'),
   );
@@ -47,11 +47,11 @@ t.test("the scheduler's binding shows its purpose, content, response and differe
   t.notMatch(
     await sh('kubelab trace --kind POST -o json'),
     /"(content|body)"/,
-    'components keep no contents',
+    'components retain no message bodies',
   );
 });
 
-t.test('a write can be read in the API, the store, Raft and the watches', async (t) => {
+t.test('a write is decoded in API, etcd, Raft and watch messages', async (t) => {
   const all = parseMessages(
     await traced('--bodies --all -o json', () => sh('kubectl scale deploy/web --replicas=2')),
   );
@@ -75,7 +75,7 @@ t.test('a write can be read in the API, the store, Raft and the watches', async 
   );
 });
 
-t.test('no message shows a planted secret, in any encoding', async (t) => {
+t.test('no traced message reveals a Secret value, in any encoding', async (t) => {
   const word = 'Zebra';
   const planted = `${word}${word}${word}`;
   const container = {
@@ -173,7 +173,7 @@ t.test('`kubelab status` does not mistake a slow API for an outage', async (t) =
 });
 
 t.test(
-  'election messages and final messages can be traced after their senders and receivers stop',
+  'elections and the last messages of a component can still be traced after it stops',
   async (t) => {
     const linesOf = async (flags: string) =>
       (await sh(`kubelab trace ${flags} 2>/dev/null`)).trim().split('\n');
@@ -202,7 +202,7 @@ t.test(
   },
 );
 
-t.test('apiservers without etcd do not make the last known objects look newer', async (t) => {
+t.test('restarting apiservers during an etcd outage does not reset the age of the last known state', async (t) => {
   await sh('kubelab stop etcd-raft apiserver; kubelab start apiserver; sleep 6');
   const { lastKnown } = JSON.parse(await sh('kubelab why deployment/web -o json 2>/dev/null'));
   t.equal(lastKnown.source, 'history-0');

@@ -14,7 +14,10 @@ async function sh(line: string): Promise<string> {
   return output;
 }
 
-/** Opens a shell in a pod, types the lines, and returns all that appears. Ctrl+C interrupts `sleep`. */
+/**
+ * Opens a shell in a pod, types the lines, and returns the terminal output. A line that starts with `sleep`
+ * is followed by Ctrl+C.
+ */
 async function runInteractive(line: string, typed: readonly string[]): Promise<string> {
   const start = screen.length;
   const of = await run.apply({ type: 'command', line });
@@ -92,7 +95,7 @@ t.test(
   },
 );
 
-t.test('a context acts as its user, also in port-forward', async (t) => {
+t.test('port-forward is authorized as the user of the kubeconfig context', async (t) => {
   await sh(
     'k create sa ann && k create rolebinding ann --clusterrole=view --serviceaccount=default:ann && sleep 0.1',
   );
@@ -101,7 +104,7 @@ t.test('a context acts as its user, also in port-forward', async (t) => {
   t.match(await shell(run, 'k --context ann port-forward web 80'), { code: 1, output: /pods\/portforward/ });
 });
 
-t.test('the imitated examples are valid, and other URLs get advice that works in a tab', async (t) => {
+t.test('the built-in k8s.io examples are valid, and other URLs fail with a workaround', async (t) => {
   t.notMatch(await sh(`k create --dry-run=server -f ${exampleUrls()}`), /Warning/);
   t.match(await shell(run, 'k apply -f https://a.example/a.yaml'), { code: 1, output: /edit app.yaml/ });
 });

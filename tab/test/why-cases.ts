@@ -1,10 +1,13 @@
 import { apply, patch } from './outage-cases.js';
 
-/** Each case has a namespace with the same name. `K` stands for `kubectl -n NAME`. */
+/**
+ * A test case for `kubelab why`. why.long.test.ts runs the `setUp` commands and then the `change` commands,
+ * in a namespace named after the case. `K` stands for `kubectl -n NAMESPACE`.
+ */
 interface WhyCase {
   readonly setUp: readonly string[];
   readonly change?: readonly string[];
-  /** The arguments of `why`. Default: service/web. */
+  /** The arguments of `kubelab why`. Default: service/web. */
   readonly ask?: string;
   /** The output of `kubelab why` must match this. */
   readonly shows: RegExp;
@@ -52,7 +55,7 @@ const client = (name = 'client') =>
   `K run ${name} --image=busybox -- sh -c 'sleep 2; while true; do wget -qO /dev/null web; sleep 1; done'`;
 const script = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
 const neverStarts = { tcpSocket: { port: 81 }, periodSeconds: 2, failureThreshold: 600 };
-/** Fails at its first attempt in a pod, and succeeds at the second. */
+/** Creates a Job whose container fails once, and succeeds if it is restarted in the same pod. */
 const job = (backoffLimit: number, restartPolicy: string) =>
   apply('batch/v1', 'Job', 'web', {
     spec: {
@@ -111,7 +114,10 @@ const oneBadPort = [
   deployment('web'),
   service('web', { ports: [http, { name: 'admin', port: 81, targetPort: 'admin' }] }),
 ];
-/** The pods of web stay ready whatever happens to db. */
+/**
+ * Sets up the call chain client -> web -> db. The web pods have no readiness probe, so they stay ready if db
+ * fails.
+ */
 export const callChain = [
   'K create configmap settings --from-literal=UPSTREAM=http://db',
   deployment('db'),

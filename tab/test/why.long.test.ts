@@ -5,6 +5,7 @@ import { pass, shell, startRun } from './support.js';
 import { callChain, server, whyCases } from './why-cases.js';
 
 const run = await startRun();
+/** Runs a command in the simulated cluster's terminal. `K` stands for `kubectl -n NAMESPACE`. */
 const sh = (line: string, namespace = 'default') =>
   shell(run, line.replaceAll('K ', `kubectl -n ${namespace} `));
 
@@ -51,7 +52,7 @@ async function whyWithinSecond(t: Test, question: string): Promise<{ code: numbe
   return result;
 }
 
-t.test('a paused component is named, and causes only a short delay', async (t) => {
+t.test('`kubelab why` names a paused component and still finishes within a second', async (t) => {
   for (const name of ['history-0', 'chaos-0', 'kube-proxy']) {
     await mustSucceed(`sleep 2; kubelab pause ${name}`);
     t.match(await whyWithinSecond(t, 'deployment/db'), { code: 0, output: name });
@@ -102,7 +103,7 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
     const { code, output } = await sh(`kubelab why ${ask} -n ${name}`);
     t.match(output, shows, name);
     t.equal(code, isHealthy ? 0 : 1, `${name}: exit code`);
-    if (hides) t.notMatch(output, hides, `${name}: no wrong claim`);
+    if (hides) t.notMatch(output, hides, `${name}: no misleading diagnosis`);
     if (incident) t.match(await reportsIn(name), incident, `${name}: incident`);
     if (isHealthy) t.strictSame(await incidentsIn(name), [], `${name}: no incident`);
   }
@@ -149,7 +150,7 @@ t.test('`kubelab why` reports faults and failed components', async (t) => {
   t.match(await sh('kubelab why pod/pending'), { code: 1, output: /because Component scheduler-0 is down/ });
 });
 
-t.test("a primary's dead node is named, also behind a Service without a selector", async (t) => {
+t.test("`kubelab why` names the failed node behind a Service, with or without a selector", async (t) => {
   const field = (path: string) => mustSucceed(`K get pods -l app=web -o jsonpath={.items[0].${path}}`);
   const subsets = [{ addresses: [{ ip: await field('status.podIP') }], ports: [{ port: 8_080 }] }];
   const node = await field('spec.nodeName');

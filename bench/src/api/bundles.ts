@@ -6,16 +6,20 @@ interface CrdSize {
   /** Number of schema nodes in each version. */
   readonly nodes: number;
   readonly versions?: readonly string[];
-  /** Argo CD's largest CRD has no descriptions. */
+  /** Whether schema fields have descriptions. Default: true. Argo CD's largest CRD has none. */
   readonly isDescribed?: boolean;
 }
 
+/**
+ * Describes the installation manifests of a well-known project. The API benchmark generates manifests of the
+ * same size and installs them with kubectl.
+ */
 export interface Bundle {
   readonly name: string;
   readonly definitions: readonly CrdSize[];
   /** Number of other objects: ConfigMaps, ClusterRoles, Services and Deployments, a quarter each. */
   readonly others: number;
-  /** Size of the data in each ConfigMap. Dashboards are large. */
+  /** Size of the data in each ConfigMap. ConfigMaps that hold Grafana dashboards are large. */
   readonly configMapBytes: number;
 }
 
@@ -114,7 +118,10 @@ function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
   };
 }
 
-/** An object with about `nodes` nodes below it, as deep as those of operators that embed pod templates. */
+/**
+ * Generates an object schema with about `nodes` schema nodes. It is nested as deeply as CRDs that embed a pod
+ * template.
+ */
 function objectSchema(nodes: number): Schema {
   const properties: Record<string, Schema> = {};
   let remainingNodes = nodes;

@@ -13,7 +13,7 @@ export interface HttpResult {
 }
 
 interface ResponseHandler {
-  /** Called with the parts of a body, if they are wanted as they arrive. */
+  /** If set, receives each body chunk as it arrives. Otherwise the body is buffered. */
   readonly piece: ((piece: Buffer) => void) | undefined;
   /** Called when the response headers have arrived. */
   begun(): void;
@@ -26,7 +26,8 @@ const headEnd = Buffer.from('\r\n\r\n');
 
 /**
  * A client for HTTP/1.1 over TLS with one request at a time on each connection. Node.js' own client needs
- * three times as much CPU time, which the measured servers would lack on a small machine.
+ * three times as much CPU time, and on a small machine it would take that time away from the servers being
+ * measured.
  */
 export class HttpClient {
   readonly #port: number;
@@ -57,7 +58,10 @@ export class HttpClient {
     return response;
   }
 
-  /** Calls `piece` with each part of the endless body. Resolves when the response starts. */
+  /**
+   * Streams the chunks of a watch response to the callback. Resolves when the headers arrive, with a function
+   * that closes the watch.
+   */
   async watch(path: string, piece: (piece: Buffer) => void, onClose = () => {}): Promise<() => void> {
     const connection = await this.#connect();
     await new Promise<void>((resolve, reject) => {
@@ -95,14 +99,17 @@ export class HttpClient {
   }
 }
 
-/** Reads responses with a Content-Length or in chunks. Servers of this benchmark send no others. */
+/**
+ * Parses responses that have a Content-Length or chunked encoding. The benchmarked servers always use one of
+ * the two.
+ */
 class Connection {
   readonly #socket: TLSSocket;
   #handler: ResponseHandler | undefined;
   /** Bytes that arrived and are not read yet. */
   #unread: Buffer[] = [];
   #unreadBytes = 0;
-  /** Bytes that the next step needs. */
+  /** How many bytes must be buffered before parsing can continue. */
   #neededBytes = 0;
   #code = 0;
   /** The body's Content-Length, or undefined if the body comes in chunks. */

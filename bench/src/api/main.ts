@@ -10,10 +10,13 @@ import { ApiCluster, cpuMsOf } from './server.js';
 export interface ApiBenchOptions {
   readonly root: string;
   readonly seconds: number;
-  /** Runs only rows whose name contains this text, and the rows that create the pods for them. */
+  /**
+   * Runs only the benchmark cases (rows of the report) whose name contains this text, plus the setup cases
+   * that they need.
+   */
   readonly only: string | undefined;
   readonly json: boolean;
-  /** Path of the apiserver's main.js; undefined means the one of this checkout. */
+  /** Path of the apiserver's main.js; the default is this checkout's build. */
   readonly apiserver: string | undefined;
   /** Path of Kubernetes' own apiserver, which is then measured with the installed etcd. */
   readonly kubeApiserver: string | undefined;
@@ -36,7 +39,10 @@ interface CpuMetrics {
   readonly client: number;
 }
 
-/** Rare enough that the pings hardly count in the CPU time of rows with one client. */
+/**
+ * The interval of the `GET /livez` pings. It is long enough that pings add little CPU time, even in
+ * single-client cases.
+ */
 const pingEveryMs = 25;
 
 /** Measures one apiserver with one etcd member and one client process, and prints a table. */
@@ -69,6 +75,7 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
 }
 
 async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Promise<Result> {
+  // Resets the apiserver's maximum event loop delay.
   await cluster.vitals();
   let isFinished = false;
   let othersWaitedMs = 0;

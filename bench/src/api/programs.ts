@@ -3,12 +3,12 @@ import { allocatorOverrides, allocatorSettings, memoryFlags } from '@kubelab/sup
 import { flagArgs } from '../flags.js';
 
 export const storePort = 19_510;
-/** The wire port of kubelab's apiserver, or etcd's port for other members. */
+/** With kubelab, the port of the apiserver's internal wire protocol. With Kubernetes, etcd's peer port. */
 const sparePort = 19_511;
 export const httpsPort = 19_512;
 const controllerPorts = { 'controller-manager': 19_513, scheduler: 19_514 };
 export const webhookPort = 19_515;
-/** The nodes of the benchmarks have no kubelets, and must not count as lost. */
+/** Benchmark nodes have no kubelets. A long grace period prevents them from being marked NotReady. */
 const nodeGraceMs = 3_600_000;
 
 export const controllerKinds = ['controller-manager', 'scheduler'] as const;
@@ -20,7 +20,9 @@ export interface Program {
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** The programs that are measured. Their credentials are in `pki` below their directory. */
+/**
+ * The command lines of the control plane under test. Certificates and keys are read from `<directory>/pki`.
+ */
 export interface Programs extends Readonly<Record<ControllerKind, Program>> {
   readonly store: Program;
   readonly apiserver: Program;

@@ -15,6 +15,7 @@ export interface ApiMeasurement {
   readonly note?: string;
 }
 
+/** One case of the apiserver benchmark, which becomes one row of its report. */
 export interface ApiRow {
   readonly name: string;
   measure(cluster: ApiCluster, seconds: number): Promise<ApiMeasurement>;
@@ -28,7 +29,10 @@ const configMaps = `${namespace}/configmaps`;
 const podsMax = 10_000;
 const watchersMax = 1_000;
 const fanOutWrites = 20;
-/** The first writes take about a second, in which V8 still compiles and collects the handshakes' garbage. */
+/**
+ * The number of writes in the warmed-up fan-out run. The cold run lasts about a second, during which V8 is
+ * still compiling and collecting garbage from the TLS handshakes.
+ */
 const laterFanOutWrites = 200;
 const mergePatchType = 'application/merge-patch+json';
 
@@ -88,9 +92,10 @@ export async function load(
   return summarizeLatencies(latencies, performance.now() - startedMs);
 }
 
+/** Multiplies by a prime, so that consecutive calls are spread over all pods. */
 const existingPodName = (n: number) => `p-${(n * 7919) % podsMax}`;
 
-/** In the order in which they run: the first rows create what the others read. */
+/** The benchmark cases, in execution order. The first cases create the pods that later cases read. */
 export const apiRows: readonly ApiRow[] = [
   {
     name: 'create pod, 1 client',

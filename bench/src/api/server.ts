@@ -26,7 +26,7 @@ export interface ApiClusterOptions {
   readonly main: string;
   /** Additional flags for the apiserver. */
   readonly args?: readonly string[];
-  /** Path of Kubernetes' own apiserver. If it is set, that and etcd run instead of kubelab's servers. */
+  /** Path of Kubernetes' own apiserver. If set, kube-apiserver and etcd run instead of kubelab's servers. */
   readonly kubeApiserver?: string | undefined;
 }
 
@@ -85,8 +85,8 @@ export class ApiCluster {
   }
 
   /**
-   * Starts all four programs, each as soon as the one that it needs responds. Resolves when the apiserver is
-   * ready.
+   * Starts etcd, the apiserver, the controller-manager and the scheduler, each as soon as its dependency
+   * responds. Resolves when the apiserver is ready.
    */
   async startControlPlane(): Promise<void> {
     await this.#spawn('etcd-raft', this.#programs.store);
@@ -139,7 +139,10 @@ export class ApiCluster {
     return this.#client.watch(path, event, onClose);
   }
 
-  /** Runs the installed kubectl as an administrator. Its messages and its cache stay in the directory. */
+  /**
+   * Runs the installed kubectl as an administrator. Its output is discarded, and its cache is stored in the
+   * benchmark's directory.
+   */
   async kubectl(...args: readonly string[]): Promise<void> {
     const { directory } = this.#options;
     const pki = (file: string) => join(directory, 'pki', file);
@@ -160,7 +163,10 @@ export class ApiCluster {
     return path;
   }
 
-  /** Process IDs: the etcd member, the apiserver, and then the others. */
+  /**
+   * Process IDs: the etcd member, the apiserver, and then the controller-manager and the scheduler, if
+   * started.
+   */
   get pids(): readonly number[] {
     return this.#processes.flatMap(({ pid }) => pid ?? []);
   }

@@ -42,7 +42,7 @@ export async function benchContainers({ root, directory = root, json }: Containe
   }
 }
 
-/** In percent of one CPU. */
+/** Returns the idle CPU usage of the containers and of the Docker engine, in percent of one CPU. */
 async function idlePercent(project: BenchProject): Promise<{
   readonly containersPercent: number;
   readonly enginePercent: number;

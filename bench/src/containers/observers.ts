@@ -3,6 +3,7 @@ import { machine } from '../machine.js';
 import { median } from '../median.js';
 import { BenchProject, measureSeconds } from './project.js';
 
+/** The diagnostic `./kubelab` commands ("observers") that should stay fast while the cluster has a fault. */
 const commands = [
   'trace --kind RequestVote',
   'status',
@@ -10,7 +11,10 @@ const commands = [
   'incidents last',
   'logs deployment/echo',
 ];
-/** `leader` and `quorum` stand for the etcd leader, and for the leader with one follower. */
+/**
+ * Each fault is "<verb> <Compose service>". The target `leader` is the etcd leader, and `quorum` is the
+ * leader plus one follower.
+ */
 const faults = [
   'kill leader',
   'pause leader',
@@ -34,7 +38,7 @@ interface ObserversOptions {
   readonly json: boolean;
 }
 
-/** The seconds of each round, by command. */
+/** For each command, its duration in seconds in every round. */
 type Times = Record<string, number[]>;
 
 /** Times `./kubelab` commands in Compose, starting right after each fault. KUBELAB_IMAGE skips the build. */
@@ -54,7 +58,8 @@ export async function benchObservers({
     project.compose('up', '--detach');
     await untilReady(project);
     project.run('./kubelab', 'kubectl', 'apply', '-f', 'examples/echo.yaml');
-    // The healthy row needs an incident to print.
+    // Injects a fault and heals it immediately, so that `incidents last` has something to print in the
+    // healthy baseline.
     injectFault(project, 'kill leader')();
     await untilReady(project);
     rows.healthy = measure(project, rounds);

@@ -7,7 +7,9 @@ interface ProcessEntry {
   readonly pid: number;
   readonly parent: number;
   readonly command: string;
-  /** Includes children that have exited. Health checks end too quickly to be measured themselves. */
+  /**
+   * Includes the CPU time of exited children, because health check processes exit too quickly to be sampled.
+   */
   readonly cpuSeconds: number;
 }
 

@@ -12,7 +12,7 @@ export class BenchProject {
   readonly #image: string;
   readonly #env: NodeJS.ProcessEnv;
 
-  /** `variables` are for Compose, such as BASE_IMAGE. */
+  /** `variables` are extra environment variables for Compose, such as BASE_IMAGE. */
   constructor(checkout: string, image: string, variables: Readonly<Record<string, string>> = {}) {
     this.#checkout = checkout;
     this.#image = image;

@@ -10,7 +10,7 @@ const everydayCommands = [
   'why service/kubernetes',
 ];
 const repetitions = 5;
-/** The components are busy for a while after they become ready. */
+/** The wait before commands are timed, because components stay busy for a while after they become ready. */
 const settleMs = 10_000;
 
 /** Times what a user of Compose waits for: the image build, the start, and commands of `./kubelab`. */

@@ -24,8 +24,8 @@ const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const flowSchemas = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas';
 
 /**
- * Measures how long one client waits for single objects while another runs 200 lists at a time: alone, with
- * API priority and fairness, and without it (a FlowSchema exempts both).
+ * Measures the GET latency of a quiet client in three runs: with no other load; while a busy client runs 200
+ * concurrent lists under API Priority and Fairness; and under the same load with both clients exempt.
  */
 export async function benchFairness(options: FairnessOptions): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-fairness-'));
@@ -67,7 +67,7 @@ async function prepare(cluster: ApiCluster): Promise<void> {
     );
 }
 
-/** Assigns both users to the `exemptUsers` priority level. */
+/** Assigns both users to the "exempt" priority level. */
 async function exemptUsers(cluster: ApiCluster): Promise<void> {
   const everything = {
     verbs: ['*'],

@@ -7,14 +7,17 @@ import {
 import { noBytes, serveWire, type WireStream } from '@kubelab/wire';
 import type { BenchCluster } from '../workloads/bench-cluster.js';
 
-/** 50 pods write 100 lines a second each, and their kubelet sends them five times a second. */
+/**
+ * The simulated load: 50 pods each write 100 log lines per second, and their kubelet sends a batch per pod
+ * five times a second.
+ */
 const podCount = 50;
 const batchLines = 20;
 const batchMs = 200;
 
 export const msPerLine = batchMs / (podCount * batchLines);
 
-/** About 100 bytes. One line in 100,003 is an error. */
+/** Generates a log line of about 100 bytes. One line in 100,003 is an error. */
 function logLineText(number: number): string {
   const path = `/api/items/${(number * 7_919) % 100_000}`;
   const outcome =
@@ -55,8 +58,9 @@ function batchOf(
 }
 
 /**
- * Takes the place of the stopped kubelet node-1 and sends history-0 the lines with these numbers, as fast as
- * it stores them. Line 0 has the time `startMs`.
+ * Fills the history service (history-0) with generated log lines for the search benchmark. Impersonates the
+ * stopped kubelet node-1, and sends the lines numbered `from` up to `to` as fast as the service accepts them.
+ * Line 0 has the time `startMs`.
  */
 export async function fill(
   cluster: BenchCluster,
@@ -86,6 +90,7 @@ export async function fill(
     }
     const end: KubeletMessage = { type: 'end', id: 'all' };
     stream.send({ head: end, payload: noBytes });
+    // Waits for history-0's reply to the end message.
     await stream[Symbol.asyncIterator]().next();
   } finally {
     await server.close(0);

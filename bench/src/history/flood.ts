@@ -7,7 +7,7 @@ import type { HistoryClient } from './history.js';
 
 const linesPerSecond = 5_000;
 const pollMs = 50;
-/** Reading back ends if history-0 returns no new line of the flood for this long. */
+/** `readBack` gives up if the history service (history-0) returns no new log line for this long. */
 const silenceMaxMs = 30_000;
 
 export interface FloodMetrics {
@@ -18,7 +18,8 @@ export interface FloodMetrics {
   /** Time from when the quiet pod writes a line until a client that follows its log receives it. */
   readonly quietDelayMs: { readonly median: number; readonly max: number };
   /**
-   * In percent of a core. The measurement for history-0 includes the responses to the quiet pod's follower.
+   * CPU usage by component, in percent of one core. The value for history-0 includes serving the polls for
+   * the quiet pod's log.
    */
   readonly cpuPercent: Readonly<Record<string, number>>;
 }
@@ -39,7 +40,10 @@ function podOf(name: string, source: string): Pod {
   return { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace: 'default' }, spec };
 }
 
-/** Runs a pod that writes 5,000 lines a second alongside a quiet one, and reads all lines back. */
+/**
+ * Checks how the history service copes with a log flood. Runs a pod that logs 5,000 lines per second and a
+ * quiet pod that logs three, then reads the stored lines back.
+ */
 export async function measureFlood(
   cluster: BenchCluster,
   history: HistoryClient,

@@ -4,7 +4,9 @@ import type { BenchCluster } from '../workloads/bench-cluster.js';
 
 const responseDeadlineMs = 300_000;
 
-/** Queries history-0 as the administrator. */
+/**
+ * The benchmarks' client for querying pod logs from the history service (history-0), with admin credentials.
+ */
 export class HistoryClient {
   readonly #client: WireClient;
 

@@ -12,13 +12,13 @@ export interface HistoryBenchOptions {
   readonly root: string;
   readonly rounds: number;
   readonly seconds: number;
-  /** The numbers of lines to search in. */
+  /** The log sizes, in lines, at which searches are measured. */
   readonly sizes: readonly number[];
   readonly only: string | undefined;
   readonly json: boolean;
 }
 
-/** Only the first search can stop early. */
+/** The queries to time. Only "newest 1,000 lines" can return before it has searched the whole log. */
 const searches: readonly (readonly [name: string, query: LogQuery])[] = [
   ['newest 1,000 lines', {}],
   ['literal', { grep: 'Connection refused' }],
@@ -29,12 +29,14 @@ const searches: readonly (readonly [name: string, query: LogQuery])[] = [
   ['histogram of all lines', { buckets: 120 }],
   ['histogram, regular expression', { buckets: 120, grep: 'bytes=\\d*[02468]$' }],
 ];
-/** Sizes --history-mib: a line takes at most 160 bytes on disk, and logs get a tenth of the total. */
+/**
+ * Used to compute --history-mib: a line takes at most 160 bytes on disk, and logs get a tenth of the total.
+ */
 const historyBytesPerLine = 160 / 0.1;
 
 interface SearchMetrics {
   readonly lines: number;
-  /** The lines that the histogram counts. */
+  /** How many lines are actually stored, according to a histogram query. */
   readonly found: number;
   readonly searches: readonly { readonly name: string; readonly ms: number; readonly cpuMs: number }[];
   /** Peak memory of a history-0 that was freshly started before the searches. */

@@ -13,18 +13,24 @@ import { run } from './commands.js';
 export const sources = ['archive', 'registry'] as const;
 export type Source = (typeof sources)[number];
 
-/** About the average in Debian's images. */
+/** The size of each generated file, which is about the average file size in Debian's images. */
 const fileBytes = 40_000;
 const filesPerFolder = 25;
 
 export interface ImageOptions {
-  /** An image that has /bin/sleep. Undefined: an image of `megabytes` is generated. */
+  /**
+   * The path of an image archive that contains /bin/sleep. If undefined, an image of `megabytes` is
+   * generated.
+   */
   readonly archive: string | undefined;
   readonly megabytes: number;
   readonly sources: readonly Source[];
 }
 
-/** One image, as an uncompressed archive of `docker save`, and with gzip layers in a local registry. */
+/**
+ * The image that the image benchmarks run. It is available as an uncompressed `docker save` archive, and with
+ * gzip layers in a local registry.
+ */
 export interface BenchImage {
   /** A scratch folder on the disk that temporary clusters use. */
   readonly folder: string;
@@ -102,7 +108,10 @@ async function extractLayers(workDirectory: string, path: string): Promise<strin
   return Promise.all(written);
 }
 
-/** The upper layer has pieces of the Node.js binary, which compress like the programs in real images. */
+/**
+ * Generates two layers. The lower layer contains /bin/sleep. The upper layer contains slices of the Node.js
+ * binary, which compress like the programs in real images.
+ */
 async function generateLayers(workDirectory: string, megabytes: number): Promise<string[]> {
   const libraries = (await run('ldd', ['/bin/sleep'])).match(/\/\S+/g) ?? [];
   await run('tar', ['-chf', join(workDirectory, '0.tar'), '/bin/sleep', ...libraries]);

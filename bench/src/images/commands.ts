@@ -1,17 +1,22 @@
+// Helpers that the image benchmarks use to run and time commands.
+
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-/** Values by the title of their row. Lower is always better. */
+/** Measured values, keyed by the row title in the report. Lower is always better. */
 export type Metrics = Map<string, number>;
 
-/** Asynchronous, because this process serves the registry meanwhile. */
+/**
+ * Runs a command and returns its stdout. It must not block, because this process also serves the mock
+ * registry that the command may pull from.
+ */
 export async function run(
   command: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv = {},
 ): Promise<string> {
-  // Each start of Node.js would read the extra certificates.
+  // Unsets NODE_EXTRA_CA_CERTS, because loading those certificates slows down every Node.js process start.
   const options = { env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined, ...env } };
   return (await promisify(execFile)(command, args, options)).stdout;
 }

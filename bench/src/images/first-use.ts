@@ -14,13 +14,17 @@ import { kubelab, type Metrics, measureSeconds, run } from './commands.js';
 export const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const pollMs = 50;
 const startMsMax = 600_000;
+/** Preloaded into `kubelab image load`, so that it prints its peak memory when it exits. */
 const statusAtExit = `import { readFileSync } from 'node:fs';
 process.on('exit', () => console.log(readFileSync('/proc/self/status', 'utf8')));`;
 const printStatus = `--import=data:text/javascript,${encodeURIComponent(statusAtExit)}`;
 
 const peakMiB = (status: string): number => Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]) / 1024;
 
-/** Times each source from an empty store to a running pod. Rejects unless the node stays Ready. */
+/**
+ * For each image source (archive or registry), measures the time from an empty image store to a running pod.
+ * Rejects unless the node stays Ready.
+ */
 export async function measureFirstUse(checkout: string, image: BenchImage): Promise<Metrics> {
   const data = join(image.folder, 'data');
   const config = join(image.folder, 'config.json');
@@ -43,7 +47,7 @@ async function measureSources(
   image: BenchImage,
   { checkout, data }: Record<'checkout' | 'data', string>,
 ): Promise<Metrics> {
-  // A node's first container also starts the log writer.
+  // Runs an unmeasured pod first, because a node's first container also has to start the log writer process.
   await runPod(api, { name: 'warm-up', image: 'kubelab/echo' });
   const readySince = await readyTransition(api);
   const metrics: Metrics = new Map([['peak of the kubelet before, MiB', await kubeletPeakMiB(data)]]);
@@ -75,7 +79,7 @@ async function runPod(api: Client, container: Record<'name' | 'image', string>):
       throw new Error(`the pod did not start: ${status}`);
     await sleep(pollMs);
     pod = await pods.get(metadata.namespace, metadata.name).catch((error) => {
-      // An overloaded machine may lose the connection.
+      // On an overloaded machine the apiserver connection can drop. The next poll retries.
       if (error instanceof ApiError && error.code === 503) return pod;
       throw error;
     });

@@ -12,10 +12,10 @@ type Part = (typeof parts)[number];
 
 interface Options extends Omit<ImageOptions, 'sources'> {
   readonly root: string;
-  /** Another checkout, which is already built. */
+  /** Another checkout to compare with. It must already be built. */
   readonly directory: string | undefined;
   readonly rounds: number;
-  /** Parts and sources, separated by commas. */
+  /** Comma-separated names of the benchmarks and image sources to run, such as "docker,registry". */
   readonly only: string | undefined;
   readonly json: boolean;
 }
@@ -27,10 +27,15 @@ interface Candidate {
 
 interface Row {
   readonly title: string;
+  /** The name of the measured candidate, such as "this checkout". */
   readonly side: string;
   readonly values: number[];
 }
 
+/**
+ * Measures how long it takes to get from an image to a running container, optionally compared with another
+ * checkout, Docker or containerd.
+ */
 export async function benchImages(options: Options): Promise<void> {
   const filters = options.only?.split(',') ?? [];
   const known: readonly string[] = [...parts, ...sources];

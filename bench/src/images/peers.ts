@@ -7,7 +7,10 @@ import { type Metrics, measureSeconds, run } from './commands.js';
 
 const container = 'kubelab-bench';
 
-/** The engine must share this process's network, and must not have the image's layers yet. */
+/**
+ * Measures Docker's time from an image source to a running container, as a baseline for kubelab. The Docker
+ * engine must share this process's network namespace, and must not have the image's layers yet.
+ */
 export async function measureDocker({ archive, names, sources }: BenchImage): Promise<Metrics> {
   const docker = (...args: string[]) => run('docker', args);
   const metrics: Metrics = new Map();
@@ -23,7 +26,10 @@ export async function measureDocker({ archive, names, sources }: BenchImage): Pr
   return metrics;
 }
 
-/** Starts a separate containerd, which needs root. Its containers get no network. */
+/**
+ * Takes the same measurement for containerd. Starts a separate containerd daemon, which needs root. Its
+ * containers get no network.
+ */
 export async function measureContainerd({ folder, archive, names, sources }: BenchImage): Promise<Metrics> {
   const home = await mkdtemp(join(folder, 'containerd-'));
   const address = `--address=${home}/socket`;

@@ -8,7 +8,7 @@ export const cacheEnvironment = ({ folder }: BenchImage) => ({ KUBELAB_IMAGE_CAC
 
 /**
  * Times the setup and cleanup of a `kubelab test` run with one test case. The first call for a checkout fills
- * its cache.
+ * the image cache, so later calls measure a rerun.
  */
 export async function measureRerun(checkout: string, image: BenchImage): Promise<Metrics> {
   const metrics: Metrics = new Map();
@@ -33,8 +33,8 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
 }
 
 /**
- * Uses the same cluster as a test with a client, but omits the client, which would only lengthen the test
- * case.
+ * Writes a minimal `kubelab test` scenario and returns its path. The scenario has no client traffic, because
+ * only setup and cleanup are measured.
  */
 async function writeScenario({ folder, archive, names }: BenchImage, source: Source): Promise<string> {
   const labels = { app: 'bench' };

@@ -1,9 +1,13 @@
 import { apiRows } from '../api/rows.js';
 import { memoryOf, type Suite } from './measurement.js';
 
-/** Skipped, because Kubernetes takes a minute for them. `npm run bench -- api` measures them. */
+/**
+ * Matches the benchmark cases that this suite skips, because they take a minute on Kubernetes. `npm run bench
+ * -- api` measures them.
+ */
 const skippedRows = /kubectl|as yaml/;
 
+/** The apiserver part of the comparison with Kubernetes: start time, request rates and memory. */
 export const apiserverSuite: Suite = async function* (cluster, seconds) {
   const { readyMs } = await cluster.start();
   yield { name: 'apiserver: start to ready', value: readyMs / 1000, unit: ' s' };

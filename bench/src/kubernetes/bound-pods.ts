@@ -1,8 +1,8 @@
 import type { ApiCluster } from '../api/server.js';
 
 /**
- * Counts the pods with the label `app` that have a node. Kubernetes ends a watch that falls behind, so
- * `count` continues it from its last event, like an informer.
+ * Counts the scheduled pods whose `app` label has the given value. Kubernetes closes a watch that falls
+ * behind, so `count` resumes the watch from the last resourceVersion, like an informer.
  */
 export async function watchBoundPods(
   cluster: ApiCluster,
@@ -17,7 +17,8 @@ export async function watchBoundPods(
     partialLine = lines.pop() ?? '';
     for (const line of lines) {
       if (line.startsWith('{"type":"ADDED"')) bound += 1;
-      // The error "too old" has no version. The next watch then begins with all bound pods.
+      // A "too old resource version" error event has no resourceVersion. The next watch then starts at 0 and
+      // recounts all bound pods.
       resourceVersion = /"resourceVersion":"(\d+)"/.exec(line)?.[1] ?? '0';
     }
   };

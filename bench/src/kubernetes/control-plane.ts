@@ -11,7 +11,10 @@ const podsPerNode = 10;
 const namespaceObjects = 5_000;
 const waitOptions = { timeoutMs: 900_000, everyMs: 20 };
 
-/** Nodes are objects without kubelets, so pods are bound but never start. */
+/**
+ * The control plane part of the comparison with Kubernetes: startup, scheduling, preemption and namespace
+ * deletion. The Nodes have no kubelets, so pods are bound but never start.
+ */
 export const controlPlaneSuite: Suite = async function* (cluster) {
   const startedMs = performance.now();
   await cluster.startControlPlane();

@@ -1,10 +1,11 @@
 import type { ApiCluster } from '../api/server.js';
 import { processMetrics } from '../workloads/process-metrics.js';
 
+/** One result of the benchmark that compares kubelab with Kubernetes. */
 export interface Measurement {
   readonly name: string;
   readonly value: number;
-  /** More is better only for a rate. */
+  /** Appended to the printed value. Higher is better for '/s', and lower is better for all other units. */
   readonly unit: '/s' | ' s' | ' ms' | ' MiB';
 }
 

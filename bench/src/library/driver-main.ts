@@ -50,7 +50,10 @@ async function measureWarmStarts() {
   return { warmMs, stopMs };
 }
 
-/** Resident memory would be misleading, because new clusters reuse memory that earlier ones have freed. */
+/**
+ * Returns the size of the heap and buffers after a garbage collection. Resident memory would be misleading,
+ * because new clusters reuse memory that earlier ones have freed.
+ */
 function retainedBytes(): number {
   globalThis.gc?.();
   const { heapUsed, external } = process.memoryUsage();

@@ -6,7 +6,10 @@ import { isMetrics, type LibraryMetrics } from './metrics.js';
 
 const coldRounds = 10;
 
-/** Runs each cold round in a new process. The last process then measures the other metrics. */
+/**
+ * Benchmarks the library's `startCluster()`. Each cold start runs in a new process. The last process also
+ * measures warm starts, memory and idle CPU.
+ */
 export async function benchLibrary({ root, json }: { root: string; json: boolean }): Promise<void> {
   const rounds: LibraryMetrics[] = [];
   for (let round = 1; round <= coldRounds; round += 1)

@@ -39,7 +39,10 @@ interface Metrics {
   readonly failures: readonly string[];
 }
 
-/** Counts false alarms on an overloaded machine. Nothing is broken, so each count should be 0. */
+/**
+ * Overloads the machine's CPUs and counts false alarms: NotReady nodes, evictions and container restarts. No
+ * fault is injected, so each count should be 0.
+ */
 export async function benchLoad(options: LoadOptions): Promise<void> {
   const kinds = [
     { name: 'processes', run: measureProcessCluster },

@@ -2,7 +2,7 @@ import { Agent, request as requestPlain } from 'node:http';
 import { request as requestSecure, Agent as SecureAgent } from 'node:https';
 import { propertiesOf } from '@kubelab/world/helpers';
 
-/** Longer than any response takes on a machine with twenty times too much work. */
+/** The timeout is long because the load benchmark deliberately overloads the machine's CPUs. */
 const responseTimeoutMs = 60_000;
 
 /** URL and credentials of an administrator, as in a kubeconfig. */
@@ -21,7 +21,10 @@ export function isAdminCredentials(value: unknown): value is AdminCredentials {
   );
 }
 
-/** A JSON client. `call` rejects if the status is not 2xx or no response arrives in time. */
+/**
+ * A minimal JSON client for the Kubernetes API. `call` rejects if the status is not 2xx or no response
+ * arrives in time.
+ */
 export class Api {
   readonly #access: AdminCredentials;
   readonly #agent: SecureAgent;

@@ -6,8 +6,8 @@ import { machine } from '../machine.js';
 import { churnCrds, churnTitle } from './churn.js';
 
 /**
- * Long enough for old revisions to be compacted. An embedded cluster keeps them for up to two compaction
- * intervals of 5 minutes.
+ * How long measuring continues after the last deletion, so that old revisions are compacted. An embedded
+ * cluster keeps them for up to two compaction intervals of 5 minutes.
  */
 const minutesAfter = 11;
 const settleMs = 5_000;

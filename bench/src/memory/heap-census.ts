@@ -1,6 +1,7 @@
 /**
- * Bytes by retainer. A retainer is named after the last class fields or closure variables on the shortest
- * path from the root, such as `WatchCache.#window > EventWindow.#events`. Each object is counted once.
+ * A summary of a V8 heap snapshot, used to locate memory leaks: the number of bytes held by each retainer. A
+ * retainer is named after the last class fields or closure variables on the shortest path from the root, such
+ * as `WatchCache.#window > EventWindow.#events`. Each object is counted once.
  */
 type Census = ReadonlyMap<string, number>;
 

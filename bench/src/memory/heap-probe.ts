@@ -27,7 +27,10 @@ export class HeapProbe {
     }
   }
 
-  /** The values are up to two seconds old. Waits for the first report of a new process. */
+  /**
+   * Returns the process's last reported memory usage, which is up to two seconds old. Waits for the first
+   * report of a new process.
+   */
   usage(pid: number): Promise<NodeJS.MemoryUsage> {
     const read = async () => JSON.parse(readFileSync(`${this.#directory}/${pid}.json`, 'utf8'));
     return until(`process ${pid} has reported its heap`, read, { timeoutMs: reportTimeoutMs });
@@ -42,7 +45,7 @@ export class HeapProbe {
     rmSync(`${path}.heapsnapshot`);
   }
 
-  /** Call it after the cluster has stopped. */
+  /** Deletes the shared directory. Call this after the cluster has stopped. */
   remove(): void {
     rmSync(this.#directory, { recursive: true, force: true });
   }

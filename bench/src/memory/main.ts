@@ -9,11 +9,14 @@ import { churnCrds, churnTitle } from './churn.js';
 
 /** Time for the startup garbage to be collected. */
 const settleMs = 50_000;
-/** For the apiserver. Kubernetes' default of 5 minutes would make the benchmark too slow. */
+/**
+ * The apiserver's etcd compaction interval. Kubernetes' default of 5 minutes would make the benchmark too
+ * slow.
+ */
 const compactionIntervalMs = 20_000;
 /**
- * Old revisions are kept for two intervals. After that, the processes need time to
- * return freed memory to the system.
+ * The wait before the final measurement. Old revisions are retained for two compaction intervals. After that,
+ * the processes need time to return freed memory to the system.
  */
 const compactedAfterMs = 8 * compactionIntervalMs;
 

@@ -1,4 +1,5 @@
-// The process of runSnapshotCluster(). It prints the snapshot pairs as JSON.
+// The child process that runSnapshotCluster() spawns. It runs a steady workload on a cluster, takes a heap
+// snapshot of each component halfway and at the end, and prints the snapshot paths as JSON.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@kubelab/world/helpers';
@@ -24,7 +25,10 @@ async function runHalf(work: SteadyWorkload, firstRound: number): Promise<void> 
   }
 }
 
-/** Returns the process IDs of the components that wrote a snapshot. Only one process pauses at a time. */
+/**
+ * Returns the process IDs of the components that wrote a snapshot. Snapshots are taken one at a time, because
+ * each pauses its process.
+ */
 async function writeSnapshots(phase: string): Promise<ReadonlyMap<string, number>> {
   const pids = new Map<string, number>();
   for (const { name, pid } of await processesOf(cluster.processes)) {

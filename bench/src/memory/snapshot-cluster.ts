@@ -16,18 +16,19 @@ export interface SnapshotPair {
 export interface SnapshotRun {
   readonly root: string;
   readonly seconds: number;
-  /** An absolute path. */
+  /** The absolute path of the directory to which snapshots are written. */
   readonly directory: string;
 }
 
 /**
- * Runs the steady workload in a second cluster, and takes that cluster's heap snapshots. The measured cluster
- * takes none: a snapshot collects the garbage, pauses the process, and leaves V8's table of object IDs in
- * memory. The second cluster runs on a copy of Node.js, because sharing the executable's pages would lower
- * the measured cluster's proportional memory.
+ * Runs the steady workload in a second cluster, and takes that cluster's heap snapshots. Snapshots would
+ * distort the cluster whose memory is measured, because a snapshot forces a garbage collection, pauses the
+ * process, and leaves V8's table of object IDs in memory. The second cluster runs on a copy of Node.js,
+ * because sharing the executable's pages would lower the measured cluster's proportional memory.
  */
 export async function runSnapshotCluster(run: SnapshotRun, signal: AbortSignal): Promise<SnapshotPair[]> {
-  // Pods mount the parent of `bin`. They can see the checkout, but not every directory, such as /dev/shm.
+  // Pods mount the Node.js installation directory (the parent of `bin`). The copy is placed in the checkout,
+  // because some other directories, such as /dev/shm, are not visible to pods.
   const prefix = join(run.root, 'bench/dist/node-copy');
   const node = join(prefix, 'bin/node');
   mkdirSync(dirname(node), { recursive: true });

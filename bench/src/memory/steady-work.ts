@@ -23,7 +23,10 @@ const waitOptions = { timeoutMs: 60_000, everyMs: 500 };
 const loggerProgram = `let line = 0;
   setInterval(() => { for (let at = 0; at < 5; at++) console.log(String(line++).padEnd(99, ' x')); }, 100);`;
 
-/** A small workload that replaces its objects all the time, while their number stays the same. */
+/**
+ * The workload of the long-running memory benchmark. It continuously replaces objects while their number
+ * stays constant.
+ */
 export class SteadyWorkload {
   readonly #client: Client;
   readonly #cluster: TestCluster;

@@ -28,13 +28,17 @@ interface Options {
   readonly snapshotDirectory: string | undefined;
 }
 
+/**
+ * Looks for memory leaks by running a light workload for hours. If `snapshotDirectory` is set, a second
+ * cluster runs the same workload to provide heap snapshots.
+ */
 export async function benchSteadyWork(options: Options): Promise<void> {
   const { root, seconds, json, snapshotDirectory } = options;
   const report = new SteadyReport(json);
   if (snapshotDirectory === undefined) return measureCluster(options, report);
   const stopping = new AbortController();
   const run = { root, seconds, directory: resolve(snapshotDirectory) };
-  // A failure of the second cluster must not cost the hours of measurements.
+  // If the snapshot cluster fails, the error is only reported, so that hours of measurements are not lost.
   const snapshots = runSnapshotCluster(run, stopping.signal).catch((error: unknown) => {
     process.stderr.write(`no heap snapshots: ${messageOf(error)}\n`);
     process.exitCode = 1;
@@ -85,7 +89,10 @@ interface Dependencies {
   readonly show: (when: string, samples: readonly Sample[]) => Promise<unknown>;
 }
 
-/** Counts rounds that fail or take too long, and continues. Returns the usage at three times of the run. */
+/**
+ * Runs workload rounds for `durationMs`, counting those that fail or run late. Returns the mean usage
+ * halfway, at three quarters and at the end of the run.
+ */
 async function runRounds({ work, sample, show }: Dependencies, durationMs: number) {
   const startMs = performance.now();
   const elapsedMs = () => performance.now() - startMs;
@@ -103,7 +110,7 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
       process.stderr.write(`round ${round} failed: ${messageOf(error)}\n`);
     }
     if (elapsedMs() - atMs > roundMs) late += 1;
-    // Later rounds compensate for the delay.
+    // Rounds follow a fixed schedule, so the pauses after a late round are shorter.
     await sleep(Math.max(0, round * roundMs - elapsedMs()));
     if (elapsedMs() < Math.min(lastReportMs + reportEveryMs, durationMs)) continue;
     const recent = between(lastReportMs);

@@ -14,7 +14,7 @@ export interface Usage {
   readonly openFiles: number;
 }
 
-/** By the name of the component. */
+/** The resource usage of a cluster's processes at one moment, keyed by component name. */
 export type Sample = ReadonlyMap<string, Usage>;
 
 type ClusterProcess = { readonly name: string; readonly pid: number | null };
@@ -30,7 +30,8 @@ export function usageSampler(cluster: TestCluster, probe: HeapProbe): () => Prom
   let processes: readonly ClusterProcess[] = [];
   const isRunning = (pid: number | null): pid is number => existsSync(`/proc/${pid}/exe`);
   return async () => {
-    // `kubelab status` costs more than all the rest, so it only runs when a process has changed.
+    // `kubelab status` is the most expensive part of sampling, so the process list is refreshed only after a
+    // process has exited.
     if (processes.length === 0 || !processes.every(({ pid }) => isRunning(pid)))
       processes = await processesOf(cluster);
     const sample = new Map<string, Usage>();
@@ -75,9 +76,9 @@ export function meanOf(samples: readonly Sample[]): Sample {
   return means.set('all', sumOf([...means.values()]));
 }
 
-/** The size of each folder in the data directory, and of the whole under the name `all`. */
+/** The size of each folder in the data directory, and the total under the name `all`. */
 export async function diskBytes(dataDirectory: string): Promise<ReadonlyMap<string, number>> {
-  // du exits with 1 if a pod's files vanish meanwhile, but prints its values all the same.
+  // du exits with 1 if a pod's files are deleted while it runs, but still prints the sizes.
   const { stdout } = await run('du', ['-kx', '-d1', dataDirectory], { timeoutMs: 60_000 });
   return new Map(
     [...stdout.matchAll(/^(\d+)\t(.*)$/gm)].map(([, kibibytes, path = '']) => [

@@ -85,7 +85,7 @@ async function measureAlternately(
   count: number,
 ): Promise<SamplePair[]> {
   const pairs: SamplePair[] = [];
-  // During the first round, Node.js compiles the code. It does not count.
+  // The first round warms up the JIT compiler, and its result is discarded.
   for (let turn = 0; turn <= count; turn += 1) {
     const isReverse = turn % 2 === 1;
     const early = isReverse ? await measure(kubeProxy, row) : undefined;

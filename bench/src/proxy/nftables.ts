@@ -50,8 +50,9 @@ END`;
 const setUpNode = `ip link set lo up && ip addr add ${nodeIp}/32 dev lo && echo 1 >/proc/sys/net/ipv4/ip_forward`;
 
 /**
- * Compares the rules of `--proxy-mode nftables` with HAProxy on the same node, between two pods in network
- * namespaces of their own. Returns the reason if this machine does not allow that.
+ * Compares the rules of `--proxy-mode nftables` with HAProxy on the same node, between two pods in separate
+ * network namespaces. If the benchmark cannot run, for example without root, returns the error message
+ * instead of results.
  */
 export async function benchNftables(
   rows: readonly RequestRow[],
@@ -95,7 +96,7 @@ export async function benchNftables(
   }
 }
 
-/** Starts a node with HAProxy, a Service and two pods: nginx, and a client, whose pid it returns. */
+/** Starts a node with HAProxy, a Service and two pods: nginx and a client. Returns the client pod's PID. */
 async function startTestNetwork(directory: string, children: ChildProcess[]): Promise<number> {
   const [node, client, server] = [
     await startNamespace(children),

@@ -136,7 +136,10 @@ const nodeFlags = [
   ...(process.env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter((flag) => flag !== ''),
 ];
 
-/** endpoint.mjs uses the data plane of kube-proxy, and needs no cluster. */
+/**
+ * Returns the command line of endpoint.mjs, a TCP forwarder. It stands in for kube-proxy here, because it has
+ * the same data plane and needs no cluster.
+ */
 async function endpointArgs({ root, directory, debug, from, to }: EndpointOptions): Promise<string[]> {
   const pki = join(directory, 'pki');
   const name = 'endpoint-0';

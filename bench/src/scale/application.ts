@@ -3,7 +3,7 @@ import { type TestCluster, until } from '@kubelab/e2e';
 
 export const podsPerService = 10;
 const waitOptions = { timeoutMs: 180_000, everyMs: 1_000 };
-/** Time for history-0 to record the last steps of a recovery. */
+/** Time for the history service to record the last steps of a recovery. */
 const settleMs = 3_000;
 
 /** Returns a Deployment for hollow nodes, and its Service. */
@@ -31,7 +31,10 @@ function objectsOf(name: string): object[] {
   ];
 }
 
-/** The Services `app-0`, `app-1` and so on, with their pods. */
+/**
+ * The workload of the scale benchmark: Deployments and Services named `app-0`, `app-1` and so on, with ten
+ * pods each.
+ */
 export class Application {
   readonly pods: number;
   readonly #cluster: TestCluster;
@@ -44,8 +47,8 @@ export class Application {
   }
 
   /**
-   * Also creates a Service without pods in a quiet namespace, so that `kubelab why` has to search the history
-   * for it.
+   * Deploys the workload. Also creates the Service "lost", which has no pods, in an otherwise unused
+   * namespace. To diagnose that Service, `kubelab why` has to search the history.
    */
   async deploy(): Promise<void> {
     await this.#cluster.kubectl()('create', 'service', 'clusterip', 'lost', '--tcp=80', '-n', 'kube-public');

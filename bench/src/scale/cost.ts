@@ -7,18 +7,20 @@ export interface Usage {
   readonly peakMiB: number;
 }
 
+/** The duration and resource usage of one CLI command or dashboard action in the scale benchmark. */
 export interface Cost {
   readonly name: string;
   readonly ms: number;
-  /** The command, or Chromium's renderer. */
+  /** The usage of the CLI process or, for a dashboard action, of Chromium's renderer. */
   readonly client: Usage;
+  /** The usage of the history service during the action. */
   readonly history?: Usage;
 }
 
 /** Begins to measure a running process. The returned function reads its usage since then. */
 export function startUsageMeter(pid: number): () => Usage {
   const { cpuSeconds } = processMetrics(pid);
-  // Resets VmHWM, see proc(5).
+  // Resets the peak resident memory (VmHWM), see proc(5).
   writeFileSync(`/proc/${pid}/clear_refs`, '5');
   return () => ({
     cpuMs: (processMetrics(pid).cpuSeconds - cpuSeconds) * 1_000,

@@ -10,7 +10,10 @@ import { earlyPod, type Recording, writeSyntheticHistory } from './past.js';
 
 const hollowNodes = 20;
 const hoursOfHistory = [1, 8];
-/** Each runs twice, because a new history-0 has to read its files for the first response. */
+/**
+ * The kubelab commands to time. Each runs twice (cold and warm), because a freshly started history service
+ * (history-0) must first read its files.
+ */
 const queries = [
   'incidents',
   'incidents last',
@@ -25,12 +28,15 @@ const printUsage = new URL('./print-usage-main.js', import.meta.url).href;
 
 interface ScaleOptions {
   readonly root: string;
-  /** The numbers of pods. */
+  /** The pod counts to benchmark. */
   readonly sizes: readonly number[];
   readonly json: boolean;
 }
 
-/** Measures how the costs of commands and of the dashboard grow with the pods, and with the history. */
+/**
+ * Measures how the costs of commands and of the dashboard grow with the number of pods and the length of the
+ * recorded history.
+ */
 export async function benchScale({ root, sizes, json }: ScaleOptions): Promise<void> {
   if (!sizes.every((pods) => pods >= 100 && pods <= 1_500 && pods % 100 === 0))
     throw new Error('--sizes takes hundreds of pods, up to 1500');
@@ -75,7 +81,10 @@ async function* measure(root: string, pods: number): AsyncGenerator<{ hours: num
   }
 }
 
-/** Leaves history-0 stopped. One scheduler stays down, because an open incident is the costly case. */
+/**
+ * Causes a rollout, a leader crash and a node failure, then stops history-0 and copies its data. One
+ * scheduler stays down, because queries cost most while an incident is open.
+ */
 async function record({ kubelab, dataDirectory }: TestCluster, application: Application): Promise<Recording> {
   await kubelab('stop', 'scheduler-1');
   await application.deploy();
@@ -103,7 +112,7 @@ async function commandUsage(
     ...commandLine.split(' '),
   ];
   const { code, stdout, stderr } = await run(process.execPath, args, { cwd: dataDirectory });
-  // `why` exits with 1 if the object does not work.
+  // `why` exits with 1 if the object is unhealthy, which is expected here.
   if (code > Number(commandLine.startsWith('why')) || stdout === '')
     throw new Error(`'${commandLine}' ended with ${code}: ${stdout}${stderr}`);
   return JSON.parse(stderr.slice(stderr.lastIndexOf('{')));

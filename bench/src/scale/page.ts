@@ -5,12 +5,17 @@ import { type Cost, measureCost, startUsageMeter } from './cost.js';
 
 const idleMs = 5_000;
 
-/** Opens each view until it shows its data, and then watches the topology. */
+/**
+ * Measures how long each dashboard view takes to show its data. Then measures the topology view while idle
+ * and during a rollout.
+ */
 export async function measureDashboardCosts(
   cluster: TestCluster,
   application: Application,
   historyPid: number,
 ): Promise<Cost[]> {
+  // Each entry is a route and a selector that matches once the view has loaded. The empty route is the
+  // topology.
   const views = [
     ['workloads', `[data-workload] >> nth=${application.pods / podsPerService - 1}`],
     ['objects/pods', '.o-grid-all [role=row]'],
@@ -19,7 +24,8 @@ export async function measureDashboardCosts(
     ['history', '.o-changes td'],
     ['', `[data-pod] >> nth=${application.pods - 1}`],
   ] as const;
-  // Playwright is large, and would count in the memory of benchmarks that measure their own process.
+  // Imported lazily, because Playwright is large and would inflate the memory of benchmarks that measure
+  // their own process.
   const { openDashboard } = await import('@kubelab/e2e/browser');
   const { page, errors, open, close } = await openDashboard(cluster);
   try {
@@ -34,7 +40,8 @@ export async function measureDashboardCosts(
       const usage = startUsageMeter(renderer.id);
       costs.push(await measureCost(`page: ${name}`, () => work().then(usage), historyPid));
     };
-    // Signing in opens the topology, whose work must not count for the first view.
+    // Signing in opens the topology view. Waits for it to finish rendering, so that it does not distort the
+    // first measurement.
     await page.waitForSelector('[data-pod]');
     await sleep(idleMs);
     for (const [view, selector] of views)

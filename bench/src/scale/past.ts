@@ -8,7 +8,7 @@ import { podsPerService } from './application.js';
 const episodeEveryMs = 600_000;
 const logEveryMs = 120_000;
 const linesPerBlock = 4;
-/** About 4 MiB. */
+/** Gives segment files of about 4 MiB. */
 const blocksPerSegment = 8_000;
 const compressedParts = ['changes', 'decisions'];
 const plainParts = ['steps', 'endpoints', 'logs-components'];
@@ -18,14 +18,20 @@ const noLimits = { bytesMax: Number.POSITIVE_INFINITY, ageMaxMs: Number.POSITIVE
 /** The name of a pod that has logged only once, at the beginning. */
 export const earlyPod = 'migration-0';
 
-/** A copy of history-0's folder: the start of an application, and then an episode of changes and failures. */
+/**
+ * A copy of the data directory of the history service (history-0). It records an application's deployment,
+ * followed by the "episode": a rollout, a leader crash and a node failure.
+ */
 export interface Recording {
   readonly directory: string;
   readonly episodeFromMs: number;
   readonly pods: number;
 }
 
-/** Fills the folder of a stopped history-0 with hours in which the episode recurs every ten minutes. */
+/**
+ * Generates hours of history for the scale benchmark, by writing a backdated copy of the recorded episode for
+ * every ten minutes. history-0 must be stopped.
+ */
 export async function writeSyntheticHistory(
   recording: Recording,
   directory: string,
@@ -45,7 +51,8 @@ export async function writeSyntheticHistory(
       pastMs,
     );
   writePodLogs(recording, resetDirectory('logs-quiet'), pastMs);
-  // The first incident is still open, so history-0 assembles all later ones from the steps.
+  // Only the first incident's file is written. Because that incident is still open, history-0 rebuilds all
+  // later incidents from the `steps` folder.
   const first = decodeBlocks(readFileSync(`${recording.directory}/incidents/1.incident`)).flatMap(
     ({ head, body }) =>
       encodeBlock(backdateHead(head, pastMs), Buffer.from(backdateText(body.toString(), pastMs))),
@@ -71,7 +78,9 @@ async function repeatEpisode(
   await Promise.all([source.close(), target.close()]);
 }
 
-/** Moves the times in fields such as `timeMs`, and those at the beginning of log lines. */
+/**
+ * Subtracts `agoMs` from the timestamps in fields such as `timeMs`, and those at the beginning of log lines.
+ */
 function backdateText(text: string, agoMs: number): string {
   return text.replace(/(Ms":|\n)(\d{13})/g, (_, before, time) => `${before}${Number(time) - agoMs}`);
 }

@@ -1,5 +1,7 @@
 import { startUsageMeter } from './cost.js';
 
-// Preloaded into a command. getrusage() would report the peak memory of the benchmark that has forked it.
+// The scale benchmark preloads this file into a kubelab command, to print the command's CPU time and peak
+// memory on exit. It avoids getrusage(), which would report the peak memory inherited from the parent
+// process.
 const usage = startUsageMeter(process.pid);
 process.on('exit', () => process.stderr.write(JSON.stringify(usage())));

@@ -25,7 +25,7 @@ interface Metrics {
   readonly scheduled: number;
   readonly seconds: number;
   readonly podsPerSecond: number;
-  /** Per second of CPU time: the rate on a machine without other work. */
+  /** Pods scheduled per second of CPU time, which approximates the rate on an otherwise idle machine. */
   readonly podsPerCpuSecond: number;
   readonly cycleP50Ms: number;
   readonly cycleP99Ms: number;

@@ -1,6 +1,9 @@
 import type { KubeObject, Node, Pod } from '@kubelab/api';
 
-/** One workload of the benchmark. They are small versions of those in kube-scheduler's performance tests. */
+/**
+ * One workload of the scheduler benchmark. The workloads are small versions of those in kube-scheduler's
+ * performance tests.
+ */
 export interface Workload {
   readonly name: string;
   /** Pods that already exist and are bound when the scheduler starts. */

@@ -19,12 +19,17 @@ interface Options {
   readonly json: boolean;
 }
 
+/** The command that starts each example operator. */
 const commands: Readonly<Record<string, readonly string[]>> = {
   shop: [process.execPath, 'dist/shop.js'],
   team: ['python3', 'team.py'],
 };
 
-/** Runs a whole search for each bug of examples/shake, and several for the correct operators. */
+/**
+ * Measures how well `kubelab shake`, which tests operators by injecting faults, finds bugs. Runs one full
+ * search on each buggy operator variant in examples/shake, and several on the correct operators to count
+ * false positives.
+ */
 export function benchShake(options: Options): void {
   const { root, rounds, jobs, only = '', json } = options;
   const table = readFileSync(join(root, 'examples/shake/README.md'), 'utf8');

@@ -8,8 +8,8 @@ const right = 190;
 const top = 64;
 
 /**
- * Draws ratios as bars on a logarithmic scale, where 1 is etcd and a tick marks the
- * goal. Works in light and dark mode.
+ * Returns an SVG chart of the store benchmark. It shows kubelab's ratios to etcd as bars on a logarithmic
+ * scale, where 1 is etcd and a tick marks the goal. Works in light and dark mode.
  */
 export function drawChart(
   results: readonly RowResult[],

@@ -16,7 +16,10 @@ export interface Tls {
   readonly keyFile: string;
 }
 
-/** Three members of one kind on this machine, which can be stopped, restarted and killed. */
+/**
+ * A local three-member cluster for the store benchmark, running either kubelab's etcd-raft or real etcd.
+ * Members can be stopped, restarted and killed.
+ */
 export abstract class BenchCluster {
   abstract readonly name: string;
   abstract readonly version: string;

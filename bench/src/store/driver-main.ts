@@ -17,6 +17,10 @@ const leaseSeconds = 3_600;
 
 const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 
+/**
+ * The load generator for kubelab's store. The store benchmark runs it as a child process, passes a
+ * `DriverTask` as JSON, and reads a `DriverReport` from stdout.
+ */
 class Driver {
   readonly #world: World;
   readonly #task: DriverTask;
@@ -119,7 +123,7 @@ class Driver {
     return summary(latenciesMs, (now() - fromMs) / 1_000);
   }
 
-  /** Each watcher receives every put with its prefix. */
+  /** Measures watch events per second. One client writes, and every watcher receives every put. */
   async #watch(): Promise<DriverReport> {
     const { clients, warmUpSeconds, seconds } = this.#task;
     const { clock, timers } = this.#world;
@@ -175,6 +179,7 @@ class Driver {
       try {
         await this.#store(0).txn(this.#put(bytes('probe')), { deadlineMs: probeTimeoutMs });
         const nowMs = this.#world.clock.nowMs();
+        // The latency fields carry the timestamp of the successful write.
         return { operations: 1, seconds: 0, p50Ms: nowMs, p99Ms: nowMs };
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
@@ -183,8 +188,8 @@ class Driver {
   }
 
   /**
-   * Writes continuously while members fail. Both quantiles are the longest time
-   * without an acknowledged write.
+   * Writes continuously while members fail. Reports the longest time without an acknowledged write in both
+   * `p50Ms` and `p99Ms`.
    */
   async #longestGap(): Promise<DriverReport> {
     const { clock } = this.#world;

@@ -1,6 +1,6 @@
 /**
- * The work of a driver, as JSON in its first argument. Both drivers (TypeScript and Go) accept the same
- * tasks.
+ * A task for a load driver of the store benchmark, passed as JSON in the driver's first argument. Both
+ * drivers (TypeScript and Go) accept the same tasks.
  */
 export interface DriverTask {
   /** `host:port` of every member. */
@@ -27,7 +27,7 @@ export interface DriverTask {
   readonly warmUpSeconds: number;
   readonly seconds: number;
   readonly valueBytes: number;
-  /** Number of keys that are written in turn; for `fill`, the number of keys to create. */
+  /** Number of keys that are written round-robin; for `fill`, the number of keys to create. */
   readonly keys: number;
 }
 

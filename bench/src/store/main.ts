@@ -35,7 +35,7 @@ export interface StoreBenchOptions {
 
 const warmUpSeconds = 4;
 
-/** Measures both stores on the same disk, alternating between them, and prints a table. */
+/** Measures kubelab's store and real etcd on the same disk, alternating between them, and prints a table. */
 export async function benchStore(options: StoreBenchOptions): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-store-'));
   const cache = join(options.root, 'node_modules/.cache/kubelab-bench');

@@ -9,6 +9,7 @@ export interface Measurement {
   readonly p99Ms?: number;
 }
 
+/** One case of the benchmark that compares kubelab's store with etcd. It becomes one row of the report. */
 export interface Row {
   readonly name: string;
   readonly unit: '/s' | 'ms' | 'MiB';
@@ -28,13 +29,13 @@ const keys = 10_000;
 /** Long enough for V8 to optimize the code even with one client, which makes a few hundred puts a second. */
 const warmUpSeconds = 1.5;
 /**
- * Clients reconnect to the leader when they learn its address. Each TLS handshake takes
- * some milliseconds on both sides.
+ * Extra warm-up time, because each client reconnects once it learns the leader's address. Each TLS handshake
+ * takes some milliseconds on both sides.
  */
 const warmUpSecondsPerConnection = 0.006;
 const driverStartMs = 2_000;
 /**
- * For rows that vary a lot: elections have random timeouts, and the first snapshot
+ * The number of rounds for cases with high variance: elections have random timeouts, and the first snapshot
  * takes twice as long as later ones.
  */
 const noisyRounds = 5;
@@ -77,7 +78,7 @@ function rateRow(
  */
 export const warmUpRow = rateRow('warm-up', 1, 'put', 100, 10);
 
-/** Rows for a cluster with little data. */
+/** Throughput cases for a cluster with little data. "100 on 10" means 100 clients sharing 10 connections. */
 export const rateRows: readonly Row[] = [
   rateRow('put, 1 client', 1.5, 'put', 1, 1),
   rateRow('put, 10 clients', 2.5, 'put', 10, 10),
@@ -150,11 +151,15 @@ async function measureRestartMs(cluster: BenchCluster): Promise<number> {
   await sleep(driverStartMs);
   const startedMs = Date.now();
   cluster.start();
+  // For this operation, the driver reports the timestamp of the write in `p50Ms`.
   const { p50Ms } = await written;
   return p50Ms - startedMs;
 }
 
-/** Rows for members that fill() gave `count` keys. The put row must be last, because it changes the data. */
+/**
+ * Cases for a cluster that already contains `count` keys. The put row must be last, because it changes the
+ * data.
+ */
 export function sizeRows(count: number): readonly Row[] {
   const text = count >= 1_000_000 ? `${count / 1_000_000} M` : `${count / 1_000}k`;
   const restart: Row = {

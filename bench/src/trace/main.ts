@@ -18,7 +18,7 @@ export interface TraceBenchOptions {
 
 /** With fewer rounds, the confidence interval would be wider than the effect of tracing. */
 const roundsMin = 20;
-/** Slices that are not counted, until the code is compiled and caches are filled. */
+/** The number of unmeasured slices that warm up the JIT compiler and the caches. */
 const warmSlices = 6;
 const clients = 8;
 
@@ -65,8 +65,9 @@ interface Measurement {
 }
 
 /**
- * Sends the same requests to one apiserver, alternating between the variants. Ctrl-C or SIGTERM stops after
- * the current round and still prints the results. Their confidence intervals show how exact they are.
+ * Measures the CPU overhead of tracing. Sends the same requests to one apiserver, alternating between the
+ * variants. Ctrl-C or SIGTERM stops after the current round and still prints the results. Fewer rounds give
+ * wider confidence intervals.
  */
 export async function benchTrace(given: TraceBenchOptions): Promise<void> {
   const options = { ...given, rounds: Math.max(roundsMin, given.rounds) };

@@ -9,7 +9,10 @@ import { type Address, createRealWorld, type TlsMaterial } from '@kubelab/world'
 const defaultPort = 26_443;
 const apiserverWirePorts = [11, 12];
 
-/** A cluster of processes with clients of the wire protocol. The caller ends it with remove(). */
+/**
+ * A local multi-process cluster for benchmarks, with helpers to connect over kubelab's internal wire
+ * protocol. The caller must call remove() when done.
+ */
 export class BenchCluster {
   readonly processes: TestCluster;
   readonly url: string;
@@ -48,7 +51,10 @@ export class BenchCluster {
     return { context: { world, telemetry, links: createLinks() }, tls };
   }
 
-  /** Connects as the administrator over the wire protocol, so that the results do not include kubectl. */
+  /**
+   * Connects as the administrator over the wire protocol, so that the results do not include kubectl's
+   * overhead.
+   */
   async connect(): Promise<Client> {
     const { context, tls } = await this.wire('admin');
     const { port } = this.processes;

@@ -7,11 +7,9 @@ import { type ProcessMetrics, processMetrics } from './process-metrics.js';
 import { benchStarts } from './runtimes.js';
 
 const settleMs = 10_000;
-/**
- * Time after `up` until a new cluster is idle, and how long it is then measured. Rare work
- * shows only in a long measurement.
- */
+/** How long a new cluster gets to become idle. */
 const idleAfterMs = 60_000;
+/** How long idle usage is measured. It is long enough to include infrequent background work. */
 const idleForMs = 60_000;
 const loadedPods = 50;
 
@@ -24,8 +22,8 @@ interface WorkloadsOptions {
 }
 
 /**
- * Measures how long pods take to become Ready: one and 50 with each runtime, 100 as processes on two nodes,
- * and hollow pods on many nodes.
+ * Measures how long pods take to become Ready: a single pod and 50 pods with each container runtime, 100 pods
+ * with the process runtime on two nodes, and hollow pods on many nodes.
  */
 export async function benchPods(options: WorkloadsOptions): Promise<void> {
   const rows = [

@@ -14,18 +14,21 @@ const goneWaitMs = 100;
 /** A pause after a pod is Ready, while its server finishes loading and controllers write statuses. */
 const settleMs = 500;
 
-/** A cluster of one node that has the image. */
+/** A running single-node cluster on which `image` is already present. */
 export interface StartedNode {
   readonly cluster: BenchCluster;
   readonly image: string;
-  /** The folder of the node's containerd. The command lines of that daemon and of its shims name it. */
+  /**
+   * The folder of the node's containerd. It appears in the command lines of containerd and its shims, and is
+   * used to find those processes.
+   */
   readonly containerdFolder?: string;
 }
 
 export interface PodStarts {
   /** From creating a Deployment of one pod until its server has passed a probe, and it is Ready. */
   readonly oneReadyMs: number;
-  /** The same without a probe, like a Deployment of `kubectl create deployment`. */
+  /** Like `oneReadyMs`, for a pod without a readiness probe, as created by `kubectl create deployment`. */
   readonly oneStartedMs: number;
   readonly manyPods: number;
   readonly manyReadyMs: number;
@@ -37,13 +40,15 @@ export interface PodStarts {
   readonly execMs: number | undefined;
 }
 
-/** Measures pods of one node whose image is present: one after the other, then many at once. */
+/**
+ * Measures pod startup on one node, excluding image pulls: first one pod at a time, then many pods at once.
+ */
 export async function measurePodStarts(node: StartedNode, manyPods: number): Promise<PodStarts> {
   const { cluster, image } = node;
   const client = await cluster.connect();
   const timeSinglePod = async (name: string, probed: boolean) =>
     (await measurePodTimes(client, { name, pods: 1, probed, image })).allReadyMs;
-  await timeSinglePod('first', true); // Starts the node's log writer, and reads programs from the disk.
+  await timeSinglePod('first', true); // Warms up the log writer and the page cache.
   const times: number[] = [];
   const withoutProbe: number[] = [];
   for (let index = 0; index < singlePods; index += 1) {

@@ -16,7 +16,7 @@ export interface PodTimes {
 interface WorkloadOptions {
   readonly name: string;
   readonly pods: number;
-  /** Whether the pods have a readiness probe. Those of `kubectl create deployment` have none. */
+  /** Whether the pods have a readiness probe. Pods created by `kubectl create deployment` have no probe. */
   readonly probed: boolean;
   /** An image that runs the kubelab/echo server. */
   readonly image?: string;

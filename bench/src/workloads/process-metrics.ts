@@ -6,13 +6,13 @@ const ticksPerSecond = 100;
 export interface ProcessMetrics {
   readonly residentBytes: number;
   /**
-   * Shared pages are divided by the number of processes that use them, so these values can be
-   * added up, unlike resident sizes.
+   * The proportional set size (PSS). Shared pages are divided by the number of processes that use them, so
+   * these values can be added up, unlike resident sizes.
    */
   readonly proportionalBytes: number;
   /** Pages that only this process uses: heap, stacks and compiled code. */
   readonly ownBytes: number;
-  /** Pages without a file. Unlike the others, the system cannot reclaim them. */
+  /** Pages that are not backed by a file. Unlike file-backed pages, the kernel cannot simply drop them. */
   readonly anonymousBytes: number;
   readonly cpuSeconds: number;
 }

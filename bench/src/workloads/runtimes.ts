@@ -13,7 +13,7 @@ type Runtime = (typeof runtimes)[number];
 
 const manyPods = 50;
 const repository = 'docker.io/bench/echo';
-/** Not `latest`: with that tag, each pod would ask the registry. */
+/** The tag is not `latest`, because then every pod would try to pull the image from the registry. */
 const image = `${repository}:1`;
 const containerdPodCidr = '10.94.0.0/24';
 
@@ -25,7 +25,7 @@ interface StartsOptions {
 
 type Outcome = { readonly runtime: Runtime } & (PodStarts | { readonly notMeasured: string });
 
-/** Measures starts of pods with each runtime, on one node. Returns the lines of the report. */
+/** Measures pod startup with each container runtime, on one node. Returns the lines of the report. */
 export async function benchStarts({ root, only = '', json }: StartsOptions): Promise<string[]> {
   const nameOf = (runtime: Runtime) => `starts, ${runtime}`;
   const outcomes: Outcome[] = [];
@@ -73,7 +73,10 @@ async function measure(root: string, runtime: Runtime): Promise<Outcome> {
   }
 }
 
-/** Writes an OCI image with the server of kubelab/echo and this machine's Node.js. Returns its layout. */
+/**
+ * Writes an OCI image with the server of kubelab/echo and this machine's Node.js. Returns the path of the OCI
+ * layout directory.
+ */
 function writeEchoImage(root: string, folder: string): string {
   const layout = join(folder, 'echo');
   const files = { 'server.mjs': readFileSync(join(root, 'images/kubelab/echo/server.mjs'), 'utf8') };
@@ -100,7 +103,10 @@ const rows: Readonly<Record<string, (starts: PodStarts) => string>> = {
   exec: ({ execMs }) => (execMs === undefined ? 'not run' : `${execMs.toFixed(0)} ms`),
 };
 
-/** Returns a table with a column for each runtime, and the reasons for those that are missing. */
+/**
+ * Returns a table with a column for each runtime, and an explanation for each runtime that could not be
+ * measured.
+ */
 function report(outcomes: readonly Outcome[]): string[] {
   const measured = outcomes.flatMap((outcome) => ('notMeasured' in outcome ? [] : [outcome]));
   const line = (title: string, cells: readonly string[]) =>

@@ -2,8 +2,9 @@ import type { CommandHost } from '../host/command-host.js';
 import type * as actions from './in-tab.js';
 
 /**
- * Commands load their code when they run. Loading takes real time, which would change the order of events in
- * a simulation, so the browser tab passes the code in preloaded.
+ * A `CommandHost` that can supply the implementations of CLI commands (actions). Normally each command
+ * imports its action lazily. An import takes real time, which would reorder events in a simulation, so the
+ * in-browser simulator passes the actions in preloaded.
  */
 export interface ActionHost extends CommandHost {
   readonly actions?: typeof actions;

@@ -3,7 +3,7 @@ import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { columns, type Style, styled, type Terminal } from '@kubelab/terminal';
 import { instanceNamed } from '@kubelab/topology';
 
-/** Formats a component's name with at least the given width. */
+/** Returns a component's name in its dashboard colour, padded to `width`. */
 export function componentName(terminal: Terminal, name: string, width = 0): string {
   const style = instanceNamed(name)?.description.page.colour;
   return `${style === undefined ? name : styled(terminal, style, name)}${' '.repeat(Math.max(0, width - name.length))}`;
@@ -11,7 +11,10 @@ export function componentName(terminal: Terminal, name: string, width = 0): stri
 
 type DisplayState = ComponentStatus['state'] | 'failed';
 
-/** An etcd member that has lost its data responds like a starting one, but never becomes ready. */
+/**
+ * An etcd member that has lost its data appears to be starting but never becomes ready, so it is displayed as
+ * failed.
+ */
 const displayState = ({ state, role }: ComponentStatus): DisplayState =>
   role === lostRole ? 'failed' : state;
 

@@ -1,4 +1,5 @@
-// The code of the commands that work in a browser tab.
+// Re-exports the CLI commands that are available in the in-browser simulator, which preloads this module (see
+// action-host.ts).
 
 export { checkExercise, endExercise, listExercises, showHint, showSolution } from './exercise/exercise.js';
 export { openExercise } from './exercise/start.js';

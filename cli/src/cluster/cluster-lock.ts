@@ -7,9 +7,9 @@ const exitWaitMs = 1_000;
 
 /**
  * Locks a cluster's data directory. A running cluster holds the lock, and so does every command that changes
- * the directory. Members, kubelets and chaos-0 lock their own directories below it. `holder` names this
- * process to others that find the lock taken. `advice` ends the error if another process holds the lock. If
- * the file system has no locks, this warns the user and resolves.
+ * the directory. etcd members, kubelets and the chaos engine lock their subdirectories separately. `holder`
+ * describes this process in the error that other processes get. `advice` is appended to the error thrown if
+ * another process holds the lock. If the file system has no locks, this warns the user and resolves.
  */
 export async function lockCluster(
   { world, terminal }: Pick<CommandHost, 'world' | 'terminal'>,

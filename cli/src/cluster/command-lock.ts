@@ -1,9 +1,9 @@
 /**
- * The lock that lets only one command at a time change or back up a cluster. A process exit frees it. Faults
- * do not take it, so they can be injected meanwhile.
+ * The lock that lets only one command at a time change or back up a cluster. The lock is released when its
+ * holder exits. Fault injection does not take the lock, so faults can be injected during a change.
  *
- * For a cluster of processes it is a lock on a folder. The command line of docker compose shares no folder
- * with the machine that can be locked on all systems, so there the supervisor grants it.
+ * For a cluster of processes it is a lock on a folder. With Docker Compose, the supervisor grants the lock
+ * instead, because file locks on a folder shared with the host do not work on every OS.
  */
 
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
@@ -27,7 +27,9 @@ interface Request {
   readonly waitMs?: number;
 }
 
-/** Runs `work` with the lock. Rejects with UsageError if another command keeps it for `waitMs`. */
+/**
+ * Runs `work` with the lock. Rejects with UsageError if another command still holds the lock after `waitMs`.
+ */
 export async function withCommandLock<T>(
   host: Host,
   { of, command, waitMs = defaultWaitMs }: Request,
@@ -51,7 +53,7 @@ async function tryLock(host: Host, target: Request['of'], holder: string): Promi
   return lockAtSupervisor(host.wireContext('kubelab'), target, holder);
 }
 
-/** `up` has warned if the file system has no locks. */
+/** Prints no warning if the file system does not support locks, because `kubelab up` already did. */
 async function lockFolder(
   { world: { disk } }: Host,
   dataDirectory: string,

@@ -16,12 +16,13 @@ import { dialComponent } from './dial-component.js';
 
 type Component = Pick<ComponentSpec, 'name' | 'listen'>;
 
-/** The time for a response from a component that has just accepted the connection. */
+/** How long a component has to respond after it has accepted the connection. */
 const connectedTimeoutMs = 3_000;
 
 /**
- * Holds a command's connections for queries (packages/wire/src/query.ts). If a component is slow to connect,
- * the supervisor is asked whether it is down.
+ * Sends a CLI command's queries to cluster components, reusing one connection per component
+ * (packages/wire/src/query.ts). If a component is slow to connect, this class checks with the supervisor
+ * whether the component is down.
  */
 export class ComponentQueries {
   readonly #context: WireContext;

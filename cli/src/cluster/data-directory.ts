@@ -22,7 +22,7 @@ export function defaultDataDirectory(installation: {
   return join(exists(join(project, 'package.json')) && !isCache ? project : home, '.kubelab');
 }
 
-/** The data directory in the containers of docker-compose.yml that run the command line. */
+/** The data directory when the kubelab CLI runs inside a Docker Compose container. */
 export const stateDirectory = '/state';
 
 const clusterNamePattern = /^[a-z0-9]([-a-z0-9]{0,38}[a-z0-9])?$/;
@@ -60,7 +60,8 @@ export function clusterFlag(defaultDirectory: string, dataDirectory: string): st
 
 /**
  * Adds `flag`, the result of clusterFlag(), to each command that a message quotes: `'kubelab status'` becomes
- * `'kubelab --name a status'`. `command` replaces the word `kubelab`, for users who run it in another way.
+ * `'kubelab --name a status'`. `command` replaces the word `kubelab`, for users who invoke it differently,
+ * for example as `./kubelab`.
  */
 export function withClusterFlag(message: string, flag: string, command?: string): string {
   return message.replaceAll(
@@ -78,14 +79,17 @@ export function adaptQuotedCommands(
   return withClusterFlag(message, clusterFlag(host.dataDirectory, dataDirectory), commandName(host));
 }
 
-/** Lets a command line of kubelab or kubectl run through the wrapper, for users who have only Docker. */
+/**
+ * Rewrites a kubelab or kubectl command line to use the Docker wrapper script: `kubectl get pods` becomes
+ * `./kubelab kubectl get pods`.
+ */
 export function withWrapper(line: string, wrapper: string | undefined): string {
   if (wrapper === undefined || !/^(kubelab|kubectl) /.test(line)) return line;
   return `${wrapper} ${line.replace(/^kubelab /, '')}`;
 }
 
 /**
- * Moves `--data DIR` and `--name NAME` to the beginning, so that they work at every place of the command
+ * Moves `--data DIR` and `--name NAME` to the beginning, so that users can write them anywhere on the command
  * line. The arguments of the command `kubectl` and those after `--` belong to other programs. `image load`
  * keeps its own `--name` if the value cannot be a cluster's name, such as `web:2`.
  */

@@ -2,12 +2,13 @@ import type { ComponentSpec } from '@kubelab/supervisor/cluster';
 import { dialWire, type WireClient, type WireContext } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 
-/** Longer than the timeout of a query, and than the default deadline of a request. */
+/** Exceeds both the query timeout and the default request deadline, so that those expire first. */
 const connectionTimeoutMs = 15_000;
 
 /**
- * Connects a command to one component. The default timeouts are short so that a client fails over quickly.
- * Here no other server can take over, so they would only fail the requests to a busy component.
+ * Connects the CLI to one specific component, with long timeouts. The wire client's short default timeouts
+ * exist for fast failover. With a single address there is no failover, and they would only make requests to a
+ * busy component fail.
  */
 export function dialComponent(
   context: WireContext,

@@ -4,7 +4,7 @@ import { kubectlArgsOf, readyCount } from '@kubelab/history-service/diagnosis';
 
 const linesMax = 10;
 
-/** Returns `NAMESPACE/NAME` of those Services that select pods, and have no ready endpoint. */
+/** Returns `NAMESPACE/NAME` of each Service that has a selector but no ready endpoint. */
 export async function servicesWithoutEndpoints(
   client: Client,
   services: readonly Service[],
@@ -17,6 +17,7 @@ export async function servicesWithoutEndpoints(
     .filter((service) => readyCount(service, items) === 0);
 }
 
+/** Formats a warning for each of these Services, for `kubelab status` and `kubelab services`. */
 export function emptyServiceLines(services: readonly string[]): string[] {
   const lines = services.slice(0, linesMax).map((service) => {
     const [namespace = '', name = ''] = service.split('/');

@@ -9,10 +9,13 @@ import { clusterOf, isListening } from './running-cluster.js';
 
 const responseDeadlineMs = 60_000;
 
-/** A busy history-0 eventually responds, and an early error would leave the user with nothing. */
+/**
+ * Options that wait longer for a busy history service (history-0). For commands that have no other source of
+ * data.
+ */
 export const waitWhileBusy: Pick<QueryOptions, 'busyTimeoutMs'> = { busyTimeoutMs: 20_000 };
 
-/** history-0 is down, or does not respond. Commands that can do without it catch this. */
+/** history-0 is down, or does not respond. Commands that have a fallback catch this error. */
 export class NoHistoryError extends UsageError {}
 
 export interface HistoryClient {
@@ -24,9 +27,8 @@ export interface HistoryClient {
 }
 
 /**
- * Connects to history-0 while `work` runs. Throws NoHistoryError, with the remedy, as soon as a query
- * would give up. Callers that no user is waiting for can pass a longer `timeoutMs`, and those that have no
- * other source can pass `waitWhileBusy`.
+ * Connects to history-0 while `work` runs. Throws NoHistoryError, with advice for the user, if history-0 does
+ * not respond within the query timeout. Non-interactive callers can pass a longer `timeoutMs`.
  */
 export async function withHistory<T>(
   host: CommandHost,
@@ -78,7 +80,8 @@ async function explainMissing(
 ): Promise<string> {
   const { name, reason } = missing;
   if (reason === 'busy' || reason === 'unresponsive') {
-    // A message with Docker's command spares withDockerRemedy() a second timeout.
+    // Includes the Docker hint here. Otherwise withDockerRemedy() would probe the container to add one, and
+    // time out again.
     const ifPaused = known.cluster.containers
       ? `. If Docker paused it, run 'docker compose unpause ${name}'`
       : '';

@@ -47,12 +47,13 @@ async function kindOf(context: WireContext, cluster: KnownCluster, word: string)
   const known = findResourceByName(word);
   if (known !== undefined) return known;
   return withApiClient(context, cluster, async (client) => {
-    // CRDs can be megabytes long, so only this small request has the timeout of a query.
+    // Checks with a small request and a short timeout that an apiserver responds. The CRD list below can be
+    // megabytes long, so it cannot use that timeout.
     const probe = await withQueryTimeout(context.world, (signal) =>
       client.transport.request({ method: 'GET', path: '/version', signal }),
     );
     if (!('value' in probe)) throw statusErrors.serviceUnavailable('none responds in time');
-    // The cache needs no quorum.
+    // resourceVersion=0 reads from the apiserver's watch cache, which works without an etcd quorum.
     const custom = await findCustomKind(client, (kind) => isKindNamed(kind, word), { resourceVersion: '0' });
     if (custom !== undefined) return custom;
     throw new UsageError(`unknown kind '${word}'; 'kubectl api-resources' lists all kinds`, 2);

@@ -1,3 +1,5 @@
+// Finds the cluster that a CLI command acts on, and checks whether it is running.
+
 import { setMaxListeners } from 'node:events';
 import {
   type ComponentSpec,
@@ -31,6 +33,7 @@ export async function isListening(world: World, known: KnownCluster): Promise<bo
     (await connectFailure(world, listen, tls, { signal: done.signal })) === undefined;
   const checks = [supervisor, ...components(cluster).map(listens)];
   const whenAllAreDone = Promise.all(checks).then((results) => results.includes(true));
+  // Resolves with true as soon as any check succeeds, and with false after all have failed.
   return Promise.race(checks.map(async (check) => (await check) || whenAllAreDone)).finally(() =>
     done.abort(),
   );
@@ -47,7 +50,7 @@ export function isRunning(world: World, { cluster, tls }: KnownCluster): Promise
   return isSupervisorListening(world, cluster, tls);
 }
 
-/** Returns the data directory's cluster of docker compose, if it runs. */
+/** Returns the data directory's Docker Compose cluster, if it is running. */
 export async function runningInCompose(
   world: World,
   dataDirectory: string,

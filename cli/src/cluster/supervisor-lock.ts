@@ -9,10 +9,12 @@ const responseTimeoutMs = 10_000;
 const retryMs = 200;
 
 /**
- * Takes the lock of command-lock.ts from the supervisor, and again after each supervisor restart.
+ * Acquires the command lock (command-lock.ts) of a Docker Compose cluster. The lock is held through an open
+ * stream to the supervisor, and is reacquired if the supervisor restarts.
  *
- * `backup` and `finish` must work without a supervisor, and with one of a version that has no lock. So this
- * also succeeds then, and takes the lock as soon as it can. No change can begin without the supervisor.
+ * `backup` and `finish` must also work if the supervisor is down, or too old to support the lock. In both
+ * cases this function reports success, and it keeps retrying a supervisor that is down. This is safe because
+ * no topology change can begin without the supervisor.
  */
 export async function lockAtSupervisor(
   context: WireContext,

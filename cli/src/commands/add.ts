@@ -7,6 +7,7 @@ import { repeated } from '../host/option-values.js';
 
 const kinds = [...new Set([...addableWords, ...scalableKinds.map(({ kind }) => kind)])];
 
+/** Registers `kubelab add`. */
 export const addAdd: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   program
     .command('add')

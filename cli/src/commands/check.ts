@@ -9,6 +9,7 @@ interface CheckCommandOptions {
   readonly faults: readonly FaultKind[];
   readonly clients: number;
   readonly seed?: number;
+  /** The path of the HTML diagram that is written if a violation is found. */
   readonly picture: string;
   readonly output: 'text' | 'json';
 }

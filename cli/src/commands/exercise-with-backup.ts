@@ -1,7 +1,11 @@
 import type { AddCommand } from '../flags/add-command.js';
 import { exerciseCommands } from './exercise.js';
 
-/** Adds `kubelab exercise` with the backup step, which needs Node.js and is missing in a browser tab. */
+/**
+ * Registers `kubelab exercise` for the Node.js CLI, with support for exercises whose setup takes a backup.
+ * This is separate from exercise.ts, because the in-browser simulator shares that file and cannot take
+ * backups.
+ */
 export const addExercise: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   const add = exerciseCommands(async (file) => {
     const { backup } = await import('../actions/backup/backup.js');

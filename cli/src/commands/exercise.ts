@@ -9,7 +9,10 @@ const startNote = `
 Any exercise in progress is ended first. An exercise may stop components and change nodes, and its objects
 are created with your permissions. To write your own, see docs/course/teachers.md`;
 
-/** Returns `kubelab exercise`. A cluster in a browser tab has no `backup`. */
+/**
+ * Returns the function that registers `kubelab exercise`. `backup` is used by exercises whose setup takes a
+ * backup; the in-browser simulator omits it.
+ */
 export function exerciseCommands(backup?: ExerciseCaller['backup']): AddCommand {
   return (program, host: ActionHost, getDataDirectory, withExitCode) => {
     const exercise = program

@@ -9,7 +9,10 @@ interface Section {
   readonly rows: readonly Row[];
 }
 
-/** The wrappers `./kubelab` and kubelab.cmd cannot start a cluster, so their overview has other commands. */
+/**
+ * Returns the main commands for the short help. The Docker wrapper scripts (`./kubelab` and kubelab.cmd)
+ * cannot start a cluster, so their list omits the commands that do.
+ */
 function overview(isWrapper: boolean): Section[] {
   const lifecycle: Row[] = [
     ['up', 'start the cluster'],

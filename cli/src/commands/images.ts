@@ -3,6 +3,7 @@ import type { AddCommand } from '../flags/add-command.js';
 import { outputOption } from '../flags/help.js';
 import type { CommandHost } from '../host/command-host.js';
 
+/** Adds the options and action shared by `kubelab images` and `kubelab image ls`. */
 export function withImageList(command: Command, host: CommandHost, getDataDirectory: () => string): void {
   command
     .addOption(outputOption('table'))

@@ -88,7 +88,10 @@ export function commandGroups(exit: (code: number) => void): readonly CommandGro
   ];
 }
 
-/** kubelab runs these itself: in containers, in new namespaces, and from the scripts of `envtest`. */
+/**
+ * Internal commands that are omitted from the help. kubelab invokes them in containers, in new namespaces,
+ * and from the scripts of `envtest`.
+ */
 export const hiddenCommands: readonly AddCommand[] = [
   addSetUpContainers,
   addSuperviseContainers,

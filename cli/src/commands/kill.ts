@@ -16,7 +16,7 @@ const descriptions = {
 
 export const addKill = controlCommand('kill');
 
-/** These commands have the arguments of `kill`. */
+/** The other commands that control a component's process. They take the same arguments as `kubelab kill`. */
 export const otherControlCommands = (['pause', 'resume', 'restart', 'stop', 'start', 'renew'] as const).map(
   controlCommand,
 );

@@ -1,7 +1,11 @@
 import type { AddCommand } from '../flags/add-command.js';
 import { scenarioCommands } from './scenario.js';
 
-/** Adds `kubelab scenario` with failover tests, which need real pods and are missing in a browser tab. */
+/**
+ * Registers `kubelab scenario` for the Node.js CLI, with support for failover tests. This is separate from
+ * scenario.ts, because the in-browser simulator shares that file and cannot run the real pods that failover
+ * tests need.
+ */
 export const addScenario: AddCommand = (program, host, getDataDirectory, withExitCode) => {
   const add = scenarioCommands(async (options) => {
     const { runScenarioOrTest } = await import('../actions/failover/in-running-cluster.js');

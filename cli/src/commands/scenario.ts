@@ -7,10 +7,13 @@ import { withEngineOptions } from '../flags/engine-options.js';
 import { addFailoverOptions, requireAppOrScenario } from '../flags/failover-options.js';
 import { examples, outputOption } from '../flags/help.js';
 
-/** `--app` takes the place of the scenario. */
+/** `scenario` is optional, because `--app` generates a scenario instead. */
 type RunOptions = Omit<ScenarioOptions, 'scenario'> & { readonly scenario?: string };
 
-/** `runWithTests` takes over `scenario run` where failover tests are possible. */
+/**
+ * Returns the function that registers `kubelab scenario`. If given, `runWithTests` implements `scenario run`
+ * with support for failover tests. The in-browser simulator omits it.
+ */
 export const scenarioCommands =
   (runWithTests?: (options: RunOptions) => Promise<number>): AddCommand<ActionHost> =>
   (program, host, getDataDirectory, withExitCode) => {

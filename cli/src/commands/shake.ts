@@ -8,7 +8,10 @@ import { examples, outputOption } from '../flags/help.js';
 import { duration, numberWithin, repeated, wholeNumber } from '../host/option-values.js';
 
 const jobsMax = 32;
-/** These flags concern a whole search, so the command that repeats one plan lacks them. */
+/**
+ * Flags that control the search over all fault plans. They are omitted from the printed command that
+ * reproduces a single finding.
+ */
 const searchFlags = ['plan', 'steps', 'kinds', 'budget', 'jobs', 'no-shrink', 'junit', 'output'];
 
 export const addShake: AddCommand = (program, host, _data, withExitCode) => {
@@ -86,7 +89,10 @@ export const addShake: AddCommand = (program, host, _data, withExitCode) => {
     });
 };
 
-/** Returns a list that receives the flags as the user typed them. */
+/**
+ * Returns an array that is filled during parsing with the user's flags, for the command that reproduces a
+ * finding.
+ */
 function recordFlags(command: Command): readonly string[] {
   const words: string[] = [];
   for (const option of command.options)

@@ -9,6 +9,7 @@ import { addClusterFlags } from '../flags/cluster-options.js';
 import { addFailoverOptions, appFlags, requireAppOrScenario } from '../flags/failover-options.js';
 import { examples } from '../flags/help.js';
 
+/** Flags that are valid only for a failover test (--scenario or --app). */
 const scenarioFlags = [
   ...appFlags,
   'scenario',
@@ -19,6 +20,7 @@ const scenarioFlags = [
   'timings',
   'proxyMode',
 ];
+/** Flags that are valid both for a failover test and for `kubelab test -- COMMAND`. */
 const sharedFlags = ['manifests', 'keep', 'directory', 'port', 'kubernetesVersion'];
 
 export const addTest: AddCommand = (program, host, _data, withExitCode) => {

@@ -68,7 +68,7 @@ export const addTrace: AddCommand<ActionHost> = (program, host, getDataDirectory
     )
     .action(
       async (object: string | undefined, given: Omit<TraceOptions, 'namespace'> & { namespace?: string }) => {
-        // A followed object may not exist yet, so its absence says nothing about its namespace.
+        // When following, the object may not exist yet, so it is not looked up to determine the namespace.
         const named = object ?? (given.follow || given.bodies ? undefined : given.about);
         const namespace = await namespaceOfObject(
           host,

@@ -23,7 +23,9 @@ const defaultsNote =
 
 const defaultVersionHelp = `1.${newestVersion.minor} for a new cluster; specify a higher version to upgrade an existing one`;
 
-/** `exit` ends the process as soon as a cluster in the foreground has stopped. */
+/**
+ * Registers `kubelab up`. `exit` is called to terminate the process after a foreground cluster has stopped.
+ */
 export function addUp(
   program: Command,
   host: CommandHost,
@@ -112,7 +114,10 @@ export function addUp(
     });
 }
 
-/** Returns true when a cluster in this process has stopped. */
+/**
+ * Starts the cluster. In the foreground, resolves with true after the cluster has stopped. With --detach,
+ * resolves with false once it is ready.
+ */
 async function start(host: CommandHost, dataDirectory: string, command: Command): Promise<boolean> {
   if (dataDirectory === stateDirectory)
     throw new UsageError(

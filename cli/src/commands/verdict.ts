@@ -9,6 +9,7 @@ import { wholeNumber } from '../host/option-values.js';
 interface VerdictFlags extends EngineOptions {
   readonly follow: boolean;
   readonly clients?: number;
+  /** The path of the HTML diagram that is written if a violation is found. */
   readonly picture: string;
   readonly output: 'text' | 'json';
 }

@@ -2,8 +2,8 @@ import type { Command } from 'commander';
 import type { CommandHost } from '../host/command-host.js';
 
 /**
- * Adds a command to the command line. `data` returns the chosen cluster's folder. `withCode` makes the result
- * of its argument the exit code.
+ * Registers a subcommand of `kubelab`. `data` returns the selected cluster's data directory. `withCode`
+ * awaits the command's work, and uses the result as the exit code.
  */
 export type AddCommand<Host = CommandHost> = (
   program: Command,

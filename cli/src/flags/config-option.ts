@@ -4,7 +4,10 @@ import { type Command, InvalidArgumentError } from 'commander';
 import type { ClusterConfig } from '../features/reconfigure/config-file.js';
 import type { CommandHost } from '../host/command-host.js';
 
-/** Reads the file of `--config`. Its fields set the options that the command line does not have. */
+/**
+ * Reads the `--config` file, and copies its settings into the command's options. Flags on the command line
+ * take precedence.
+ */
 export async function readConfigInto(
   host: CommandHost,
   command: Command,

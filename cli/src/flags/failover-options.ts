@@ -2,6 +2,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { Command } from 'commander';
 import { repeated } from '../host/option-values.js';
 
+/** `--app`, followed by the flags that require it. */
 export const appFlags = ['app', 'entry', 'values', 'set', 'namespace', 'plan'];
 
 export function addFailoverOptions(command: Command): Command {

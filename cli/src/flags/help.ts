@@ -1,6 +1,6 @@
 import { type Command, Help, Option } from 'commander';
 
-/** Returns the examples below a command's help. Users can copy each line. */
+/** Formats example command lines for the end of a command's help. */
 export function examples(...lines: readonly string[]): string {
   return `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`;
 }
@@ -12,7 +12,7 @@ export function outputOption<T extends 'text' | 'table'>(defaultFormat: T): Opti
     .default(defaultFormat);
 }
 
-/** Removes the default value `false` of switches from the help texts. */
+/** Removes the default value `false` of boolean flags from the help texts. */
 export function withPlainHelp(program: Command): Command {
   const help = new Help();
   return program.configureHelp({

@@ -4,7 +4,10 @@ import type { CommandHost } from '../host/command-host.js';
 
 const commandsNeedingHost = ['test', 'envtest', 'shake'];
 
-/** The wrappers `./kubelab` and kubelab.cmd run commands in a container, which lacks the user's programs. */
+/**
+ * Makes `test`, `envtest` and `shake` fail with advice when they are started through the `./kubelab` or
+ * kubelab.cmd wrapper. The wrappers run the CLI in a container, which lacks the user's programs.
+ */
 export function refuseTestsInContainer(program: Command, host: CommandHost): void {
   if (host.env.KUBELAB_SHARED_DIRECTORY === undefined) return;
   for (const command of program.commands) {

@@ -1,7 +1,10 @@
 import { oldestVersion, parseVersion, versionRange } from '@kubelab/api/version';
 import { InvalidArgumentError, Option } from 'commander';
 
-/** `defaultText` describes the default. */
+/**
+ * Creates the `--kubernetes-version` option. `defaultText` appears only in the help, and does not set a
+ * default value.
+ */
 export function versionOption(defaultText = `1.${oldestVersion.minor}`): Option {
   return new Option('--kubernetes-version <version>', `${versionRange} (default: ${defaultText})`).argParser(
     (text) => {

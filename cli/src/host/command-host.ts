@@ -2,7 +2,10 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import type { SupervisorHost } from '@kubelab/supervisor/control';
 import type { TlsMaterial } from '@kubelab/world';
 
-/** The parts of this process that commands may use. main.ts provides them. */
+/**
+ * The interface through which CLI commands access the terminal, the environment and the operating system.
+ * main.ts provides the real implementation.
+ */
 export interface CommandHost extends SupervisorHost {
   /** The version of this package. */
   readonly version: string;
@@ -10,11 +13,14 @@ export interface CommandHost extends SupervisorHost {
   example(name: string): string;
   /** The data directory if `--data` is not given. */
   readonly dataDirectory: string;
-  /** In a browser tab, the cluster has no data directory. */
+  /**
+   * Set when the CLI runs in a browser tab, where there is no data directory to read the cluster's options
+   * from.
+   */
   readonly simulatedCluster?: {
     readonly cluster: ClusterOptions;
     readonly tls: TlsMaterial;
-    /** The namespace of the terminal's context. */
+    /** The namespace of the current kubectl context in the browser's terminal. */
     readonly namespace?: string | undefined;
   };
   /** As Node.js names it: `linux`, `darwin`, `win32`. */

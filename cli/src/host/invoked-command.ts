@@ -2,7 +2,10 @@ import { basename, dirname, relative } from 'node:path';
 import { shellQuote } from '@kubelab/terminal';
 import type { CommandHost } from './command-host.js';
 
-/** `--no` forbids a download: the name is not ours on the npm registry. `--` keeps npx from reading flags. */
+/**
+ * `--no` forbids a download: this project does not own the package name `kubelab` on npm. `--` stops npx from
+ * parsing kubelab's flags.
+ */
 const npxCommand = 'npx --no -- kubelab';
 
 /** Returns the command by which the user started kubelab, or undefined if the user typed a path. */
@@ -12,7 +15,8 @@ export function commandName({ env, cliEntry = '' }: NamedHost): string | undefin
   const folder = dirname(cliEntry);
   const path = env.PATH?.split(':') ?? [];
   if (!path.includes(folder) && !path.includes(`${folder}/`)) return undefined;
-  // npm adds this folder to PATH only while its command runs.
+  // node_modules/.bin is on PATH only while npm or npx runs, so plain `kubelab` would not work in the user's
+  // shell.
   return folder.endsWith('/node_modules/.bin') ? npxCommand : shellQuote(basename(cliEntry));
 }
 

@@ -4,7 +4,10 @@ import { UsageError } from '@kubelab/terminal';
 /** The wrappers (./kubelab, kubelab.cmd) mount a directory of the user's machine here. */
 export const mountPoint = '/work';
 
-/** The container's own directories that arguments may name: the cluster's data, ./.kubelab, the examples. */
+/**
+ * Paths that are valid inside the container without translation: the cluster's data, ./.kubelab, the
+ * examples.
+ */
 const containerLocalPath = /^\/(state|out|kubelab|dev\/stdin|dev\/stdout)(\/|$)/;
 
 export interface SharedDirectory {
@@ -15,12 +18,13 @@ export interface SharedDirectory {
 }
 
 /**
- * Translates a path that the user typed into a path in the container. Files of the user's machine get a
- * relative path, which is right on both sides when a message prints it. Throws UsageError for a file that is
- * not mounted.
+ * Translates a path that the user typed into a path in the container. A file on the host gets a relative
+ * path, so that the path is valid both in the container and, when printed in a message, on the host. Throws
+ * UsageError for a file that is not mounted.
  */
 export function sharedPath({ shared, workingDirectory }: SharedDirectory, given: string): string {
-  // The Compose service's entry point passes /state, which must stay even if the user works in /.
+  // The Compose service's entry point passes /state, which must not be translated even if the mounted
+  // directory is the host's root.
   if (given === '/state') return given;
   const isWindows = /^[a-z]:/i.test(shared);
   // Git Bash writes C:\Users as /c/Users.

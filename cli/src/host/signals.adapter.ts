@@ -1,16 +1,20 @@
 /**
- * How a command exits when it gets a signal, or when nobody reads its output any more.
+ * How a command exits when it gets a signal, or when its output pipe is closed.
  *
  * The first such interruption calls the handlers, and the command then exits on its own. Without a handler,
  * or after a second Ctrl-C, the process exits immediately. In every case the clean-ups run. While there is
- * neither a handler nor a clean-up, no signal is caught, so that a busy process exits, too.
+ * neither a handler nor a clean-up, no signal is caught, so that a signal terminates the process even if its
+ * event loop is blocked.
  */
 import { constants } from 'node:os';
 
 /** A terminal sends these to all processes of its foreground group. */
 export const keyboardSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
 
-/** The signals that terminate a process, except those of crashes and those that Node.js uses. */
+/**
+ * The signals that terminate a process, except crash signals such as SIGSEGV and signals that Node.js
+ * reserves.
+ */
 export const terminationSignals: readonly NodeJS.Signals[] = (
   [
     ...keyboardSignals,
@@ -28,7 +32,7 @@ export const terminationSignals: readonly NodeJS.Signals[] = (
 /** Two signals within this time count as one. Without a terminal, `docker compose run` sends Ctrl-C twice. */
 const sameInterruptMs = 200;
 
-/** `signal` is undefined if there is another cause. */
+/** `signal` is undefined if the cause is not a signal, but a failed output stream or a process exit. */
 type Listener = (signal: NodeJS.Signals | undefined) => unknown;
 
 const handlers = new Set<Listener>();
@@ -39,7 +43,7 @@ let interruptedAtMs: number | undefined;
 export const onInterrupt = (handler: Listener): (() => void) => register(handlers, handler);
 
 /**
- * Runs `work`. If the process exits before that has settled, it calls `cleanUp`, which must be synchronous.
+ * Runs `work`. If the process exits before `work` has settled, calls `cleanUp`, which must be synchronous.
  */
 export async function withCleanUp<T>(cleanUp: Listener, work: () => Promise<T>): Promise<T> {
   const remove = register(cleanUps, cleanUp);
@@ -118,6 +122,6 @@ function exitWithSignal(signal: NodeJS.Signals): never {
   listen('off');
   for (const cleanUp of cleanUps) cleanUp(signal);
   if (process.platform !== 'win32') process.kill(process.pid, signal);
-  // The first process of a container survives its own signals.
+  // This line is reached as PID 1 in a container, where an unhandled signal is ignored, and on Windows.
   process.exit(128 + constants.signals[signal]);
 }

@@ -1,6 +1,6 @@
 import type { CommandHost } from './command-host.js';
 
-/** A command prints nothing for this long before it says what it waits for. */
+/** How long to wait before printing the notice. */
 const noticeDelayMs = 2_000;
 
 /** Waits for the work. If it takes long, as on a busy machine, prints what the command waits for. */

@@ -8,7 +8,10 @@ export function commandReference(): string {
   return commandsPage(createProgram(fixedHost(), unused).program);
 }
 
-/** Returns a host that takes nothing from this machine. Help texts show some of its values. */
+/**
+ * Returns a stub host with constant values, because help texts include some of them, such as the default data
+ * directory.
+ */
 function fixedHost(): CommandHost {
   return {
     world: createSimulation({ seed: 1 }).world('kubelab'),

@@ -10,7 +10,10 @@ In a checkout, run \`npx --no kubelab\`, or \`./kubelab\` with [docker compose](
 See also [which command answers which question](../start/choosing-a-command.md), and the [exit codes](exit-codes.md).
 The components have [their own flags](../architecture.md#components).`;
 
-/** A command refers to an earlier one if they have at least this many identical flags. */
+/**
+ * If a command shares at least this many flags with an earlier command, its section links there instead of
+ * repeating the flags.
+ */
 const sharedFlagsMin = 4;
 
 /** The rows of the flag tables that are already on the page, by command, such as `kubelab test`. */

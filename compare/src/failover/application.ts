@@ -17,7 +17,10 @@ export function isReady({ status }: Pod | Node): boolean {
 
 export const restartsOf = ({ status }: Pod) => status?.containerStatuses?.[0]?.restartCount ?? 0;
 
-/** An application of the corpus and its client, in a namespace of the same name. */
+/**
+ * A sample application of the failover comparison, with a client pod that sends it requests. Both run in a
+ * namespace named after the application.
+ */
 export class Application {
   readonly name: string;
   readonly #api: Connection;
@@ -34,7 +37,8 @@ export class Application {
   }
 
   async install(): Promise<void> {
-    // All applications share each node fault, so those that use only one node must use the victim.
+    // Node faults hit only the victim node. Prefer that node, so that they also affect applications that run
+    // on a single node.
     const preference = {
       matchFields: [{ key: 'metadata.name', operator: 'In', values: [this.#side.victimNode] }],
     };
@@ -48,7 +52,10 @@ export class Application {
     await this.#startClient();
   }
 
-  /** The Kubernetes side has neither DNS nor the probe's image. */
+  /**
+   * The client uses the cluster IP and loads its script from a ConfigMap, because the real Kubernetes cluster
+   * has neither DNS nor the probe image.
+   */
   async #startClient(): Promise<void> {
     const { spec } = (await this.#api.must('GET', `/api/v1/namespaces/${this.name}/services/web`)) as Service;
     const settings = { url: `http://${spec?.clusterIP}/`, rate: 10, timeoutMs: 2_000, keepAlive: false };

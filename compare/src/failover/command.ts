@@ -10,7 +10,7 @@ import { startKubelab } from './kubelab-side.js';
 import { startKubernetes } from './kubernetes-side.js';
 import { comparisonOf } from './table.js';
 
-/** As much of the corpus as two CPUs can run at once. */
+/** The default sample applications: as many as two CPUs can run at once. */
 const defaultApplications = [
   'hardened',
   'no-prestop',
@@ -18,7 +18,10 @@ const defaultApplications = [
   'liveness-checks-api',
   'same-node',
 ];
-/** Like the defaults, these need no DNS, volumes or custom client. */
+/**
+ * Sample applications that run only on request. Like the default applications, they need no DNS, volumes or
+ * custom client.
+ */
 const otherApplications = [
   'ready-too-early',
   'tcp-probe',
@@ -65,6 +68,7 @@ function select<T extends string>(known: readonly T[], names: readonly string[] 
   return known.filter((name) => names.length === 0 || selected.includes(name));
 }
 
+/** Implements `npm run compare -- failover`, and returns the exit code. */
 export async function compareFailover(args: string[], print: (...lines: string[]) => void): Promise<number> {
   const { values, positionals } = parseArgs({ args, allowPositionals: true, options });
   if (values.help) {

@@ -4,7 +4,10 @@
  */
 import type { Pod } from '@kubelab/api';
 
-/** In the order of a run. The drain follows the node failures, because it moves all pods to one node. */
+/**
+ * The kind of each fault, in the order of injection. The drain follows the node failures, because it moves
+ * all pods to one node.
+ */
 export const faultKinds = {
   freeze: 'unresponsive',
   isolation: 'node',
@@ -27,7 +30,10 @@ export interface ActiveFault {
   heal(): Promise<unknown>;
 }
 
-/** A cluster of two workers and a client node, with the faults that the Kubernetes API cannot inject. */
+/**
+ * One side of the comparison (Kubernetes or kubelab): a cluster of two workers and a client node. Its methods
+ * inject the faults that the Kubernetes API cannot inject.
+ */
 export interface Side {
   readonly kubeconfig: string;
   /** The worker that fails. Pod faults also hit pods of this node. */
@@ -52,15 +58,16 @@ export interface Round {
   readonly blocked?: string | undefined;
 }
 
-/** One fault on one application. */
+/** A row of the result table: what was observed for one fault on one application. */
 export interface Row {
   readonly application: string;
   readonly fault: FaultName;
   readonly rounds: readonly Round[];
-  /** When the replicas of all applications were ready again, and when the observation after that ended. */
+  /** When the replicas of all applications were ready again. */
   readonly readyMs: number;
+  /** When the observation period that follows `readyMs` ended. */
   readonly endMs: number;
-  /** No replica was replaced, restarted or changed its readiness between those times. */
+  /** No replica was replaced, restarted or changed its readiness between `readyMs` and `endMs`. */
   readonly isStable: boolean;
   /** The machine's load average over the last minute. */
   readonly load: number;

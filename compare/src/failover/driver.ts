@@ -5,9 +5,13 @@ import { Application, isReady, restartsOf } from './application.js';
 import { type FaultName, faultKinds, type Row, type Run, type Side } from './contract.js';
 import { faults, patchNode, type TestBed } from './faults.js';
 
+/** How long to check that the replicas stay stable after they have recovered from a fault. */
 const observationMs = { planned: 10_000, failure: 15_000 };
 
-/** Installs the applications, and yields the results so far after each fault. */
+/**
+ * Installs the applications on one cluster of the failover comparison, injects the faults in order, and
+ * yields the results so far after each fault.
+ */
 export async function* runFaults(
   side: Side,
   names: readonly string[],

@@ -1,4 +1,7 @@
-/** The eight faults. Each hits all applications, and returns their rounds when it is over. */
+/**
+ * The faults of the failover comparison. Each function injects its fault into all applications, waits until
+ * the fault is over, and returns the injections (rounds) per application.
+ */
 import type { Node, Pod } from '@kubelab/api';
 import { type Connection, patchTypes } from '@kubelab/e2e/connection';
 import { sleep, until } from '@kubelab/e2e/run';

@@ -5,9 +5,10 @@ import { mustRun } from '@kubelab/e2e/run';
 import type { ActiveFault, Side } from './contract.js';
 
 const victimNode = 'node-2';
-/** The same control plane as on the Kubernetes side. */
+/** Gives kubelab the same control plane layout as the Kubernetes cluster that it is compared with. */
 const config = fileURLToPath(new URL('../../../failover-cluster.yaml', import.meta.url));
 
+/** Starts the kubelab cluster of the failover comparison. Faults are injected with `kubelab chaos`. */
 export async function startKubelab(proxyMode: string): Promise<Side> {
   await mustRun('sh', ['-ec', 'ip link set lo up; sysctl -w net.ipv4.ip_forward=1']);
   const cluster = testCluster({ port: 6443, nodes: 3 });

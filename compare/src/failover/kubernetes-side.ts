@@ -4,7 +4,9 @@ import type { ActiveFault, Side } from './contract.js';
 
 const ctr = 'ctr -n k8s.io';
 
-/** `programs` is the folder of kubelet and kube-proxy. */
+/**
+ * Starts the real Kubernetes cluster of the failover comparison. `programs` contains kubelet and kube-proxy.
+ */
 export async function startKubernetes(programs: string): Promise<Side> {
   const { kubeconfig, plane, nodes, stop } = await startRealCluster(programs, {
     nodeCount: 3,

@@ -1,15 +1,21 @@
-/** Computes metrics and verdicts from saved runs, and compares kubelab's with Kubernetes' range. Pure. */
+/**
+ * Computes metrics and verdicts from saved failover runs, and checks whether kubelab's results lie within the
+ * range that was measured on Kubernetes.
+ */
 import { ClientLog, judgeOperations, metricsOf, recoveredAfterMs } from '@kubelab/cli/failover-rules';
 import { faultKinds, type Row, type Run, type SideName, sideNames } from './contract.js';
 
-/** A metric may leave Kubernetes' range by this fraction or this amount, whichever is larger. */
+/**
+ * How far a metric may lie outside the Kubernetes range: the larger of `fraction` and an absolute amount (a
+ * number of errors, or seconds of recovery).
+ */
 const tolerance = { fraction: 0.25, errors: 3, recovery: 1 };
 
 interface Result extends Row {
   readonly side: SideName;
   readonly verdict: 'passed' | 'failed';
   readonly errors: number;
-  /** In seconds. Infinite if the client had not recovered at the end of the row. */
+  /** In seconds. Infinite if the client had not recovered when the observation ended. */
   readonly recovery: number;
 }
 

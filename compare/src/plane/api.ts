@@ -28,7 +28,10 @@ const callOf = ({ body = '', headers }: Request): CallOptions => ({
   headers: { 'user-agent': 'compare', accept: 'application/json, */*', ...headers },
 });
 
-/** Sends requests to either apiserver. It knows kinds only from discovery, and not from kubelab's tables. */
+/**
+ * Sends requests to the apiserver of Kubernetes or of kubelab. Resources are looked up through API discovery,
+ * and not taken from kubelab's tables.
+ */
 export class Api {
   readonly connection: Connection;
   #resources: readonly ServedResource[] = [];
@@ -43,7 +46,7 @@ export class Api {
     return {
       code: response.code,
       warnings: response.headers.warning?.split(/, ?(?=299 - ")/) ?? [],
-      // A watch has several JSON values, and the response to HEAD has none.
+      // Fall back to the raw text if the body is not a single JSON value, as for a watch or a HEAD request.
       body: (isJson ? response.body : undefined) ?? response.text,
     };
   }
@@ -62,7 +65,7 @@ export class Api {
     return this.#resources;
   }
 
-  /** Finds `pods` or `events.events.k8s.io`. */
+  /** Finds a resource by a name such as `pods` or `events.events.k8s.io`. */
   named(name: string): Promise<ServedResource> {
     return this.#find(name, ({ plural, group }) => name === plural || name === `${plural}.${group}`);
   }

@@ -1,3 +1,5 @@
+// Starts the two control planes that `npm run compare` compares: real Kubernetes and kubelab.
+
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,7 +15,7 @@ import { Api } from './api.js';
 
 const auditPolicy = fileURLToPath(new URL('../../../audit-policy.yaml', import.meta.url));
 
-/** The features of the newest version that Kubernetes 1.34 has behind gates. */
+/** Features of the newest version that kubelab supports, which need a feature gate in Kubernetes 1.34. */
 const gates: readonly FeatureName[] = [
   'ClusterTrustBundle',
   'ClusterTrustBundleProjection',
@@ -78,7 +80,10 @@ export async function startKubernetes(withGates: boolean): Promise<ControlPlane>
   };
 }
 
-/** Kubernetes takes the range from a flag, so a second controller-manager runs this controller. */
+/**
+ * Kubernetes reads the pod CIDR range from a startup flag, so the node IPAM controller runs in a second
+ * kube-controller-manager.
+ */
 async function startNodeIpam(kubeconfig: string, range: string): Promise<() => unknown> {
   const flags = [
     `--kubeconfig=${kubeconfig}`,
@@ -94,7 +99,7 @@ async function startNodeIpam(kubeconfig: string, range: string): Promise<() => u
   return kill;
 }
 
-/** Starts kubelab in this process, with the Service addresses and the tolerations of the other side. */
+/** Starts kubelab in this process, with the same Service CIDR and default tolerations as Kubernetes. */
 export async function startKubelab(withGates: boolean): Promise<ControlPlane> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-audit-'));
   const auditLog = join(directory, 'audit.log');
@@ -117,7 +122,7 @@ export async function startKubelab(withGates: boolean): Promise<ControlPlane> {
   const kubeconfig = await cluster.kubeconfigFor({ user: 'kubernetes-admin', groups: ['system:masters'] });
   const connection = await Connection.open(kubeconfig.path);
   const api = new Api(connection);
-  // Like kind, kubelab brings a default StorageClass. Kubernetes alone has none.
+  // Delete kubelab's default StorageClass, because a plain Kubernetes control plane has none.
   await api.must({ method: 'DELETE', path: '/apis/storage.k8s.io/v1/storageclasses' });
   const stop = () => cluster.stop().finally(() => rmSync(directory, { recursive: true }));
   const configMapsPath = `/api/v1/namespaces/${joinConfig.namespace}/configmaps`;

@@ -7,19 +7,25 @@ import type { Api } from './api.js';
 import type { Mirror } from './mirror.js';
 import { defaultNode, nodeConditions, type PodReport, podStatus } from './statuses.js';
 
-/** The script reacts more slowly than the controllers, like a real kubelet. That keeps write order stable. */
+/**
+ * Like a real kubelet, the fake kubelet reacts more slowly than the controllers. The delay keeps the order of
+ * writes the same in every run.
+ */
 const reactionDelayMs = 300;
 const leaseEveryMs = 5_000;
 const headers = { 'user-agent': 'kubelet' };
 const asPatch = { method: 'PATCH', headers: { ...headers, 'content-type': patchTypes.strategic } };
-/** The object is gone, or another one has its name. */
+/** Status codes which mean that the object was deleted, or replaced by another object with the same name. */
 const staleCodes = [404, 409];
 
 const isPod = (object: KubeObject): object is Pod => object.kind === 'Pod';
 const podPath = ({ namespace, name }: Pod['metadata']) => `/api/v1/namespaces/${namespace}/pods/${name}`;
 const isFinished = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
-/** Stands in for the kubelets of one control plane. */
+/**
+ * A fake kubelet for all nodes of a control plane under comparison. It renews node Leases and reports pod
+ * statuses, but runs no containers.
+ */
 export class ScriptedKubelet {
   /** Failed requests, by the pod's namespace. They are added to the transcript. */
   readonly failures = new Map<string, string>();
@@ -36,7 +42,7 @@ export class ScriptedKubelet {
     this.#api = api;
     this.#mirror = mirror;
     mirror.listen((object) => this.#schedulePodSync(object));
-    // The next round repeats a renewal that failed.
+    // A failed Lease renewal is retried at the next interval.
     const renewAll = () => Promise.allSettled([...this.#liveNodes].map((name) => this.#keepAlive(name)));
     this.#timer = setInterval(renewAll, leaseEveryMs);
   }
@@ -85,7 +91,10 @@ export class ScriptedKubelet {
     await this.#api.must({ ...asPatch, path: `/api/v1/nodes/${name}/status`, body });
   }
 
-  /** Renews the Lease. If a stall of this machine got the node marked as lost, reports it ready again. */
+  /**
+   * Renews the Lease. If the node was marked Unknown because the test machine stalled, reports the node as
+   * ready again.
+   */
   async #keepAlive(name: string): Promise<void> {
     await this.#renewLease(name);
     const node = await this.#api.must<Node>({ path: `/api/v1/nodes/${name}` }, staleCodes);
@@ -152,7 +161,8 @@ export class ScriptedKubelet {
 
   async #remove(pod: Pod): Promise<void> {
     const { uid, finalizers = [] } = pod.metadata;
-    // Reports a final phase first. The Job controller keeps its finalizer until it sees one.
+    // Report a terminal phase first, because the Job controller removes its finalizer only from finished
+    // pods.
     if (finalizers.length > 0 && !isFinished(pod))
       await this.#reportPodStatus(pod, { state: 'failed', exitCode: 137 });
     const body = { gracePeriodSeconds: 0, preconditions: { uid } };

@@ -5,7 +5,7 @@ import type { Api, ServedResource } from './api.js';
 
 type Listener = (object: KubeObject) => void;
 
-/** A copy of all objects of a control plane, kept by one watch for each resource. */
+/** An in-memory copy of all objects of a control plane, updated by one watch per resource. */
 export class Mirror {
   readonly #api: Api;
   /** The objects of each watched resource, by uid. */
@@ -18,12 +18,12 @@ export class Mirror {
     this.#api = api;
   }
 
-  /** The number of objects that have appeared so far. */
+  /** The number of objects seen so far, including deleted objects. */
   get appeared(): number {
     return this.#ordinals.size;
   }
 
-  /** The number of objects that appeared before this one. */
+  /** Returns the object's position in the order in which objects were first seen. */
   ordinalOf({ metadata }: KubeObject): number {
     return this.#ordinals.get(metadata.uid ?? '') ?? this.appeared;
   }
@@ -60,7 +60,8 @@ export class Mirror {
       this.#needsDiscovery = true;
     };
     const path = pathOf(resource);
-    // A custom resource may be gone, still loading, or have a conversion webhook that fails.
+    // Listing a custom resource fails if its CRD was deleted, is still loading, or has a failing conversion
+    // webhook. The next refresh retries.
     const list = await this.#api.must<KubeObject & { items: KubeObject[] }>({ path }, [404, 429, 500, 503]);
     if (list === undefined) return onEnd();
     const { apiVersion, kind } = resource;

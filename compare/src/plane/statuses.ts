@@ -1,3 +1,5 @@
+// Builds the Node and Pod statuses that the fake kubelet (kubelet.ts) reports.
+
 import { type Container, type Pod, timestamp } from '@kubelab/api';
 import type { PodState } from '../contract.js';
 

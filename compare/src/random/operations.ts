@@ -2,13 +2,16 @@ import type { Pod } from '@kubelab/api';
 import type { PatchType, Session } from '../contract.js';
 import type { RandomChoice } from './pick.js';
 
-/** One step of a random sequence. It is valid in any state, so shrinking can drop any step. */
+/**
+ * One step of a random comparison scenario. Every step is valid in any cluster state, so any step can be
+ * dropped when a failing sequence is shrunk.
+ */
 export interface Operation {
   readonly text: string;
   run(session: Session): Promise<void>;
 }
 
-/** An object, and the changes that users make to it. */
+/** Generates a random object of one kind, and random patches of its spec. */
 interface Subject {
   readonly target: string;
   object(pick: RandomChoice): object;
@@ -95,6 +98,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
   },
 ];
 
+/** Objects that select the pods of the workload. */
 const companions: readonly [Subject, ...Subject[]] = [
   {
     target: 'services/front',

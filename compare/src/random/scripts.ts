@@ -1,3 +1,5 @@
+// Generators of random comparison scripts. ../scenarios/api/script.ts describes the step notation.
+
 import type { Scenario } from '../contract.js';
 import { things } from '../scenarios/api/custom.js';
 import { idleSpec } from '../scenarios/api/script.js';
@@ -18,12 +20,15 @@ import { head } from '../scenarios/usage/parts.js';
 import { withWebhook } from '../scenarios/usage/webhooks.js';
 import type { RandomChoice } from './pick.js';
 
-/** The parts of a random script. A step is valid in any state, so shrinking can drop any step. */
+/**
+ * The parts of a random script. Every step is valid in any cluster state, so any step can be dropped when a
+ * failing script is shrunk.
+ */
 export interface ScriptMaker {
   readonly before?: string;
   step(): string;
   readonly after?: string;
-  /** The webhook behind $CLIENT. */
+  /** The handler of the test webhook. In a script, $CLIENT expands to this webhook's clientConfig. */
   readonly respond?: Parameters<typeof withWebhook>[1];
 }
 
@@ -72,7 +77,8 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
       ),
       `POST ${things} {${thing('a')}, spec: {address: a, size: 5, tags: [a, a]}}`,
       `POST ${things} {${thing('b')}, spec: {address: b}}`,
-      // Field managers in versions that lack a field differ on purpose (docs/reference/differences.md).
+      // Clear managedFields, which kubelab intentionally handles differently if a CRD version lacks a field
+      // (docs/reference/differences.md).
       forBothObjects((name) => `MERGE ${things}/${name} {metadata: {managedFields: [{}]}}`),
     ]),
     step: () =>
@@ -98,7 +104,8 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
       rules: [{apiGroups: [''], apiVersions: [v1], resources: [secrets], operations: [${pick("'*'", "'*'", 'CREATE', 'UPDATE')}]}],
       ${type === 'Mutating' ? `reinvocationPolicy: ${pick('Never', 'IfNeeded')}` : ''}}`;
   const configure = () => {
-    // Validating webhooks run side by side, so the first refusal of two would be random.
+    // Register only one validating webhook. They are called in parallel, so with two, the reported denial
+    // would vary.
     const [type, name] = pick<[string, string]>(
       ['Mutating', '$NS-a'],
       ['Mutating', '$NS-b'],
@@ -136,7 +143,10 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
   };
 }
 
-/** Gives the cluster no, one or several default classes, and tries an object without a class. */
+/**
+ * Creates zero or more default StorageClasses, IngressClasses and PriorityClasses, and then dry-runs the
+ * creation of an object that names no class.
+ */
 export function classScript(pick: RandomChoice): ScriptMaker {
   const step = () => {
     const [name, isDefault] = [`$NS-${pick('a', 'b', 'c')}`, pick('true', 'true', 'true', 'false')];
@@ -169,7 +179,10 @@ export function classScript(pick: RandomChoice): ScriptMaker {
   return { step };
 }
 
-/** Three managers apply and patch overlapping parts of an object, in several spellings. */
+/**
+ * Three field managers apply and patch overlapping parts of an object, with equivalent values such as 0.5 and
+ * 500m.
+ */
 export function managerScript(pick: RandomChoice): ScriptMaker {
   const maybe = (field: string) => pick('', `${field}, `);
   const container = (name: string) =>
@@ -186,7 +199,8 @@ export function managerScript(pick: RandomChoice): ScriptMaker {
       ['APPLY', '&force=true'],
       [pick('STRATEGIC', 'PUT'), ''],
     );
-    // Entries are sorted by the second of their last change, so each write gets a second of its own.
+    // managedFields entries are sorted by a timestamp in whole seconds, so wait for over a second after each
+    // write.
     return lines([`${verb} v1/podtemplates/a?fieldManager=${pick('a', 'b', 'c')}${force} ${body}`, 'settle']);
   };
   return { step };

@@ -1,3 +1,6 @@
+// Implements `npm run compare -- --random`: searches for random step sequences on which kubelab and
+// Kubernetes differ, and shrinks them.
+
 import { omissions } from '@kubelab/checker';
 import type { Outcome } from '../comparison.js';
 import type { Scenario } from '../contract.js';
@@ -20,7 +23,10 @@ const triggerTimes = ['Endpoints', 'EndpointSlice'].flatMap((kind) => [
   `${kind}.metadata.annotations`,
   `${kind}.metadata.managedFields.fieldsV1.f:metadata.f:annotations`,
 ]);
-/** Not compared, because these depend on how many changes each pass of a controller sees. */
+/**
+ * These fields and Events are not compared, because they depend on how many changes a controller handles in
+ * one reconcile.
+ */
 const random = ['Event.count', 'Event:NoPods', ...triggerTimes];
 
 /** The steps of one seed. */
@@ -60,9 +66,10 @@ const fixedSequence = (script: string): Sequence => ({
   scenario: (name) => scripted(name, script),
 });
 
+/** A category of random sequences, which can be selected by name on the command line. */
 export interface Subject {
   readonly name: string;
-  /** Its objects affect the whole cluster, so its sequences run one at a time. */
+  /** Set if the sequences change cluster-wide state and must therefore run one at a time. */
   readonly isSerial?: boolean;
   sequence(pick: RandomChoice): Sequence;
 }
@@ -79,11 +86,11 @@ export const subjects: readonly [Subject, ...Subject[]] = [
 
 export interface Finding {
   readonly outcome: Outcome;
-  /** The shortest sequence that still differs. Empty if the sequence is equal. */
+  /** The shortest sequence found that still shows a difference. Empty if there is no difference. */
   readonly steps: readonly string[];
 }
 
-/** Runs the sequence of a seed, and shrinks it if it differs. */
+/** Runs the sequence of a seed, and shrinks the sequence if the two control planes behave differently. */
 export async function searchSeed(
   subject: Subject,
   seed: number,
@@ -97,7 +104,7 @@ export async function searchSeed(
     return { outcome, kept: retained.slice(0, firstDifferingStep(outcome)) };
   };
   let best = await attempt([...texts.keys()]);
-  // The last step shows the difference, so it stays.
+  // Try omitting earlier steps. The last step is never omitted, because it shows the difference.
   for (const { rest } of omissions(() => best.kept.slice(0, -1))) {
     const shorter = await attempt([...rest, ...best.kept.slice(-1)]);
     if (shorter.kept.length > 0) best = shorter;
@@ -118,7 +125,10 @@ function scenarioOf(name: string, operations: readonly Operation[]): Scenario {
   };
 }
 
-/** Counts from 1, and returns 0 if all steps are equal. Each step's records end with its number. */
+/**
+ * Counts from 1, and returns 0 if all steps are equal. In a transcript, each step ends with a record labelled
+ * `step N`.
+ */
 function firstDifferingStep({ expected, differences: [first] }: Outcome): number {
   if (first === undefined) return 0;
   const labels = Object.keys(expected);

@@ -1,3 +1,5 @@
+// Creates CAs and serving certificates for the test servers, such as webhooks, of comparison scenarios.
+
 import { type AuthorityPem, createAuthority, issueCertificate } from '@kubelab/pki';
 
 const validity = (nowMs: number) => ({ nowMs, days: 1, serialNumber: Uint8Array.of(1) });

@@ -8,6 +8,7 @@ import { schedulerScenarios } from './scheduler/index.js';
 import { usageScenarios } from './usage/index.js';
 import { workloadsScenarios } from './workloads/index.js';
 
+/** All scenarios that compare kubelab with Kubernetes, by area. `npm run compare -- AREA` runs one area. */
 export const areas: Readonly<Record<string, readonly Scenario[]>> = {
   api: apiScenarios,
   workloads: workloadsScenarios,

@@ -1,15 +1,18 @@
 import { deepEqual, getField, isObject } from '@kubelab/api';
 
-/** The masked responses of one control plane, by unique labels. */
+/**
+ * The responses that a scenario recorded on one control plane, keyed by label, with random parts replaced by
+ * placeholders.
+ */
 export type Transcript = Readonly<Record<string, unknown>>;
 
 /** The label of an error that ended the scenario. */
 export const failureLabel = 'the scenario failed';
-/** The value of a wait that reached its limit. */
+/** The value that is recorded when a wait times out. */
 export const timedOut = 'timed out';
 
 export interface Difference {
-  /** The label, then the fields below it. */
+  /** The record's label, followed by the field path within the record. */
   readonly path: readonly string[];
   /** Undefined if the value is absent. */
   readonly expected: unknown;
@@ -45,7 +48,10 @@ function without(items: readonly unknown[], others: readonly unknown[]): unknown
   return rest;
 }
 
-/** A scenario that fails or times out on Kubernetes proves nothing, even if kubelab does the same. */
+/**
+ * Returns the first error or timeout in a transcript. A scenario that fails or times out on Kubernetes proves
+ * nothing, even if kubelab does the same.
+ */
 export function defectOf(transcript: Transcript): string | undefined {
   const defect = Object.entries(transcript).find(
     ([label, value]) => label === failureLabel || value === timedOut,

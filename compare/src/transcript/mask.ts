@@ -43,7 +43,10 @@ export class Mask {
   readonly #words = new Map<string, string>();
   readonly #hashesByOwner = new Map<string, number>();
 
-  /** Must see the objects in the order of their creation, because it numbers each owner's hashes. */
+  /**
+   * Registers an object's generated name suffix or template hash. Call this in creation order, because the
+   * hashes of each owner are numbered consecutively.
+   */
   learn({ kind, metadata }: KubeObject): void {
     const { name = '', generateName, labels = {}, ownerReferences } = metadata;
     const lastWord = name.split(/[-.]/).at(-1) ?? '';
@@ -93,7 +96,7 @@ export class Mask {
     return masked;
   }
 
-  /** Returns kubectl's output as objects if it is YAML or JSON, and else as lines. */
+  /** Returns kubectl's output as objects if it is YAML or JSON, and otherwise as lines. */
   output(text: string): unknown {
     if (/^(apiVersion: |\{\n {4}"apiVersion")/.test(text))
       return this.value(parseDocuments(text.replaceAll('\n}\n{', '\n}\n---\n{')));

@@ -1,14 +1,17 @@
 import { deepEqual, isObject, type KubeObject } from '@kubelab/api';
 import { type Mask, sortedByContent } from './mask.js';
 
-/** The number of writes to a slice depends on how many changes of pods each pass of its controller sees. */
+/** An EndpointSlice's generation depends on how many pod changes the controller handles in one reconcile. */
 const alwaysRandom = ['EndpointSlice.metadata.generation'];
-/** The number of repetitions of a warning depends on time. */
+/** These fields of Warning Events are ignored, because the number of repeats depends on timing. */
 const repetitions = ['count', 'series', 'metadata.managedFields.fieldsV1.f:series'];
-/** Warnings about a write that lost a race, and about a retry that the recorder has combined with others. */
+/** Matches timing-dependent Warning Events, which are ignored: update conflicts and aggregated Events. */
 const transientWarning = /the object has been modified|^\(combined from similar events\)/;
 
-/** Returns masked objects by their titles. Objects with the same title are numbered by their content. */
+/**
+ * Returns the objects in a form that can be compared between clusters: keyed by `Kind/name`, with random
+ * parts masked. Objects with the same key are sorted by content and numbered.
+ */
 export function snapshotOf(
   objects: readonly KubeObject[],
   mask: Mask,
@@ -44,7 +47,7 @@ function titleOf({ kind, metadata, involvedObject, reason, message }: KubeObject
   return `Event/${involvedObject.kind}/${involvedObject.name} ${reason}: ${message}`;
 }
 
-/** Names of fields may contain dots, as those of annotations do. */
+/** Deletes the field at a dotted path. A key in the path may itself contain dots, as annotation keys do. */
 function remove(value: unknown, path: string): void {
   if (Array.isArray(value)) for (const item of value) remove(item, path);
   if (!isObject(value)) return;

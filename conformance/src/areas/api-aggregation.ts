@@ -1,3 +1,5 @@
+// Conformance check for API aggregation. Flunder is the example kind of Kubernetes' sample-apiserver.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { at, expect, including } from '../match.js';

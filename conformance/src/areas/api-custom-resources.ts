@@ -1,3 +1,6 @@
+// Conformance checks for CRDs and strict field validation. `lab` is the check's API client, and `labs` is the
+// test custom resource.
+
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import { anySchema, crdManifest, define, groupOf, object, untilEstablished } from '../custom.js';
@@ -98,6 +101,7 @@ function applyStrictly(lab: Lab, name: string, body: object | string): Promise<A
   return lab.patch('labs', name, manifest, { type: 'apply', query: strict });
 }
 
+/** Builds the JSON as text, so that `spec` can add duplicate keys. */
 function badDeployment(metadata: object, spec: string): string {
   const template = {
     metadata: { labels: { app: 'web' } },

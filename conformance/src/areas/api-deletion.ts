@@ -1,3 +1,6 @@
+// Conformance checks for garbage collection and namespaces. Each check receives a `Lab`: an API client with a
+// separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';

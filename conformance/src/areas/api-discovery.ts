@@ -1,3 +1,6 @@
+// Conformance checks for API discovery and paginated lists. Each check receives a `Lab`: an API client with a
+// separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import { define, groupOf } from '../custom.js';
 import type { Lab } from '../lab.js';
@@ -41,7 +44,7 @@ async function checkCrdIsDiscovered(lab: Lab, accept: string): Promise<void> {
 
 const clientAccept = `${aggregated},application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json`;
 
-/** Pages of a list, each of which must have the first one's resourceVersion. */
+/** Follows the continue tokens, and returns all pages of a list. */
 async function listPages(lab: Lab, plural: string, limit: number): Promise<ThingList[]> {
   const found: ThingList[] = [];
   let token: string | undefined;

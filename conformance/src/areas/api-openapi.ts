@@ -1,3 +1,6 @@
+// Conformance checks for the OpenAPI schemas of CRDs. `lab` is the check's API client, and `labs` is the test
+// custom resource.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import { anySchema, define, groupOf, object } from '../custom.js';
 import { kubectl, kubectlOutput } from '../kubectl.js';
@@ -7,7 +10,10 @@ import { expect, formatValue } from '../match.js';
 const check = areaOf('api-machinery');
 const withKubectl = { needs: ['kubectl'] as const };
 
-/** Waits until /openapi/v2 has these definitions of the lab's group (`v1.Lab`), and none of `gone`. */
+/**
+ * Waits until /openapi/v2 has the definitions in `names` (such as `v1.Lab`) for the check's API group, and
+ * none of `gone`.
+ */
 async function untilPublished(
   lab: Lab,
   names: readonly string[],

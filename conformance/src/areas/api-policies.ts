@@ -1,3 +1,6 @@
+// Conformance checks for admission policies and webhook matchConditions. Each check receives a `Lab`: an API
+// client with a separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
@@ -59,7 +62,7 @@ async function checkMutation(lab: Lab, expression: string, pattern: object): Pro
   );
 }
 
-/** A webhook configuration that applies to nothing. */
+/** A webhook configuration whose rules match no existing resource, so that the webhook is never called. */
 function webhook(lab: Lab, matchConditions: object[]): Manifest {
   return {
     webhooks: [

@@ -1,3 +1,6 @@
+// Conformance checks for ResourceQuotas. Each check receives a `Lab`: an API client with a separate
+// namespace.
+
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
@@ -7,7 +10,7 @@ import type { Manifest } from '../thing.js';
 
 const check = areaOf('api-machinery');
 
-/** A pod that no scheduler places, so that it needs no node. */
+/** A pod that is never scheduled, so that it needs no node. */
 function unscheduledPod(name: string, container: object = {}, spec: object = {}): Manifest {
   return {
     metadata: { name },

@@ -1,3 +1,5 @@
+// Conformance checks for watches. Each check receives a `Lab`: an API client with a separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';

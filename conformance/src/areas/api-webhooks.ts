@@ -1,3 +1,6 @@
+// Conformance checks for admission and conversion webhooks. Each check receives a `Lab`: an API client with a
+// separate namespace.
+
 import { listOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import {
   type AdmissionRequest,
@@ -33,7 +36,7 @@ async function untilWebhookApplies(lab: Lab, kind: HookKind, isOn: boolean): Pro
       () => false,
       (error: unknown) => {
         if (messageOf(error).includes('denied the request')) return true;
-        throw error; // After another refusal, such as AlreadyExists, `wait` tries the next name.
+        throw error; // `wait` retries other errors with the next name.
       },
     );
     return refused === isOn ? undefined : `new ConfigMaps are ${refused ? 'refused' : 'accepted'}`;
@@ -73,7 +76,10 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
 
 const slowMs = 2_500;
 
-/** Creates a ConfigMap while a webhook takes 2.5 s, and returns whether it worked and how long it took. */
+/**
+ * Creates a ConfigMap while a webhook takes 2.5 s, and returns whether the request succeeded and how long it
+ * took.
+ */
 async function createWithSlowWebhook(lab: Lab, timeoutSeconds: number | undefined, failurePolicy: string) {
   const slow = async (): Promise<Verdict> => {
     await lab.sleep(slowMs);
@@ -278,7 +284,10 @@ const mutationChecks: readonly Behaviour[] = [
   }),
 ];
 
-/** Serves a conversion that keeps `size` in v1 and `spec.size` in v2. */
+/**
+ * Starts a webhook that converts between `size` in v1 and `spec.size` in v2, and returns the CRD's conversion
+ * settings.
+ */
 function conversion(lab: Lab): object {
   const clientConfig = lab.webhooks.serve(lab, 'convert', (review) => {
     const { uid, desiredAPIVersion, objects } = propertiesOf(propertiesOf(review).request);

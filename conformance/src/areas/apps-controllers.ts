@@ -1,3 +1,6 @@
+// Conformance checks for ReplicaSets, ReplicationControllers, Deployments and DaemonSets. Each check receives
+// a `Lab`: an API client with a separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
@@ -27,6 +30,7 @@ function setTemplate(lab: Lab, plural: string, podSpec: object): Promise<ApiObje
   return lab.patch(plural, 'web', { spec: { template: { spec: podSpec } } }, { type: 'strategic' });
 }
 
+/** Changes an environment variable in the pod template, which triggers a rollout. */
 function stepEnvPatch(value: string): object {
   return { containers: [{ name: 'main', env: [{ name: 'STEP', value }] }] };
 }
@@ -164,6 +168,7 @@ export const deployments: readonly Behaviour[] = [
   check(
     'a Deployment adopts a ReplicaSet and counts its revision on',
     async (lab) => {
+      // Larger than 2^53, to check that revisions are handled as 64-bit integers.
       const revision = '3546343826724305832';
       const annotations = { 'deployment.kubernetes.io/revision': revision };
       await lab.create('replicasets', {
@@ -199,8 +204,11 @@ export const deployments: readonly Behaviour[] = [
       await create(lab, 'deployments', { replicas: 10, strategy });
       await lab.until('deployments', 'web', rolloutComplete(10));
       await setTemplate(lab, 'deployments', missingImage);
+      // The rollout is stuck at 8 old replicas (10 - maxUnavailable) and 5 new replicas (10 + maxSurge in
+      // total).
       await untilReplicaCounts(lab, [5, 8]);
       await lab.patch('deployments', 'web', { spec: { replicas: 30 } });
+      // The new total of 33 (30 + maxSurge) is split in the same ratio.
       await untilReplicaCounts(lab, [13, 20]);
     },
     withNodes,

@@ -1,3 +1,6 @@
+// Conformance checks for Jobs and CronJobs. Each check receives a `Lab`: an API client with a separate
+// namespace.
+
 import { propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
@@ -75,7 +78,7 @@ export const jobs: readonly Behaviour[] = [
     const { name = '' } = pod?.metadata ?? {};
     const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } };
     await lab.request('POST', lab.path('pods', name, { sub: 'eviction' }), { body });
-    // A counted failure would end the Job, and no second pod would run.
+    // With backoffLimit 0, a replacement pod runs only if the eviction did not count as a failure.
     const isNew = (other: unknown) => other !== name;
     await lab.untilList(
       'pods',

@@ -1,3 +1,6 @@
+// Conformance checks for StatefulSets, PodDisruptionBudgets and the pod proxy. Each check receives a `Lab`:
+// an API client with a separate namespace.
+
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
@@ -10,7 +13,7 @@ import { startServer } from './network.js';
 const area = areaOf('apps');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, { needs: ['nodes'] });
 
-/** Pods are ready while the file /lab/ready is there. */
+/** Pods are ready while the file /lab/ready exists. */
 const readyOnFile = {
   containers: [
     {
@@ -45,6 +48,10 @@ function untilReady(replicas: number, more: object = {}, limitMs = 45_000) {
     );
 }
 
+/**
+ * Sets the annotation `step` in the pod template. This starts a rolling update, and shows which pods have
+ * been updated.
+ */
 function setStep(lab: Lab, value: string | null, more: object = {}): Promise<ApiObject> {
   const annotations = { step: value };
   return lab.patch('statefulsets', 'web', { spec: { template: { metadata: { annotations } }, ...more } });

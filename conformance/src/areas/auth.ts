@@ -1,3 +1,6 @@
+// Conformance checks for service accounts, tokens, CSRs and access reviews. Each check receives a `Lab`: an
+// API client with a separate namespace.
+
 import { createPublicKey, type JsonWebKey, verify } from 'node:crypto';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
@@ -11,7 +14,7 @@ const check = areaOf('auth');
 const needs = ['nodes'] as const;
 const tokenFolder = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** A request for a certificate of `CN=lab`, whose key nobody has. */
+/** A base64-encoded CSR for `CN=lab`. The checks do not need its private key. */
 const certificateRequest =
   'LS0tLS1CRUdJTiBDRVJUSUZJQ0FURSBSRVFVRVNULS0tLS0KTUlISk1IQUNBUUF3RGpFTU1Bb0dBMVVFQXd3RGJHRmlNRmt3RXdZSEtvWkl6ajBDQVFZSUtvWkl6ajBEQVFjRApRZ0FFOVlvT1duNjNDMEVpa2RRQ1BSM2E1Y0tGTTBzeEt5MmQrditsR0FHMjdTK0Q4eEhwR0hrZU5yZXdSSC9TCnQ4VG5mK1NxenlCaDdtUjkvYXVIbE96a2RLQUFNQW9HQ0NxR1NNNDlCQU1DQTBrQU1FWUNJUUQ4SGQrZ1h3UkYKL2o0NWlYWmVlQkNQdmFvakNBcEY1OWtOZjVyV0JqdmxVUUloQU5SaWNESktNM1lrTFVFT3VSUlBBaTdpY3NLUgpYMjZ0UFdtZnZheklXQ2JBCi0tLS0tRU5EIENFUlRJRklDQVRFIFJFUVVFU1QtLS0tLQo=';
 
@@ -62,7 +65,10 @@ async function checkCsrSubresources(lab: Lab): Promise<void> {
   await watch.until({ type: 'DELETED' });
 }
 
-/** Whether the token is mounted, for each choice of the account (first) and the pod (second). */
+/**
+ * Whether the token is mounted, for each combination of automountServiceAccountToken on the ServiceAccount
+ * and on the pod.
+ */
 const automount = [undefined, true, false].flatMap((account) =>
   [undefined, true, false].map((pod) => ({ account, pod, isMounted: pod ?? account ?? true })),
 );

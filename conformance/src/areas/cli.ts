@@ -1,3 +1,6 @@
+// Conformance checks for kubectl commands. Each check receives a `Lab`: an API client with a separate
+// namespace.
+
 import { rm } from 'node:fs/promises';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -30,7 +33,7 @@ async function checkDescribe(lab: Lab, what: readonly string[], patterns: readon
     if (!pattern.test(text)) throw new Error(`describe ${what.join(' ')} has no ${pattern}`);
 }
 
-/** Starts `kubectl proxy`, waits until it prints its address, and asks it for /api. */
+/** Starts `kubectl proxy`, waits until it prints its address, and requests /api through the proxy. */
 async function checkProxy(
   lab: Lab,
   args: readonly string[],

@@ -88,7 +88,7 @@ function rows(list: readonly Row[], check: typeof checkEveryVerb): Behaviour[] {
   );
 }
 
-/** Checks that run the same collection requests against each kind. */
+/** Table-driven conformance checks, which send the same sequence of API requests for each kind. */
 export const collections: readonly Behaviour[] = [
   ...rows(withEveryVerb, checkEveryVerb),
   ...rows(withDeletion, checkDeleteCollection),

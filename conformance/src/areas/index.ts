@@ -54,7 +54,7 @@ const all: readonly Behaviour[] = [
   ...volumes,
 ];
 
-/** All behaviours, sorted by area: the order of docs/design/conformance.md. */
+/** All conformance checks, sorted by area, in the same order as in docs/design/conformance.md. */
 export const behaviours: readonly Behaviour[] = [...new Set(all.map(({ area }) => area))]
   .sort()
   .flatMap((area) => all.filter((behaviour) => behaviour.area === area));

@@ -1,3 +1,6 @@
+// Conformance checks for TCP and UDP traffic to pods, host ports and node ports. Each check receives a `Lab`:
+// an API client with a separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
@@ -27,7 +30,10 @@ async function startEcho(lab: Lab, name: string, spec: object, port: object = {}
   return untilRunning(lab, name);
 }
 
-/** Sends datagrams from a pod until one gets a response. Returns that response, or else `nothing`. */
+/**
+ * Sends datagrams from a pod until one gets a response. Returns that response, or the string 'nothing' after
+ * 5 s.
+ */
 async function datagramResponse(lab: Lab, client: string, to: string, spec: object = {}): Promise<string> {
   const script = `const [host, port] = process.argv[1].split(':');
 const socket = require('dgram').createSocket('udp4');

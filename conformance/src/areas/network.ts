@@ -1,3 +1,6 @@
+// Conformance checks for Services, endpoints, the apiserver proxy and DNS. Each check receives a `Lab`: an
+// API client with a separate namespace.
+
 import { propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
@@ -61,7 +64,7 @@ export async function startServer(
   return untilRunning(lab, name);
 }
 
-/** Waits until a pod gets a response like `wanted` from an address. */
+/** Starts a client pod that requests `url` until the response matches `wanted`. */
 export async function untilResponds(
   lab: Lab,
   url: string,
@@ -274,7 +277,10 @@ const traffic: readonly Behaviour[] = [
   }),
 ];
 
-/** Sends twelve requests from one pod to a Service with two pods, and returns the names that responded. */
+/**
+ * Sends twelve requests from one pod to a Service with two pods, and returns the names of the pods that
+ * responded.
+ */
 export async function respondingNames(lab: Lab, address: unknown, name: string): Promise<Set<string>> {
   const script = `(async () => { for (let count = 0; count < 12; count += 1)
   console.log((await (await fetch(process.argv[1], { headers: { connection: 'close' } })).text()).split(' ')[0]); })()`;
@@ -357,7 +363,7 @@ const services: readonly Behaviour[] = [
   ),
 ];
 
-/** Looks names up in a pod, and checks the text that nslookup prints. */
+/** Runs nslookup in a pod until its output matches `wanted`. */
 async function untilResolves(lab: Lab, name: string, wanted: RegExp, client = 'client'): Promise<void> {
   await lab.wait(async () => {
     const text = await output(lab, ['nslookup', name], { name: `${client}-${Date.now()}` }).catch(String);

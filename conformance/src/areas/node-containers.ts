@@ -1,3 +1,6 @@
+// Conformance checks for container environments, commands, termination, and init and ephemeral containers.
+// Each check receives a `Lab`: an API client with a separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
@@ -138,7 +141,7 @@ const downward: readonly Behaviour[] = [
     const spec = { ports: [{ port: 8_765, targetPort: 8_080 }], selector: { app: 'none' } };
     const service = await lab.create('services', { metadata: { name: 'fooservice' }, spec });
     const ip = at(service, 'spec.clusterIP');
-    // Kubelets learn of a Service a little later than clients.
+    // Wait for the new Service to reach the kubelet's cache.
     await lab.sleep(1_000);
     await expectEnv(lab, {}, [
       `FOOSERVICE_SERVICE_HOST=${ip}`,
@@ -237,7 +240,7 @@ const terminationChecks: readonly Behaviour[] = [
 
 const commands: readonly Behaviour[] = [
   check("args replace the image's arguments", async (lab) => {
-    // busybox has no entrypoint: its arguments are the program.
+    // busybox has no entrypoint: the first argument is the program to run.
     expect(await output(lab, [], { container: { command: undefined, args: ['echo', 'args'] } }), 'args\n');
   }),
   check("a command replaces the image's", async (lab) => {
@@ -251,7 +254,7 @@ const commands: readonly Behaviour[] = [
   }),
   check('an image runs its own program', async (lab) => {
     await startPod(lab, { container: { command: undefined }, spec: { restartPolicy: 'Never' } });
-    // A shell without input ends at once.
+    // busybox's default command is a shell, which exits immediately without stdin.
     await lab.until('pods', 'pod', { status: { phase: 'Succeeded' } });
   }),
 ];

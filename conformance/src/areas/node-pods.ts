@@ -1,3 +1,6 @@
+// Conformance checks for pod lifecycle, RuntimeClasses, taint eviction, probes, hooks and resizing. Each
+// check receives a `Lab`: an API client with a separate namespace.
+
 import { propertiesOf } from '@kubelab/world/helpers';
 import WebSocket from 'ws';
 import { areaOf, type Behaviour } from '../contract.js';
@@ -184,7 +187,7 @@ const restarts = (test: (count: number) => boolean) => ({
   status: { containerStatuses: [{ restartCount: test }] },
 });
 const fastProbe = { periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 5 };
-/** A passing probe is watched long enough for several failures to have occurred. */
+/** How long to observe a container that must not restart. This covers several probe periods. */
 const watchedMs = 4_000;
 
 async function expectNoRestart(lab: Lab, name = 'pod'): Promise<void> {
@@ -296,7 +299,7 @@ const probes: readonly Behaviour[] = [
 const emptyDir = { volumes: [{ name: 'lab', emptyDir: {} }] };
 const volumeMounts = [{ name: 'lab', mountPath: '/lab' }];
 
-/** A server that logs each request; hooks of other pods call it. */
+/** Starts a pod that logs each HTTP request, as the target of lifecycle hooks. Returns the pod's IP. */
 async function startListener(lab: Lab): Promise<unknown> {
   const script = `require('http').createServer((q, a) => { console.log(q.url); a.end() }).listen(8080);process.on('SIGTERM', () => process.exit(0))`;
   const container = { image: 'node:22-alpine', command: undefined, args: ['-e', script] };

@@ -1,3 +1,6 @@
+// Conformance checks for scheduling, preemption and LimitRanges. Each check receives a `Lab`: an API client
+// with a separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, at, expect, including } from '../match.js';
@@ -10,8 +13,8 @@ const unschedulable = {
 };
 
 /**
- * Creates a Node without a kubelet for the lab's pods alone, so that no other pod is disturbed. It stays
- * Ready until the node monitor grace period expires.
+ * Creates a Node without a kubelet and taints it, so that only this check's pods are scheduled there. The
+ * Node stays Ready until the node monitor grace period expires.
  */
 async function createTestNode(lab: Lab, amounts: Record<string, string> = {}): Promise<void> {
   await lab.create('nodes', {
@@ -28,7 +31,7 @@ async function createTestNode(lab: Lab, amounts: Record<string, string> = {}): P
   await lab.until('nodes', lab.id, { spec: { taints: hasOnlyTestTaint } });
 }
 
-/** The fields that place a pod on the lab's own node. */
+/** The fields that place a pod on the Node from `createTestNode`. */
 function onTestNode(lab: Lab, spec: object = {}): object {
   return { nodeSelector: { lab: lab.id }, tolerations: [{ key: 'lab', operator: 'Exists' }], ...spec };
 }

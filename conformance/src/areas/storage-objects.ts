@@ -1,3 +1,6 @@
+// Conformance checks for storage API objects, which need no running pods. Each check receives a `Lab`: an API
+// client with a separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import { expect } from '../match.js';
 import { createUnscheduledPod } from '../pods.js';

@@ -1,3 +1,6 @@
+// Conformance checks for ConfigMap, Secret, downward API, projected and emptyDir volumes. Each check receives
+// a `Lab`: an API client with a separate namespace.
+
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { at, expect, formatValue } from '../match.js';
@@ -38,7 +41,7 @@ interface Fields {
 interface VolumeType {
   readonly title: string;
   readonly plural: 'configmaps' | 'secrets';
-  /** The volume with these fields of its source. */
+  /** Returns a volume for the named ConfigMap or Secret. */
   readonly volume: (name: string, fields?: Fields) => object;
 }
 
@@ -80,7 +83,10 @@ function data(plural: string, values: object): Manifest {
 }
 
 const updateLimitMs = 130_000;
-/** Kubelets refresh mounted ConfigMaps and Secrets once a minute. */
+/**
+ * Checks of updates need a long timeout, because kubelets refresh mounted ConfigMaps and Secrets once a
+ * minute.
+ */
 const slowCheck = { needs: ['nodes'] as const, limitMs: 150_000 };
 
 async function untilFileHas(lab: Lab, path: string, wanted: string | RegExp): Promise<void> {
@@ -261,7 +267,7 @@ const media = [
 const emptyDirs: readonly Behaviour[] = [
   ...media.flatMap(({ name, emptyDir }) => [
     check(`an emptyDir ${name} is open to all`, async (lab) => {
-      // Like the official check, this leaves out the sticky bit, which a tmpfs has by default.
+      // Like the official check, this check ignores the sticky bit, which a tmpfs has by default.
       expect(await modeOf(lab, { emptyDir }, '/lab'), /^1?777\n$/);
     }),
     ...['644', '666', '777'].flatMap((mode) => {
@@ -363,7 +369,7 @@ const subPaths: readonly Behaviour[] = [
   }),
 ];
 
-/** These belong to the area node in Kubernetes' suite. */
+/** Kubernetes' conformance suite lists the subPathExpr checks under sig-node. */
 const nodeArea = areaOf('node');
 const nodes = { needs: ['nodes'] as const };
 

@@ -1,4 +1,7 @@
-/** Runs the corpus in one strict cluster, and checks each report (README.md). */
+/**
+ * Checks that failover tests detect known mistakes. The corpus (README.md) pairs each flawed application with
+ * a correct twin: the flawed application must fail, and the twin must pass.
+ */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Test } from 'tap';
@@ -13,7 +16,7 @@ const clientKey = 'kubelab.dev/client';
 const settings = {
   port: 10_443,
   runtime: 'namespace',
-  // Temporary clusters prefer nftables too.
+  // Defaults to nftables, like the temporary clusters of `kubelab test`.
   proxyMode: process.env.KUBELAB_PROXY_MODE ?? 'nftables',
   dnsUpstream: 'none',
   members: 1,
@@ -27,7 +30,10 @@ const workers = ['main', 'main', 'main', 'second', 'second'];
 /** Keeps the first trials from starting all their pods at once. */
 const staggerMs = 4_000;
 
-/** One fault (a row of the report) on one application. Without a mistake, it must pass. */
+/**
+ * One fault (a row of the report) on one application. The trial must fail if `mistake` is set, and pass
+ * otherwise.
+ */
 interface Trial {
   readonly name: string;
   readonly row: string;
@@ -49,7 +55,7 @@ function scopeOf({ row }: Trial): 'pod' | 'drain' | 'node' | 'cluster' {
   return ['power-off', 'isolation'].includes(row) ? 'node' : 'pod';
 }
 
-/** `reports` is a folder in which the scenarios and their reports remain. */
+/** `reports` is a folder in which to save the scenarios and their reports. */
 export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports?: string): Promise<void> {
   const pairs = mistakes.flatMap((mistake): Trial[] => [
     { name: mistake.name, row: mistake.row, mistake },
@@ -59,7 +65,8 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
   const withScope = (scope: ReturnType<typeof scopeOf>) => trials.filter((trial) => scopeOf(trial) === scope);
   const scratch = await scratchFolder(t);
   const cluster = await startCluster(t, scratch);
-  // A trial would wait for the deletion of a namespace that it had created.
+  // Create the namespaces in advance to save time: a trial that creates its namespace also waits for the
+  // namespace's deletion.
   const namespaces = join(scratch, 'namespaces.yaml');
   const items = trials.map((trial) => ({
     apiVersion: 'v1',
@@ -80,7 +87,8 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
       .map((_, index) => sleep(index * staggerMs).then(() => runIn('main', podQueue))),
     runIn('second', withScope('drain')),
   ]);
-  // A strict test starts only while all nodes respond, so node failures start in pairs.
+  // A strict test starts only while all nodes respond, so the two pools must start their node-failure trials
+  // at the same time.
   const failures = withScope('node');
   while (failures.length > 0)
     await Promise.all([runIn('main', failures.splice(0, 1)), runIn('second', failures.splice(0, 1))]);

@@ -1,4 +1,7 @@
-/** Reads the corpus, and renders its applications (README.md). */
+/**
+ * Loads the failover corpus (README.md): correct base applications, and patches that each add one typical
+ * mistake.
+ */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,10 +16,14 @@ export interface Mistake {
   readonly title: string;
   /** A public report or discussion of this kind of mistake. */
   readonly source?: string;
-  /** The base to which the patch applies. It must pass `row`. */
+  /**
+   * The name of the correct application to which `patch` adds the mistake. That application must survive the
+   * fault `row`.
+   */
   readonly twin: string;
-  /** The row that must fail, and a strict rule that it must break. */
+  /** The fault (a row of the failover report) under which the flawed application must fail. */
   readonly row: string;
+  /** The strict-mode rule that the report must show as violated. */
   readonly rule: string;
   /** The cause that the report must give. */
   readonly cause: string;

@@ -1,4 +1,5 @@
-// Writes applications of the corpus as plain scenario folders (README.md).
+// Writes the sample applications of the failover corpus (README.md) as scenario folders. By default, writes
+// every flawed application and its correct twin.
 import { join } from 'node:path';
 import { applicationOf, mistakes, writeScenario } from './corpus.js';
 

@@ -1,3 +1,5 @@
+// The CLI commands and dashboard requests whose output must stay compatible with earlier releases (facts.ts).
+
 import type { JsonSelection } from './facts.js';
 
 export interface Call extends JsonSelection {
@@ -7,9 +9,9 @@ export interface Call extends JsonSelection {
   readonly body?: object;
   /** The route is a WebSocket, and `body` is the first frame. */
   readonly isWebSocket?: true;
-  /** A global pattern for the plain text that scripts depend on. */
+  /** A regular expression with the `g` flag that selects the plain text that scripts depend on. */
   readonly prints?: RegExp;
-  /** The call is repeated until its output matches, because the cluster needs time to get there. */
+  /** The call is repeated until its output matches, because the cluster needs time to reach that state. */
   readonly until?: RegExp;
   /** The call changes the cluster, or its result cannot change, so it is never repeated. */
   readonly once?: true;
@@ -19,7 +21,10 @@ export interface Call extends JsonSelection {
 
 const service = { group: '', resource: 'services', namespace: 'default', name: 'web' };
 const identity = /\.(kind|namespace|name|type|user|verb|resource)$/;
-/** A span has an error only if two writers happen to conflict. */
+/**
+ * Span fields that are skipped because they vary. For example, `error` is set only if two writers happen to
+ * conflict.
+ */
 const spanDetails = /\.(attributes|links\[\]|error)/;
 const finding = /\.(works|state|kind|type|field|new|user|isInferred)$/;
 const fault = /\.(kind|target|state|skewMs|reason)$/;
@@ -38,7 +43,7 @@ const componentsWithMetrics = [
   'dns-0',
 ];
 
-/** One session with a cluster, in order. Files are in e2e/fixtures/compatibility. */
+/** The calls run in this order against one cluster. Their input files are in e2e/fixtures/compatibility. */
 export const calls: readonly Call[] = [
   { line: 'no-such-command' },
   { line: 'status --no-such-flag' },

@@ -5,7 +5,7 @@ import { type Facts, importFrom } from './facts.js';
 import { scenarioFacts } from './scenarios.js';
 import { settingFacts } from './settings.js';
 
-/** The parts of commander's objects that callers depend on. */
+/** The properties of a commander argument or option that affect backward compatibility. */
 interface Parameter {
   readonly required: boolean;
   readonly variadic: boolean;
@@ -46,7 +46,10 @@ const components = [
   'scheduler',
 ];
 
-/** Returns the facts of a built checkout that need no cluster. */
+/**
+ * Lists the public interface of a built checkout (commands, flags, defaults and exports) as facts, without
+ * starting a cluster. Compatibility tests compare them with the facts of earlier releases.
+ */
 export async function declaredFacts(checkout: string): Promise<Facts> {
   const { createProgram } = await importFrom(checkout, 'cli/dist/src/program.js');
   const host = {
@@ -84,7 +87,8 @@ function commandFacts(command: Command, title: string): Facts {
     positionals.filter(({ required }) => required).length +
     command.options.filter(({ mandatory }) => mandatory).length;
   const facts = [
-    // Needing fewer arguments is an addition.
+    // Record upper bounds, so that a later version that requires fewer arguments still has all of these
+    // facts.
     ...[0, 1, 2].filter((count) => requiredCount <= count).map((count) => `needs at most ${count} arguments`),
     ...command.aliases().map((alias) => `alias ${alias}`),
     ...positionals.flatMap((argument, at) => [

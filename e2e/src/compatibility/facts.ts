@@ -4,14 +4,18 @@ import { pathToFileURL } from 'node:url';
 import { root } from '../cluster.js';
 
 /**
- * What callers can rely on, by command or route: `exit code 0`, `.ready: boolean`, `.kind = "kill"`.
- * A version is compatible with a release if it has all facts of that release, so additions pass.
+ * For backward-compatibility tests: short statements about behaviour that users rely on, keyed by command or
+ * route. Examples: `exit code 0`, `.ready: boolean`, `.kind = "kill"`. A version is compatible with a release
+ * if it has all facts of that release, so additions pass.
  */
 export type Facts = Record<string, readonly string[]>;
 
 export const fixtures: string = join(root, 'e2e/fixtures/compatibility');
 
-/** Numbers in this range are times, which must not turn into durations or seconds. */
+/**
+ * Numbers in this range are recorded as epoch milliseconds, so that a change to seconds or to a duration is
+ * detected.
+ */
 const epochMsRange = { min: 1.5e12, max: 5e12 };
 
 /** Imports a module of a built checkout. Its types are unknown, because it may be another release. */
@@ -46,7 +50,7 @@ export interface JsonSelection {
   readonly skip?: RegExp;
   /**
    * The lower bound of each measured quantity, by path. The largest value must be less than 1,000 times the
-   * bound, so the same quantity in the next larger or smaller unit is out of range.
+   * bound, which detects a change of unit, such as from milliseconds to seconds.
    */
   readonly scales?: Readonly<Record<string, number>>;
 }
@@ -54,7 +58,10 @@ export interface JsonSelection {
 /** These fields quote Kubernetes objects or API requests, so they can have any type. */
 const untypedPaths = /\.(old|new|before|after|value|targetPort)\b/;
 
-/** The documents, and the items of a list, share their paths, so their number and order do not matter. */
+/**
+ * Describes JSON documents as facts about each field path. All documents, and all items of a list, are merged
+ * by path, so their number and order do not matter.
+ */
 export function jsonFacts(documents: readonly unknown[], selection: JsonSelection): string[] {
   const byPath = new Map<string, Set<unknown>>();
   const visit = (value: unknown, path: string): void => {

@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { type Facts, fixtures, importFrom, jsonFacts } from './facts.js';
 
-/** Returns how a built checkout interprets each example in syntax.yaml, including the defaults. */
+/**
+ * Describes how a built checkout parses each scenario example in syntax.yaml, including the defaults.
+ * Compatibility tests compare the result with earlier releases.
+ */
 export async function scenarioFacts(checkout: string): Promise<Facts> {
   const { readFailoverTest } = await importFrom(checkout, 'cli/dist/src/features/failover/file/read.js');
   const { createRealWorld } = await importFrom(checkout, 'packages/world/dist/src/index.js');
@@ -23,7 +26,8 @@ export async function scenarioFacts(checkout: string): Promise<Facts> {
       client: { ...client, template: program },
     });
     for (const { name, limits, durationMs, target } of cases) {
-      // A new default limit would fail a test that passed, so it is not an addition.
+      // Record all limit names as one fact, so that adding a default limit counts as a breaking change: it
+      // could fail a user's passing test.
       const limited = Object.keys(limits).sort().join();
       results.push(...valueFacts({ [name]: { limited, limits, durationMs, target } }));
     }

@@ -1,3 +1,6 @@
+// Runs the calls of calls.ts against a cluster, and describes their output as facts (facts.ts) for the
+// backward-compatibility tests.
+
 import { on, once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -25,7 +28,7 @@ export interface Session {
   observe(call: Call, expected?: readonly string[]): Promise<string[]>;
 }
 
-/** Runs `work` with a small cluster of a built checkout. */
+/** Runs `work` with a small cluster that is started from the build in `checkout`. */
 export async function withSession<T>(checkout: string, work: (session: Session) => Promise<T>): Promise<T> {
   const cluster = testCluster({ port, root: checkout });
   try {

@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { type Facts, fixtures, importFrom } from './facts.js';
 
-/** Returns the defaults of `up`, the environment variables and the Compose names of a built checkout. */
+/**
+ * Returns the defaults of `up`, the environment variables and the Compose names of a built checkout, which
+ * compatibility tests compare with earlier releases.
+ */
 export async function settingFacts(checkout: string): Promise<Facts> {
   return {
     'defaults of up': await upDefaults(checkout),
@@ -12,14 +15,17 @@ export async function settingFacts(checkout: string): Promise<Facts> {
   };
 }
 
-/** An option that `up` leaves unset has the default of the component's flag, which is recorded too. */
+/**
+ * Lists the default options and ports of `kubelab up`. Options that it leaves unset fall back to the
+ * components' flag defaults, which declared.ts records.
+ */
 async function upDefaults(checkout: string): Promise<string[]> {
   const { clusterOf } = await importFrom(checkout, 'cli/dist/src/features/lifecycle/up-options.js');
   const { components } = await importFrom(checkout, 'supervisor/dist/src/cluster/topology.js');
   const { createRealWorld } = await importFrom(checkout, 'packages/world/dist/src/index.js');
   const dataDirectory = join(fixtures, 'absent');
   const host = { world: createRealWorld({ host: 'test' }), platform: 'linux', dataDirectory };
-  // `prepared` skips the checks of this machine.
+  // `prepared` skips the preflight checks of the host.
   const cluster = await clusterOf(host, dataDirectory, { prepared: true }, () => undefined);
   const specs: { name: string; listen: { port: number } }[] = components(cluster);
   return [

@@ -1,4 +1,5 @@
-// Runs rows of the fault contract (table.ts) on a cluster. The client is on node-1.
+// Injects faults into a cluster, and checks that a client pod on node-1 and the API show the effects that the
+// fault contract (table.ts) specifies. Each row of that table is one fault.
 import type { Node, Pod } from '@kubelab/api';
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Test } from 'tap';
@@ -15,9 +16,15 @@ export interface FaultCluster {
 }
 
 export const waitOptions = { timeoutMs: 120_000, everyMs: 1_000 };
-/** The timeout is 40 s, and begins with the last heartbeat, up to 10 s before the fault. */
+/**
+ * A node that becomes NotReady later than this was detected by the heartbeat timeout. That timeout is 40 s
+ * from the last heartbeat, which can be up to 10 s before the fault.
+ */
 const heartbeatTimeoutMsMin = 25_000;
-/** The server has an httpGet probe. These names sort after it, so its status stays the first. */
+/**
+ * Sidecars for the probe types other than the server's httpGet. Their names sort after `server`, so that the
+ * server stays first in containerStatuses.
+ */
 const sidecarProbes = [
   { name: 'with-tcp', type: 'tcpSocket', handler: { port: 7_001 } },
   { name: 'with-exec', type: 'exec', handler: { command: ['true'] } },
@@ -74,7 +81,10 @@ export async function inject({ kubelab }: FaultCluster, command: string): Promis
   return JSON.parse(await kubelab('chaos', 'inject', ...command.split(' '), '-o', 'json'));
 }
 
-/** One call waits only 20 s, and a node may need longer to boot on a busy machine. */
+/**
+ * Retries, because `kubelab chaos heal` waits only 20 s, and a node may need longer to boot on a busy
+ * machine.
+ */
 export async function heal({ kubelab }: FaultCluster, id: string): Promise<void> {
   await until(`${id} is healed`, () => kubelab('chaos', 'heal', id), waitOptions);
 }
@@ -116,7 +126,8 @@ export async function checkRow(
     heal: async () => {
       const apiMatches = async () => (await apiView(kubectl, { node, pod, injectedAtMs })) === row.api;
       const title = `${pod}: the API shows ${row.api}`;
-      // The tab's test covers the heartbeat timeout in virtual time.
+      // A brief run does not wait for the heartbeat timeout, which the in-browser cluster's test covers in
+      // virtual time.
       if (!isBrief || row.api !== 'nodeLost') await t.resolves(until(title, apiMatches, waitOptions), title);
       if (row.probes !== undefined) {
         const probeTitle = `${pod}: only the probes ${row.probes.join(', ')} fail`;
@@ -155,8 +166,8 @@ async function apiView(
 }
 
 /**
- * Measures what the table cannot show: the amounts of loss, jitter and bandwidth, and the access to the
- * API.
+ * Checks effects that table.ts does not cover: the measured packet loss, jitter and bandwidth, and a pod's
+ * isolation from the API.
  */
 export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void> {
   const hosts = await startServer(cluster, 'measured', 'node-2');
@@ -177,7 +188,7 @@ export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void
   )) {
     const sorted = timesMs.toSorted((a, b) => a - b);
     t.ok(timesMs.length > 65 && timesMs.length < 135, `${timesMs.length} of 200 datagrams return`);
-    t.ok((sorted.at(-10) ?? 0) - (sorted[10] ?? 0) > 250, 'their delays vary', { sorted });
+    t.ok((sorted.at(-10) ?? 0) - (sorted[10] ?? 0) > 250, 'the datagram delays vary', { sorted });
   }
   const withDelay = () => withFault('pod-delay client measured --delay 5ms', measure('tcp'));
   for (const [timeMs = 0] of await withFault('pod-link client measured --bandwidth 100KB/s', withDelay)) {
@@ -190,7 +201,7 @@ export async function checkAmounts(t: Test, cluster: FaultCluster): Promise<void
   t.strictSame(
     await withFault('isolate server=measured --from api', reachApi),
     ['silent', 'works'],
-    'one pod loses the API',
+    'only the isolated pod cannot reach the API',
   );
   t.strictSame(await reachApi(), ['works', 'works']);
 }

@@ -1,5 +1,5 @@
-// Runs a row of the fault contract (table.ts) without kubelab: a client, a router and a server in three
-// network namespaces.
+// Verifies the expected effects of a fault (a row of table.ts) on plain Linux, without kubelab. It uses a
+// client, a router and a server in three network namespaces.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mustRun } from '../run.js';

@@ -1,4 +1,5 @@
-// Runs the fault contract (table.ts) on a cluster of `kubelab up`.
+// Checks that each fault has the effects that the fault contract (table.ts) specifies, on a cluster started
+// by `kubelab up`.
 import type { Test } from 'tap';
 import { isBrief } from '../brief.js';
 import { testCluster, unreplicated } from '../cluster.js';
@@ -12,7 +13,7 @@ interface ClusterChoice {
 
 const rows = contract.filter(({ name }) => !isBrief || ['power-off', 'pause-pod', 'kill-pod'].includes(name));
 
-/** Starts a small control plane with containers. */
+/** Starts an unreplicated cluster whose pods run in containers. */
 export async function startCluster(
   t: Test,
   { port, nodes, proxyMode }: ClusterChoice & { readonly nodes: number },
@@ -28,6 +29,7 @@ export async function startCluster(
 /** Rows run in parallel: pod faults on node-1, and each node fault on a node of its own. */
 export async function checkContract(t: Test, choice: ClusterChoice): Promise<void> {
   const waves = [rows.filter(({ hitsProxy }) => !hitsProxy), rows.filter(({ hitsProxy }) => hitsProxy)];
+  // For a pod fault, indexOf returns -1, which selects node-1.
   const nodeOf = (wave: readonly ContractRow[], row: ContractRow) =>
     `node-${2 + wave.filter(hitsNode).indexOf(row)}`;
   const nodes = 1 + Math.max(...waves.map((wave) => wave.filter(hitsNode).length));

@@ -1,6 +1,6 @@
-// The client and the server for the tests of the fault contract (table.ts). It runs from its source text, so
-// it may import only Node.js modules.
-// usage: server [MARKER_FILE] | client HOST... | measure HOST udp|tcp | api
+// The client and the server for the tests of the fault contract (table.ts). This file is passed to `node
+// --eval`, so it may import only Node.js modules. usage: server [MARKER_FILE] | client HOST... | measure HOST
+// udp|tcp | api
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -13,9 +13,14 @@ import type { Outcome } from './table.js';
 const port = 7_000;
 const probePort = 7_001;
 const lifetimeMs = 900_000;
-/** Node.js gives up after ten keepalive probes, one second apart. */
+/**
+ * How long the client observes a fault. Long enough for an idle connection to time out, which happens after
+ * ten keepalive probes, one second apart.
+ */
 const observeMs = 16_000;
-/** Longer than Linux's longest retransmission timeout. */
+/**
+ * How long the client waits for a connection to recover. Longer than Linux's longest retransmission timeout.
+ */
 const recoverMs = 130_000;
 const errors: Readonly<Record<string, Outcome>> = {
   ETIMEDOUT: 'timeout',
@@ -63,7 +68,10 @@ async function connectWithRetry(host: string): Promise<Connection> {
   }
 }
 
-/** Waits for one line of input after the injection, and for another one after healing. */
+/**
+ * Opens a busy and an idle connection to each host, and prints their states during and after a fault. The
+ * test writes a line to stdin after it has injected the fault, and another after healing.
+ */
 async function client(hosts: string[]): Promise<void> {
   const input = createInterface({ input: process.stdin }).on('close', () => process.exit());
   const paths = await Promise.all(
@@ -99,7 +107,10 @@ async function client(hosts: string[]): Promise<void> {
   print(paths.map(({ busy }) => busy.state));
 }
 
-/** Prints the round-trip times of those of 200 datagrams that return, or the time to echo 200 kB over TCP. */
+/**
+ * For UDP, sends 200 datagrams and prints the round-trip time of each reply. For TCP, prints the time to echo
+ * 200 kB.
+ */
 async function measure([host = '', protocol]: string[]): Promise<void> {
   const timesMs: number[] = [];
   if (protocol === 'udp') {

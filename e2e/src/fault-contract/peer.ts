@@ -1,3 +1,5 @@
+// Drives the test client in peer-main.ts, which reports how its TCP connections behave during a fault.
+
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -23,13 +25,16 @@ export function startPeer([command = '', ...args]: readonly string[]) {
 }
 
 interface Experiment {
-  /** The command of peer-main.ts in the role `client`. */
+  /** The command line that starts peer-main.ts as the client. */
   readonly client: readonly string[];
   inject(): Promise<unknown>;
   heal(): Promise<unknown>;
 }
 
-/** Returns what the client observed at each of its hosts. */
+/**
+ * Starts the client, injects and heals the fault, and returns the client's observations for each server
+ * address.
+ */
 export async function observe(
   { peer }: ContractRow,
   { client, inject, heal }: Experiment,

@@ -1,5 +1,5 @@
-// The contract of node and pod faults. The tests and the table in docs/faults/nodes-and-pods.md are generated
-// from it.
+// The fault contract: for each node or pod fault, what a TCP client and the Kubernetes API must observe. The
+// tests and the table in docs/faults/nodes-and-pods.md are generated from this file.
 
 const outcomeTexts = {
   works: 'works',
@@ -16,12 +16,15 @@ const outcomeTexts = {
 
 export type Outcome = keyof typeof outcomeTexts;
 
-/** What a client observes. `healed` is the busy connection after healing, if it was still open. */
+/** What a client observes on its connections to the affected server. */
 export interface PeerView {
   /** A connection that is opened during the fault. */
   readonly fresh: Outcome;
+  /** An established connection that keeps sending data. */
   readonly busy: Outcome;
+  /** An established connection that sends only TCP keepalives. */
   readonly idle: Outcome;
+  /** The busy connection after the fault is healed, if the connection was still open. */
   readonly healed?: Outcome;
 }
 
@@ -52,7 +55,7 @@ export interface ContractRow {
   readonly api: keyof typeof apiTexts;
   /** The types of readiness probes that detect the fault. */
   readonly probes?: readonly ('httpGet' | 'grpc' | 'tcpSocket' | 'exec')[];
-  /** The fault includes a kube-proxy that may serve other nodes too. */
+  /** The fault also affects the node's kube-proxy, which may serve other nodes too. */
   readonly hitsProxy?: boolean;
 }
 

@@ -41,7 +41,10 @@ function ignoreMissing(error: unknown): undefined {
   if (!isNotFound(error)) throw error;
 }
 
-/** An embedded cluster that can report its changed objects, and undo the changes. */
+/**
+ * An embedded cluster that can report its changed objects, and undo the changes. This lets the stock and the
+ * built-in kubectl run each case from the same state.
+ */
 export class ResettableCluster {
   readonly cluster: Library.Cluster;
   readonly server: Server;
@@ -49,7 +52,9 @@ export class ResettableCluster {
   readonly #client: Client;
   readonly #initialObjects: readonly KubeObject[];
   readonly #known = new Map<string, KubeObject>();
-  /** Kinds with recent changes come first. */
+  /**
+   * The kinds to search for changes. Recently changed kinds come first, so that the search can stop early.
+   */
   #kinds: string[];
   #revision = 0;
 
@@ -121,7 +126,8 @@ export class ResettableCluster {
   }
 
   async #list(kind: string): Promise<KubeObject[]> {
-    // The many roles and bindings that a cluster begins with would slow each case down.
+    // List only the ClusterRole or binding named `new`, which the cases create. Listing all bootstrap roles
+    // would slow down each case.
     const fieldSelector = kind.startsWith('ClusterRole') ? 'metadata.name=new' : undefined;
     return (await this.#client.for(kindOf(kind)).list({ fieldSelector })).items;
   }
@@ -136,7 +142,7 @@ export class ResettableCluster {
     if (kind === 'Namespace') await client.put(metadata, 'finalize', { ...object, spec: { finalizers: [] } });
     if (metadata.finalizers) await client.patch(metadata, 'merge', { metadata: { finalizers: null } });
     await client.delete(metadata, { gracePeriodSeconds: 0, propagationPolicy: 'Background' });
-    // The first deletion of a namespace only marks it.
+    // The first deletion of a namespace only marks it as terminating.
     if (kind === 'Namespace') await client.delete(metadata);
   }
 

@@ -22,10 +22,16 @@ interface Outcome {
 }
 
 const commandMsMax = 60_000;
-/** A watch has printed its first objects when its output is unchanged for this time. */
+/**
+ * A command that does not exit, such as a watch, counts as complete when its output is unchanged for this
+ * long.
+ */
 const quietMs = 700;
 
-/** Runs cases, one at a time, with kubectl and with the built-in one. */
+/**
+ * Runs each case with the stock kubectl and with kubelab's built-in kubectl, and compares the output and the
+ * changed objects. Cases must run one at a time.
+ */
 export class Comparison {
   readonly #kubectl: string;
   #staticCluster: Promise<ResettableCluster> | undefined;
@@ -39,7 +45,8 @@ export class Comparison {
   async run({ name, steps }: Case): Promise<Outcome> {
     const needsKubelet = /^(logs|exec|attach|top)/.test(name);
     const fixture = await this.#clusterFor(name, needsKubelet);
-    // In earlier releases, apply had different output and field managers.
+    // Upgrade cases compare neither output nor managedFields, because both differed for `apply` in earlier
+    // kubelab releases.
     const isUpgrade = steps.some(({ by }) => by === 'released');
     const runSteps = async (sequence: readonly Step[]) => {
       const outputs: string[] = [];
@@ -116,7 +123,7 @@ export class Comparison {
       child[name].setEncoding('utf8').on('data', (text: string) => {
         output[name] += text;
       });
-    // Most commands end without reading their input.
+    // Ignore EPIPE, because most commands exit without reading stdin.
     child.stdin.on('error', () => undefined).end(input);
     return { output, code: once(child, 'close').then(([code]) => code ?? -1), stop: () => child.kill() };
   }

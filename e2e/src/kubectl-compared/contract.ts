@@ -3,25 +3,25 @@ export interface Step {
   readonly line: string;
   readonly input?: string;
   /**
-   * Runs this step with another client in place of the built-in kubectl. `released` is the server-side apply
-   * of its earlier releases.
+   * Runs this step with another client in place of the built-in kubectl. `kubectl` is the stock kubectl, and
+   * `released` imitates the server-side apply of earlier kubelab releases.
    */
   readonly by?: 'kubectl' | 'released' | undefined;
 }
 
 /**
- * Both kubectls run the steps, starting from the same objects. Output, exit codes and objects must then be
- * the same.
+ * The stock kubectl and kubelab's built-in kubectl both run the steps, starting from the same objects.
+ * Output, exit codes and objects must then be the same.
  */
 export interface Case {
   readonly name: string;
   readonly steps: readonly Step[];
 }
 
-/** ` && ` separates steps. */
+/** Creates a case from a command line, in which ` && ` separates the steps. */
 export const caseOf = (name: string): Case => ({ name, steps: name.split(' && ').map((line) => ({ line })) });
 
-/** Within quotes, `''` is a quote. */
+/** Splits a line at spaces outside single quotes. Within quotes, `''` stands for one literal quote. */
 export function wordsOf(line: string): string[] {
   return (line.match(/'(?:[^']|'')*'|\S+/g) ?? []).map((word) =>
     word.replace(/^'(.*)'$/s, '$1').replaceAll("''", "'"),

@@ -1,4 +1,7 @@
-/** Objects with many fields, of each kind that `kubectl describe` has a layout for. */
+/**
+ * Fixtures for comparing `describe` between the stock and the built-in kubectl. Objects named `rich` set many
+ * optional fields, and objects named `plain` set few.
+ */
 import { object, signingRequest } from './objects.js';
 
 const requirement = '{ key: zone, operator: In, values: [a, b] }';
@@ -126,7 +129,7 @@ export const describedObjects = [
   object('coordination.k8s.io/v1 Lease', 'rich', 'spec: { holderIdentity: a }'),
 ];
 
-/** A case `describe TYPE` runs on these objects. */
+/** The comparison runs `describe TYPE` for each of these types. */
 export const describedTypes =
   'po rc hpa pv pvc sc vac csinode svc ep endpointslice ingressclass netpol pc csr limits quota lease ns ip servicecidr crd'.split(
     ' ',

@@ -1,10 +1,14 @@
-/** Makes cases from the built-in kubectl's own table: each value of each flag, and each pair of flags. */
+/**
+ * Generates cases that compare the built-in kubectl with the stock kubectl. For every verb of the built-in
+ * kubectl, they cover each value of each flag, and each pair of flags.
+ */
 import { commonFlags, titleOf, verbs } from '@kubelab/kubectl';
 import { type Case, caseOf } from './contract.js';
 
 /**
- * The arguments of each verb. The part in `<>` is dropped with `-f`, and its last word is dropped with a
- * selector. A flag that a case sets replaces the one here.
+ * The default arguments of each verb. `<...>` marks the target objects: they are omitted if the case uses
+ * `-f`, and only the object name is omitted if the case uses a selector. A flag that the case sets overrides
+ * the same flag here.
  */
 const verbArguments: readonly (readonly [verb: RegExp, line: string])[] = [
   [/^get$/, '<deploy>'],
@@ -47,7 +51,10 @@ const verbArguments: readonly (readonly [verb: RegExp, line: string])[] = [
   [/^(describe|edit|apply view-last-applied|expose|rollout .*)$/, '<deploy web>'],
 ];
 
-/** Values by `VERB FLAG` or `FLAG`. Pairs take the first one, and both dry runs. */
+/**
+ * Space-separated test values, keyed by `VERB FLAG` or `FLAG`. The value `odd` is deliberately invalid. Cases
+ * with two flags use only the first value of each, except that both --dry-run values are used.
+ */
 const values: Readonly<Record<string, string>> = {
   namespace: 'other',
   as: 'ada',
@@ -175,7 +182,10 @@ const values: Readonly<Record<string, string>> = {
   'api-group': 'apps ',
 };
 
-/** All verbs share the code of these, so the listed cases cover them. */
+/**
+ * These flags have one implementation for all verbs, so no cases are generated for them (see
+ * listed-cases.ts).
+ */
 const sharedFlags = /--(server=|help|as-group|v=|request-timeout)/;
 
 function flagVariants(title: string, flag: string): string[] {

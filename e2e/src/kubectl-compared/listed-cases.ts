@@ -1,7 +1,11 @@
 import { caseOf } from './contract.js';
 import { describedTypes } from './described-objects.js';
 
-/** Commands whose arguments matter, or that need three flags. */
+/**
+ * Hand-written kubectl command lines, each of which must behave the same with the stock and the built-in
+ * kubectl. They cover what flag-cases.ts does not generate: specific arguments, and three or more flags.
+ * objects.ts defines the objects and files.
+ */
 export const listedCases = `
 delete -f two.yaml -l app=web
 delete -f relabelled.yaml -l app=web

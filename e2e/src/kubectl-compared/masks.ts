@@ -1,4 +1,7 @@
-/** The parts of the output that the comparison leaves out. kubectl/README.md lists those that users see. */
+/**
+ * Masks the output that is ignored when the built-in kubectl is compared with the stock kubectl.
+ * kubectl/README.md lists the user-visible differences.
+ */
 
 type Mask = readonly [pattern: RegExp, replacement: string];
 
@@ -9,7 +12,7 @@ const randomValueMasks: readonly Mask[] = [
   [/(resource ?Version"?: *"?)\d+/gi, '$1N'],
   [/\b\d+y(\d+d)?/g, 'AGE'],
   [/kube-api-access-\w+/g, 'TOKEN'],
-  // kubectl adds random letters to a container's name that it had to fix.
+  // kubectl adds random letters when it sanitizes a container name, here that of the image `c_d`.
   [/\bc-d-\w{5}/g, 'c-d'],
   [/(debugger-(web-)?)\w{5}/g, '$1X'],
   [/eyJ[\w-]+\.[\w-]+\.[\w-]+/g, 'TOKEN'],
@@ -36,7 +39,7 @@ export const knownDifferences: readonly RegExp[] = [
   /^get (?!.*--output)(?=.*--selector).*--(filename|kustomize)/,
   // For several named objects, kubectl looks for the path in their tables, and fails.
   /^get (?!.*--output)(?=.*--(filename|kustomize)).*--sort-by/,
-  // kubectl hides the server's refusal behind that of a second attempt with autoscaling/v1.
+  // kubectl retries with autoscaling/v1, and reports the retry's error instead of the original error.
   /^autoscale .*--as=/,
   // kubectl prints several objects without `---` between them, which is not valid YAML.
   /^(taint --all|patch --filename=two.yaml) --output=yaml/,
@@ -56,7 +59,7 @@ export function maskedOutput(line: string, output: string): string {
     [...randomValueMasks, ...wordingMasks],
     line.startsWith('top') ? output.replace(/\b\d+(m|Mi|%) */g, 'N ') : output,
   );
-  // kubectl takes the order of containers, pods and keys from Go's maps.
+  // Sort the output, because kubectl prints containers, pods and keys in Go's random map order.
   if (/^(logs|drain|top)/.test(line))
     return text
       .split(/\n|[,;] |: \[?|[[\]]/)

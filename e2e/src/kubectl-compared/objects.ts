@@ -1,10 +1,10 @@
-/** The objects and files with which each case begins. */
+/** The objects and files with which each comparison of the built-in and the stock kubectl begins. */
 
 const meta = (name: string, more = '') =>
   `metadata: { name: ${name}, labels: { app: ${name.split('-')[0]} }, ${more} }`;
 export const object = (type: string, name: string, rest = '', more = '') =>
   `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${meta(name, more)}, ${rest} }`;
-/** bench.ts replaces the uid with that of the owner. */
+/** `ResettableCluster` replaces the placeholder uid with the owner's real uid. */
 const owner = (kind: string, name: string) =>
   `ownerReferences: [{ apiVersion: apps/v1, kind: ${kind}, name: ${name}, uid: none, controller: true }]`;
 const containers = (image = 'old') =>
@@ -30,7 +30,7 @@ const revision = (image: string, at: number) =>
 const pod = (name: string, spec: string, more = '') =>
   object('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, more);
 const evictable = 'nodeName: web, terminationGracePeriodSeconds: 0';
-/** An Event of the past would expire. */
+/** lastTimestamp is far in the future, so that the Event does not expire. */
 const event = (name: string, type: string, day: number, namespace = 'default') =>
   object(
     'v1 Event',
@@ -43,7 +43,7 @@ const widget = (name: string, spec: unknown) =>
   object('example.com/v1 Widget', name, `spec: ${JSON.stringify(spec)}`);
 const rbac = 'rbac.authorization.k8s.io/v1';
 
-/** The value on which JSONPath is compared. */
+/** The document against which the JSONPath cases are evaluated. */
 export const sample = {
   a: [
     { n: 1, s: 'x', f: 1.5, b: true, a: [1, 2, 3] },
@@ -83,7 +83,10 @@ export const signingRequest = object(
   `spec: { request: ${btoa(requestPem)}, signerName: a.example/b, usages: [client auth], expirationSeconds: 86400 }`,
 );
 
-/** The cluster of these objects has no controllers, so only the commands change them. Owners come first. */
+/**
+ * These objects are created in a cluster without controllers, so only kubectl commands change them. Owners
+ * must precede their dependents.
+ */
 export const staticObjects = [
   object('v1 Namespace', 'other'),
   object('v1 ServiceAccount', 'default'),

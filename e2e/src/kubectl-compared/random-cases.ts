@@ -1,3 +1,5 @@
+// Generates random `apply` and JSONPath cases, to compare the built-in kubectl with the stock kubectl.
+
 import { JsonPathError, parseJsonPathTemplate } from '@kubelab/api';
 import type { Random } from '@kubelab/world';
 import type { Case, Step } from './contract.js';
@@ -6,7 +8,7 @@ import { sample } from './objects.js';
 function choices(random: Random) {
   return {
     pick: <T>(...options: T[]) => options[random.int(options.length)],
-    /** Some of the items, in any order. */
+    /** Returns a random subset in random order. */
     some: <T>(...items: T[]) =>
       items
         .map((item) => ({ item, place: random.next() }))
@@ -85,7 +87,10 @@ const interferences = [
   'patch widget new --type=merge -p {"spec":{"map":{"b":"9","z":"9"}}}',
 ];
 
-/** Applies changing manifests with both programs alternately, while other commands change the same fields. */
+/**
+ * Applies changing manifests with a mix of the stock and the built-in kubectl, while other commands change
+ * the same fields.
+ */
 export function applyCase(random: Random, number: number): Case {
   const { pick } = choices(random);
   const apply = (by?: Step['by']): Step => ({
@@ -124,7 +129,8 @@ function template(random: Random): string {
     pick('[*]', `[${bound()}]`, `[${bound()}:${bound()}]`, `[::${bound()}]`, '[0,2]', filter(), filter());
   const steps = () =>
     Array.from({ length: random.int(3) }, () => pick(field(), field(), subscript())).join('');
-  // Go visits maps in a random order, so these steps come last, where only the order depends on it.
+  // Go iterates over maps in random order, so `.*` and `..` appear only at the end of a path. There they
+  // affect the order of the results, but not which values are selected.
   const path = `${word('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${steps()}`;
   const plain = `{${path}${word('    .* ..n ..s')}}`;
   const broken = `{${path}${word('[ ] " ["a"] [?(@.n .... , }{end }{odd }{')}}`;
@@ -150,7 +156,10 @@ function fails(text: string): boolean {
   }
 }
 
-/** An error ends a command. So those templates that should work share one, and a few others get their own. */
+/**
+ * kubectl stops at the first error. All valid templates are therefore joined into one command, and up to four
+ * invalid templates each get a separate command.
+ */
 export function jsonPathCase(random: Random, number: number): Case {
   const texts = Array.from({ length: 100 }, () => template(random));
   const commands = [texts.filter((text) => !fails(text)).join('{"\\n"}'), ...texts.filter(fails).slice(0, 4)];

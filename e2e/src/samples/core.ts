@@ -1,3 +1,6 @@
+// Valid configuration, policy and Node objects. Validation tests mutate their fields one at a time (see
+// sample.ts).
+
 import { conditions, selector, time } from './parts.js';
 import type { Sample } from './sample.js';
 

@@ -1,3 +1,6 @@
+// Valid admission, API server and device allocation objects. Validation tests mutate their fields one at a
+// time (see sample.ts).
+
 import { conditions, nodeSelector } from './parts.js';
 import type { Sample } from './sample.js';
 
@@ -124,7 +127,8 @@ export const deviceSamples: readonly Sample[] = [
     createOnly: true,
   },
   { kind: `${devices} ResourceSlice`, body: slice, createOnly: true },
-  // In Kubernetes, an update with a disabled field counts as a generation (docs/reference/differences.md).
+  // Updates cover only some fields: unlike kubelab, Kubernetes increments the generation when an update sets
+  // a disabled field (docs/reference/differences.md).
   {
     kind: `${devices} ResourceSlice`,
     body: slice,

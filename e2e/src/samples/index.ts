@@ -7,6 +7,7 @@ import { subjectOf } from './sample.js';
 import { podVolumeSamples, storageSamples, volumeSamples } from './storage.js';
 import { appSamples, batchSamples, scalingSamples } from './workloads.js';
 
+/** Valid objects of the built-in kinds, by topic. Validation tests mutate their fields one at a time. */
 export const sampleGroups: Readonly<Record<string, readonly Sample[]>> = {
   containers: containerSamples,
   pods: podSamples,
@@ -38,7 +39,10 @@ export {
   storageSamples,
 };
 
-/** Returns the first sample of a whole kind, such as `apps/v1 Deployment`, without metadata and status. */
+/**
+ * Returns a valid object of a kind such as `apps/v1 Deployment`, without metadata and status. Uses the first
+ * sample that is not restricted to certain fields.
+ */
 export function validObject(kind: string, namespace: string): Record<string, unknown> {
   const sample = Object.values(sampleGroups)
     .flat()

@@ -1,3 +1,6 @@
+// Valid Services and other networking objects. Validation tests mutate their fields one at a time (see
+// sample.ts).
+
 import { conditions } from './parts.js';
 import type { Sample } from './sample.js';
 
@@ -49,8 +52,8 @@ export const networkSamples: readonly Sample[] = [
     body: `{addressType: IPv4, ports: [{name: a, port: 80, protocol: UDP, appProtocol: a}],
       endpoints: [{addresses: [10.0.0.1], hostname: a, nodeName: a, zone: a, conditions: {ready: true},
         hints: {forZones: [{name: a}], forNodes: [{name: a}]}}]}`,
-    // In Kubernetes, an update with this dropped field counts as a generation
-    // (docs/reference/differences.md).
+    // Not mutated: Kubernetes drops this field from an update but, unlike kubelab, still increments the
+    // generation (docs/reference/differences.md).
     fixed: ['endpoints.0.deprecatedTopology'],
     also: { addressType: ['IPv6', 'FQDN'], 'metadata.labels': [{ a: 'b' }] },
   },

@@ -1,3 +1,5 @@
+// Valid pods. Validation tests mutate their fields one at a time (see sample.ts).
+
 import { conditions, containers, inertPod, selector, time } from './parts.js';
 import type { Sample } from './sample.js';
 
@@ -7,6 +9,7 @@ export function pod(spec: string, only: readonly string[], more: Partial<Sample>
   return { kind: 'v1 Pod', body, only: only.map((path) => `spec.${path}`), createOnly: true, ...more };
 }
 
+/** A pod whose container has these fields. All paths are relative to the container. */
 function container(fields: string, only: readonly string[], also: Sample['also'] = {}): Sample {
   const entries = Object.entries(also).map(([path, values]) => [`spec.containers.0.${path}`, values]);
   return pod(

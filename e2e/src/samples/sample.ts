@@ -1,22 +1,27 @@
 import { findKind, isKubeObject, type KindInfo, type KubeObject, parseDocuments } from '@kubelab/api';
 
-/** A valid object, whose fields are changed one at a time. Paths look like `spec.ports.0.name`. */
+/**
+ * A valid API object. Validation tests mutate its fields one at a time and check the API server's responses.
+ * Paths look like `spec.ports.0.name`.
+ */
 export interface Sample {
   /** The apiVersion and the kind: `apps/v1 Deployment`. */
   readonly kind: string;
-  /** YAML without apiVersion and kind. A status in it is sent to the subresource. */
+  /** YAML without apiVersion and kind. The `status` field, if any, is sent to the status subresource. */
   readonly body: string;
-  /** Only these fields and those below them change. Default: all. */
+  /** Only these fields and their descendants are mutated. Default: all. */
   readonly only?: readonly string[];
-  /** The fields below these paths do not change, because another sample covers them. */
+  /** The fields below these paths are not mutated, because another sample covers them. */
   readonly skip?: readonly string[];
-  /** These paths do not change at all. */
+  /** These paths are never mutated. */
   readonly fixed?: readonly string[];
-  /** Further values for some paths. They are tried in creations and updates. */
+  /** Additional values to try in create and update requests, by path. */
   readonly also?: Readonly<Record<string, readonly unknown[]>>;
-  /** The object is not stored, and so not updated. */
+  /** Tests only create requests. The object is never stored or updated. */
   readonly createOnly?: boolean;
-  /** Kubernetes checks the kind's maps in random order, so causes are sorted. */
+  /**
+   * Sorts the causes of a validation error, because Kubernetes validates this kind's maps in random order.
+   */
   readonly unordered?: boolean;
 }
 

@@ -1,3 +1,5 @@
+// Valid pod volumes and storage objects. Validation tests mutate their fields one at a time (see sample.ts).
+
 import { conditions, containers, nodeSelector, selector } from './parts.js';
 import { pod } from './pods.js';
 import type { Sample } from './sample.js';

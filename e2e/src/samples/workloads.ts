@@ -1,3 +1,5 @@
+// Valid workload and scaling objects. Validation tests mutate their fields one at a time (see sample.ts).
+
 import { conditions, containers, selector, time } from './parts.js';
 import type { Sample } from './sample.js';
 
@@ -5,7 +7,10 @@ const template = (restartPolicy: string) =>
   `template: {metadata: {labels: {a: b}}, spec: {${containers}, restartPolicy: ${restartPolicy}, nodeSelector: {fields: none}}}`;
 const counts = `replicas: 2, readyReplicas: 1, availableReplicas: 1, observedGeneration: 1, conditions: ${conditions}`;
 
-/** The samples of pods cover most of the template. */
+/**
+ * Builds a workload sample. Only a few fields of its pod template are mutated, because pods.ts covers the
+ * rest.
+ */
 function workload(kind: string, body: string, also: Sample['also'] = {}, pod = 'spec.template.spec'): Sample {
   const templateValues = {
     'metadata.name': ['a.b', 'a'.repeat(53), 'a'.repeat(63), 'a'.repeat(64)],

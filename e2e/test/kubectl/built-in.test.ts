@@ -1,3 +1,6 @@
+// Tests kubelab's built-in kubectl against a cluster. In the output, a last line such as `[1]` is a non-zero
+// exit code.
+
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
@@ -78,7 +81,7 @@ t.test('watches and logs are followed, and exec gives a terminal', async (t) => 
   t.strictSame(await gone.printed, ['pod/talk condition met']);
 });
 
-t.test('it reads files and directories, and knows custom kinds', async (t) => {
+t.test('manifests are read from files and directories, and custom resources work', async (t) => {
   const folder = join(cluster.directory, 'manifests');
   mkdirSync(join(folder, 'below.yaml'), { recursive: true });
   const versions =
@@ -136,7 +139,7 @@ t.test('apply removes nulls and dropped keys, whoever applied or changed them', 
   }
 });
 
-t.test('--sort-by compares values, and --for takes quotes', async (t) => {
+t.test('--sort-by orders quantities numerically, and --for accepts a quoted value', async (t) => {
   const sizes = ['2', '500m', '-1', '1500m', '-3']
     .map((size, at) => configMap(`s${at}`, `{ size: "${size}" }`))
     .join('');
@@ -152,7 +155,7 @@ t.test('--sort-by compares values, and --for takes quotes', async (t) => {
   );
 });
 
-t.test('in a directory, it reads only manifests, and no file over the limit', async (t) => {
+t.test('apply skips other files in a manifest directory, and files over 64 MiB are rejected', async (t) => {
   const at = (name: string) => join(cluster.directory, 'mixed', name);
   mkdirSync(at(''));
   writeFileSync(at('a.yaml'), configMap('mixed', '{}'));
@@ -169,7 +172,7 @@ t.test('in a directory, it reads only manifests, and no file over the limit', as
   t.match(await kubectl('apply -f mixed'), 'open mixed/link.yaml: no such file');
 });
 
-t.test('the comparison with kubectl has values for each verb and flag', async (t) => {
+t.test('comparison test cases can be generated for every verb and flag', async (t) => {
   t.ok(flagCases().some(({ name }) => name.startsWith('delete --filename=two.yaml --selector=app=web')));
 });
 

@@ -17,7 +17,7 @@ const generated = Array.from({ length: 30 }, (_, at) => [
   jsonPathCase(random, at),
 ]).flat();
 const commands = [...listedCases, ...flagCases()];
-/** These need a second cluster, or wait for a time. */
+/** The sample omits these cases, because they need a second cluster or spend time waiting. */
 const isSlow =
   /^(logs|exec|attach|top|wait|rollout status|describe \w+$)|--(watch|watch-only|wait|attach|stdin)( |$)/;
 const cases =
@@ -34,7 +34,7 @@ t.teardown(() => comparison.close());
 const timeout = 120_000 + 5_000 * cases.length;
 t.setTimeout(timeout);
 
-t.test('the built-in kubectl does what kubectl does, or refuses', { timeout }, async (t) => {
+t.test('the built-in kubectl behaves like the real kubectl, or rejects the command as unsupported', { timeout }, async (t) => {
   const counts = { same: 0, refused: 0, known: 0, differs: 0 };
   for (const testCase of cases) {
     const { verdict, expected, actual } = await comparison.run(testCase);

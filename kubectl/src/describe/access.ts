@@ -1,7 +1,12 @@
+// The output of `kubectl describe` for RBAC roles and bindings.
+
 import type { PolicyRule, Role, RoleBinding } from '@kubelab/api';
 import { type Lines, labelLines, section, table } from './layout.js';
 
-/** Returns a row for each resource with all its verbs, and for each URL and verb, sorted by the verbs. */
+/**
+ * Formats RBAC rules as table rows, sorted by verbs. Each resource gets one row with all its verbs. Each
+ * non-resource URL gets one row per verb.
+ */
 export function ruleRows(rules: readonly PolicyRule[]): string[][] {
   const verbsByTarget = new Map<string, Set<string>>();
   const urlRows: string[][] = [];

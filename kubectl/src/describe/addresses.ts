@@ -1,3 +1,6 @@
+// The output of `kubectl describe` for Endpoints, EndpointSlices, IngressClasses, IPAddresses and
+// ServiceCIDRs.
+
 import type {
   EndpointAddress,
   EndpointSlice,

@@ -1,3 +1,6 @@
+// The output of `kubectl describe` for ConfigMaps, Secrets, ServiceAccounts, Namespaces, LimitRanges and
+// PriorityClasses.
+
 import {
   type ConfigMap,
   knownKind,

@@ -10,7 +10,10 @@ import type {
 import { type ObjectMeta, quantityValue, type SeccompProfile } from '@kubelab/api';
 import { indented, type Lines, none, optional, pairs, section, timeText } from './layout.js';
 
-/** `status` and `pod` are undefined for a container in a pod template. */
+/**
+ * Formats one container for `kubectl describe`. `status` and `pod` are undefined for a container in a pod
+ * template.
+ */
 export function containerLines(
   container: Container,
   status: ContainerStatus | undefined,

@@ -2,7 +2,10 @@ import { goText, isObject, type KubeObject } from '@kubelab/api';
 import { type EventFields, eventAge, oldestFirst } from '../events.js';
 import { indented, type Lines, labelLines, none, section } from './layout.js';
 
-/** kubectl's layout for custom resources. */
+/**
+ * Lists all fields of an object, as `kubectl describe` does for kinds without a dedicated layout, such as
+ * custom resources.
+ */
 export function describeAny(object: KubeObject): Lines {
   const {
     name,
@@ -20,7 +23,7 @@ export function describeAny(object: KubeObject): Lines {
   ];
 }
 
-/** `baseUrl` gives `Base URL`. */
+/** Converts a field name to a heading: `baseUrl` becomes `Base URL`. */
 function titleOf(key: string): string {
   if (!/^[a-z-]+$/i.test(key)) return key;
   const words = key.match(/[A-Z]?[a-z]+|[A-Z]+(?![a-z])|-+/g) ?? [];

@@ -37,12 +37,14 @@ import {
 } from './workloads.js';
 
 interface Describer {
-  /** Gets only objects of its own resource. */
+  /** Is called only with objects of the resource that this describer is registered for. */
   describe(object: KubeObject, session: Session): Lines | Promise<Lines>;
   readonly hasEvents: boolean;
 }
 
-/** The kinds that have kubectl's layout. For the others, all fields are listed. */
+/**
+ * The resources that have a dedicated layout. All other resources use `describeAny`, which lists every field.
+ */
 const describers = new Map<string, Describer>([
   ['pods', { describe: describePod, hasEvents: true }],
   ['deployments.apps', { describe: describeDeployment, hasEvents: true }],
@@ -82,6 +84,7 @@ const describers = new Map<string, Describer>([
   ['clusterrolebindings.rbac.authorization.k8s.io', { describe: describeBinding, hasEvents: false }],
 ]);
 
+/** Returns the lines that `kubectl describe` prints for an object, including its Events. */
 export async function descriptionOf(session: Session, { kind, object }: ObjectWithKind): Promise<string[]> {
   const describer = describers.get(qualifiedResource(kind)) ?? { describe: describeAny, hasEvents: true };
   if (!describer.hasEvents || !session.args.has('show-events', true))

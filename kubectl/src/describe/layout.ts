@@ -1,3 +1,5 @@
+// Text layout helpers for the output of `kubectl describe`.
+
 import { labelSelectorText, type ObjectMeta, type SelectorLike } from '@kubelab/api';
 import { lastAppliedAnnotation } from '../last-applied.js';
 
@@ -12,7 +14,10 @@ export function flat(lines: Lines): string[] {
 
 export const indented = (lines: Lines): string[] => flat(lines).map((line) => `  ${line}`);
 
-/** Like Go's tabwriter: consecutive lines share a column's width if a tab ends their cell in it. */
+/**
+ * Pads tab-terminated cells so that they line up, like Go's tabwriter. A column spans the consecutive lines
+ * that have such a cell in that position.
+ */
 export function aligned(lines: Lines, padding = 2): string[] {
   const rows = flat(lines)
     .flatMap((line) => line.split('\n'))
@@ -40,7 +45,10 @@ export function listLines(title: string, [first = none, ...others]: readonly str
   return [`${title}:\t${first}`, others.map((value) => `\t${value}`)];
 }
 
-/** Without lines, the section is left out, or has `ifEmpty` next to its title. */
+/**
+ * Returns a title with indented lines. An empty section shows `ifEmpty` next to the title, or is omitted if
+ * `ifEmpty` is not given.
+ */
 export function section(title: string, lines: Lines, ifEmpty?: string): Lines {
   const inner = indented(lines);
   return inner.length === 0 ? [optional(title, ifEmpty)] : [`${title}:`, inner];
@@ -70,7 +78,7 @@ export function labelLines(metadata: ObjectMeta): Lines {
   return [listLines('Labels', pairs(metadata.labels)), annotationLines(metadata)];
 }
 
-/** A long value, or one of several lines, is printed below its key and truncated. */
+/** A long or multi-line value is printed below its key and truncated. */
 export function annotationLines({ annotations = {} }: ObjectMeta): Lines {
   const keys = Object.keys(annotations).filter((key) => key !== lastAppliedAnnotation);
   const linesOf = (key: string) => {

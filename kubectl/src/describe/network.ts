@@ -1,3 +1,5 @@
+// The output of `kubectl describe` for Services, NetworkPolicies and Ingresses.
+
 import {
   type EndpointSlice,
   endpointSliceKind,

@@ -2,7 +2,10 @@ import { ApiError, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { Session } from '../session.js';
 import type { Target } from '../targets.js';
 
-/** Lists objects that add to a description. A user who may not read them gets a warning instead. */
+/**
+ * Lists related objects that `kubectl describe` shows, such as a node's pods. If the request is forbidden,
+ * prints a warning and returns an empty list.
+ */
 export async function listRelated<T extends KubeObject>(
   session: Session,
   kind: KindInfo,

@@ -1,3 +1,5 @@
+// The output of `kubectl describe` for ResourceQuotas and PersistentVolumeClaims.
+
 import { type PersistentVolumeClaim, type Pod, podKind, type ResourceQuota } from '@kubelab/api';
 import type { Session } from '../session.js';
 import { type Lines, labelLines, listLines, nameLines, optional, section, table } from './layout.js';

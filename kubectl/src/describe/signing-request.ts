@@ -1,3 +1,6 @@
+// The output of `kubectl describe` for CertificateSigningRequests, with a minimal DER parser for the
+// request's subject and alternative names.
+
 import { type CertificateSigningRequest, formatAge } from '@kubelab/api';
 import { type Lines, nameLines, optional, pairsText, timeText } from './layout.js';
 
@@ -11,6 +14,7 @@ const attributes = {
   StreetAddress: 9,
   PostalCode: 17,
 };
+/** The DER tag of each type of subject alternative name (GeneralName in RFC 5280). */
 const nameTags = { 'DNS Names': 0x82, 'Email Addresses': 0x81, URIs: 0x86, 'IP Addresses': 0x87 };
 const alternativeNamesOid = '551d11';
 
@@ -24,6 +28,8 @@ function childrenOf(parent: Pick<DerElement, 'bytes'> | undefined): DerElement[]
   const parts: DerElement[] = [];
   for (let rest = parent?.bytes ?? Buffer.alloc(0); rest.length > 1; ) {
     const [tag = 0, size = 0] = rest;
+    // In DER's long form, the low seven bits of `size` count the length bytes that follow the two header
+    // bytes.
     const start = size > 0x80 ? size - 0x7e : 2;
     const end = start + (start > 2 ? rest.readUIntBE(2, start - 2) : size);
     parts.push({ tag, bytes: rest.subarray(start, end) });
@@ -49,6 +55,7 @@ function subjectLines(request: string): Lines {
     withOid(childrenOf(subject).flatMap(childrenOf), `5504${number.toString(16).padStart(2, '0')}`).map(
       nameText,
     );
+  // The hex string is the OID of the PKCS #9 extensionRequest attribute.
   const extensions = withOid(childrenOf(requested), '2a864886f70d01090e')
     .flatMap(childrenOf)
     .flatMap(childrenOf);

@@ -1,3 +1,6 @@
+// The output of `kubectl describe` for PersistentVolumes, StorageClasses, VolumeAttributesClasses and
+// CSINodes.
+
 import {
   type CSINode,
   formatAge,

@@ -7,7 +7,10 @@ type Source = Pick<Volume, 'hostPath' | 'nfs' | 'downwardAPI' | 'image' | 'ephem
     readonly csi?: { readonly driver: string; readonly volumeHandle?: string };
   };
 
-/** Describes storage outside of the API. For the drivers of vendors, all fields are listed. */
+/**
+ * Formats the volume source of a pod or PersistentVolume for `kubectl describe`. Sources without a dedicated
+ * layout, such as vendor drivers, are printed field by field.
+ */
 export function sourceLines(source: Source): Lines {
   const { hostPath, nfs, local, csi, downwardAPI, image } = source;
   if (hostPath)

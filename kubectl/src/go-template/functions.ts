@@ -42,6 +42,7 @@ function printf(format: unknown, ...values: unknown[]): string {
   return text;
 }
 
+/** The functions that a template of `-o go-template` can call, modelled on Go's text/template. */
 export const functions = new Map(
   Object.entries<(...values: unknown[]) => unknown>({
     true: () => true,

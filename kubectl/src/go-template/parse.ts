@@ -1,6 +1,9 @@
 import { RefusedError } from '../contract.js';
 
-/** A literal, a function, `$name`, `.` or a pipeline in parentheses, and the fields after it. */
+/**
+ * One operand in a Go template, such as `$pod.spec.nodeName`. `head` is a literal, a function name, a
+ * variable, `.` or a parenthesized pipeline. `fields` are the field names that follow.
+ */
 export interface Operand {
   readonly head: string | Pipeline;
   readonly fields: readonly string[];

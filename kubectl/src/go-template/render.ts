@@ -9,12 +9,18 @@ import {
   type TemplateNode,
 } from './parse.js';
 
-/** The variables by their names, and the dot. An inner scope shares the cells of the outer one. */
+/**
+ * Template variables by name, including `.` (the current value). Values are boxed, so that an assignment in
+ * an inner scope is visible in the outer scope.
+ */
 type Scope = Map<string, { value: unknown }>;
 
 const stepsMax = 2_000_000;
 
-/** Parses a template of `-o go-template`. It and the returned function throw KubectlError. */
+/**
+ * Parses a template of `-o go-template`. Returns a function that renders the template. Both parsing and
+ * rendering can throw KubectlError.
+ */
 export function goTemplate(text: string): (value: unknown) => string {
   const template = parseTemplate(text);
   return (value) => {

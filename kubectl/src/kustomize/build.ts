@@ -14,14 +14,17 @@ import {
   setReplicasAndImages,
 } from './layer.js';
 
-/** This limit also stops bases that include each other. */
+/**
+ * The maximum number of kustomizations in one build. The limit also stops cycles of bases that include each
+ * other.
+ */
 const layersMax = 100;
 const supportedFields = [
   'apiVersion kind metadata resources bases namespace namePrefix nameSuffix labels commonLabels commonAnnotations',
   'images replicas patches patchesStrategicMerge configMapGenerator secretGenerator generatorOptions',
 ].join(' ');
 const deprecatedFields = { bases: 'resources', commonLabels: 'labels', patchesStrategicMerge: 'patches' };
-/** `*` stands for all other kinds. */
+/** The order in which kustomize outputs objects. `*` stands for all other kinds. */
 const kindOrder = [
   'Namespace ResourceQuota StorageClass CustomResourceDefinition ServiceAccount Role ClusterRole RoleBinding',
   'ClusterRoleBinding ConfigMap Secret Endpoints Service LimitRange PriorityClass PersistentVolume',
@@ -29,7 +32,10 @@ const kindOrder = [
   'MutatingWebhookConfiguration ValidatingWebhookConfiguration',
 ].flatMap((line) => line.split(' '));
 
-/** Builds a kustomization with the common fields, and refuses the others. */
+/**
+ * Builds the kustomization in `folder`, like `kustomize build`. Throws for any field that is not in
+ * `supportedFields`.
+ */
 export async function buildKustomization(session: BuildSession, folder: string): Promise<KubeObject[]> {
   const resources = await loadResources(session, folder, []);
   for (const resource of resources)
@@ -84,7 +90,10 @@ async function loadResources(session: BuildSession, path: string, visited: strin
   return layer.resources;
 }
 
-/** kustomize replaces the characters that could spell words. */
+/**
+ * Returns the name suffix of a generated ConfigMap or Secret. As in kustomize, characters that could spell
+ * words are replaced.
+ */
 function hashOf({ kind, data, type }: KubeObject): string {
   const hex = createHash('sha256')
     .update(goJson({ kind, name: '', data, type }))

@@ -11,7 +11,10 @@ export interface Resource {
 }
 
 const workloads = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet'];
-/** Other kinds have selectors or references that kustomize would rewrite, too. */
+/**
+ * The kinds that these transformers handle. Other kinds are rejected, because they may have selectors or
+ * references that kustomize rewrites and this code does not.
+ */
 const supportedKinds = [
   ...workloads,
   ...'Pod Job CronJob Service ConfigMap Secret ServiceAccount PersistentVolumeClaim Namespace'.split(' '),
@@ -38,7 +41,7 @@ export function schemaOf({ apiVersion, kind }: KubeObject): string | undefined {
   return findKind({ group, version, kind })?.schema;
 }
 
-/** Replaces the texts whose path matches. Paths are like `.spec.containers.image`. */
+/** Replaces each string value whose field path matches. Paths are like `.spec.containers.image`. */
 function rewrite(value: unknown, wanted: RegExp, change: (text: string) => string, path = ''): void {
   if (Array.isArray(value)) for (const item of value) rewrite(item, wanted, change, path);
   if (!isObject(value)) return;

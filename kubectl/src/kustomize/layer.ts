@@ -40,7 +40,10 @@ export function listOf(value: unknown): unknown[] {
   throw new KubectlError('invalid Kustomization: a list is expected');
 }
 
-/** Refuses a map with other keys, so that none is ignored. */
+/**
+ * Throws if the map has a key that is not in the space-separated `keys`, so that no setting is silently
+ * ignored.
+ */
 export function requireKnownKeys(value: unknown, keys: string): JsonObject {
   if (!isObject(value)) throw new KubectlError('invalid Kustomization: a map is expected');
   const other = Object.keys(value).find((key) => !keys.split(' ').includes(key));
@@ -86,7 +89,7 @@ export async function generate(layer: Layer, kind: 'ConfigMap' | 'Secret', list:
   }
 }
 
-/** kustomize breaks base64 into lines, which count for the hash. */
+/** kustomize breaks base64 into lines, and the line breaks affect the name's hash suffix. */
 function wrapBase64(data: Record<string, string> = {}): JsonObject {
   return Object.fromEntries(
     Object.entries(data).map(([key, text]) => [

@@ -8,7 +8,10 @@ import { isSelected, readTarget, requireName, resolveTargets, selectorFlags } fr
 import { threeWayPatch } from '../three-way.js';
 import { yamlOutput } from '../yaml-output.js';
 
-/** Applies on the client: it patches the live object with the manifest's changes since the last apply. */
+/**
+ * `kubectl apply`. The default, client-side apply, patches the live object with the manifest's changes since
+ * the last apply.
+ */
 export const apply: Verb = {
   name: 'apply',
   usage: '-f (FILE | DIRECTORY | -)',
@@ -61,7 +64,7 @@ export const viewLastApplied: Verb = {
   usage: '(TYPE NAME | -f FILE)',
   flags: [fileFlag],
   async run(session) {
-    // Like kubectl, it stops at the first error, and prints nothing then.
+    // Read all objects before printing, so that an error produces no partial output, as in kubectl.
     const records: unknown[] = [];
     for (const target of await resolveTargets(session)) {
       const object = await readTarget(session, target);
@@ -73,7 +76,10 @@ export const viewLastApplied: Verb = {
   },
 };
 
-/** For objects that are too large for the annotation, such as some CustomResourceDefinitions. */
+/**
+ * Implements --server-side. It is needed for objects that are too large for the last-applied annotation, such
+ * as some CustomResourceDefinitions.
+ */
 async function applyOnServer(
   session: Session,
   { kind, object }: ObjectWithKind,
@@ -81,7 +87,8 @@ async function applyOnServer(
   const { namespace, name } = object.metadata;
   const path = objectPath(kind, namespace, name);
   const live = await session.object({ method: 'GET', path }).catch(ignoreNotFound);
-  // kubectl would hand the fields of the client-side apply over to its other manager.
+  // Stock kubectl would migrate field ownership from client-side to server-side apply. The built-in kubectl
+  // does not support that.
   if (live?.metadata.managedFields?.some(({ manager }) => manager === applyManager))
     throw new RefusedError(`--server-side for ${kind.resource}/${name}, which was applied without it`);
   const applied = await session

@@ -29,6 +29,7 @@ export const canI: Verb = {
     const { allowed, reason, evaluationError } = await review(session, 'SelfSubjectAccessReview', spec);
     if (!args.has('quiet'))
       session.print(allowed === true ? 'yes' : ['no', reason, evaluationError].filter(Boolean).join(' - '));
+    // An empty error sets exit code 1 without printing a message.
     if (allowed !== true) throw new KubectlError('', { prefix: '' });
   },
 };
@@ -86,7 +87,7 @@ async function printRules(session: Session): Promise<void> {
   for (const line of columns([ruleTitles, ...ruleRows(rules)])) session.print(line);
 }
 
-/** Returns the status of the review. */
+/** Creates a review object, such as a SelfSubjectAccessReview, and returns the `status` of the response. */
 async function review(
   session: Session,
   kind: string,

@@ -20,7 +20,7 @@ export const uncordon: Verb = {
   run: async (session) => void (await setSchedulable(session, true)),
 };
 
-/** Changes the nodes that the arguments name, and returns them. */
+/** Cordons or uncordons the nodes that the command line selects, and returns them. */
 export async function setSchedulable(session: Session, isSchedulable: boolean): Promise<ObjectWithKind[]> {
   const names = session.args.words.map((word) => word.replace(/^(no|nodes?)\//, ''));
   if (names.length > 0 && session.args.text('selector'))

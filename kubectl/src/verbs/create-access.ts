@@ -1,3 +1,5 @@
+// `kubectl create` for ServiceAccounts, RBAC roles and role bindings.
+
 import {
   clusterRoleBindingKind,
   clusterRoleKind,

@@ -41,7 +41,7 @@ export const createDeployment: Verb = {
   },
 };
 
-/** `registry.example/team/my_app:1.2` gives `my-app`. */
+/** Derives a container name from an image: `registry.example/team/my_app:1.2` becomes `my-app`. */
 function containerName(image: string): string {
   return image
     .replace(/^.*\/|[:@].*/g, '')

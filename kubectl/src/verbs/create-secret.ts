@@ -58,7 +58,7 @@ export const createRegistrySecret: Verb = {
   },
 };
 
-/** Unlike kubectl, it does not check that the key belongs to the certificate. */
+/** Unlike stock kubectl, this command does not check that the key belongs to the certificate. */
 export const createTlsSecret: Verb = {
   name: 'create secret tls',
   usage: 'NAME --cert=FILE --key=FILE',

@@ -73,7 +73,10 @@ function validateFlags(session: Session): void {
     );
 }
 
-/** Stands in for kubectl's random letters. */
+/**
+ * Returns five characters for a generated name. kubectl picks them at random; this function derives them from
+ * the clock.
+ */
 function suffix({ context }: Session): string {
   const bytes = createHash('sha256').update(String(context.clock.nowMs())).digest();
   return Array.from(bytes.subarray(0, 5), (byte) => letters[byte % letters.length]).join('');
@@ -124,7 +127,7 @@ async function createPodCopy(session: Session, pod: Pod): Promise<DebugTarget> {
   }: PodSpec = deepClone(pod.spec ?? { containers: [] });
   const images = new Map(Object.entries(parseLabels(args.list('set-image').join() || undefined) ?? {}));
   const onlySetsImages = images.size > 0 && !args.text('image') && !args.text('container');
-  // Without a container to debug, kubectl applies no profile, and so keeps even the labels.
+  // Without a container to debug, kubectl applies no profile, and the copy keeps the pod's labels.
   const isLegacy = onlySetsImages || (args.text('profile') ?? 'legacy') === 'legacy';
   const withoutProbes = { livenessProbe: undefined, readinessProbe: undefined, startupProbe: undefined };
   for (const container of spec.containers)

@@ -68,7 +68,10 @@ export const remove: Verb = {
   },
 };
 
-/** Only `--force` deletes immediately. */
+/**
+ * Returns the grace period in seconds, or undefined for the object's default. Without `--force`, a period of
+ * 0 is raised to 1.
+ */
 function gracePeriodOf({ args }: Session): number | undefined {
   const given = args.integer('grace-period') ?? -1;
   if (args.has('now') && given !== -1)

@@ -41,6 +41,7 @@ export const diff: Verb = {
           '\n',
         ),
       );
+    // An empty error sets exit code 1 without printing a message.
     if (changes.size > 0) throw new KubectlError('', { prefix: '' });
   },
 };

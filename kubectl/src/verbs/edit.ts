@@ -20,7 +20,10 @@ export const edit: Verb = {
     ),
 };
 
-/** After a mistake the editor opens again, with the reason above the user's text. */
+/**
+ * Opens the object in the user's editor and saves the result. If the result is invalid, the editor reopens
+ * with the error as a comment at the top.
+ */
 async function editObject(session: Session, found: ObjectWithKind): Promise<void> {
   const name = `${found.kind.singular}-${found.object.metadata.name.slice(0, 63).replace(/[^\w.-]/g, '_')}.yaml`;
   let text = `${manifestText(found.object)}\n`;
@@ -50,7 +53,7 @@ async function editObject(session: Session, found: ObjectWithKind): Promise<void
   }
 }
 
-/** Throws the errors that another edit cannot fix. */
+/** Returns the error to show in the reopened editor. Throws if editing again cannot fix the error. */
 function toFixableError(error: unknown, { kind, object }: ObjectWithKind): KubectlError {
   if (!(error instanceof ApiError)) return toKubectlError(error);
   if (error.code === 404) throw error;

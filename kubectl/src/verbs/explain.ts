@@ -49,7 +49,10 @@ export const explain: Verb = {
   },
 };
 
-/** With `parents`, it lists the fields of all levels, without their descriptions. */
+/**
+ * Lists a schema's fields with their descriptions. If `parents` is given (--recursive), lists nested fields
+ * instead of descriptions, and uses `parents` to stop at recursive types.
+ */
 function fieldLines(schemas: Schemas, field: Schema, parents: readonly Schema[] | undefined): string[] {
   const element = elementOf(schemas, field);
   if (parents?.includes(element)) return [];

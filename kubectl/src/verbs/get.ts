@@ -78,7 +78,7 @@ async function printRaw(session: Session, path: string): Promise<void> {
   if (!path.startsWith('/')) throw new KubectlError('--raw must be a path that begins with /');
   const [route = path, ...search] = path.split('?');
   const pairs = [...new URLSearchParams(search.join('?'))];
-  // A repeated parameter does not fit into `query`.
+  // `query` holds one value per name, so a path with a repeated parameter is sent unchanged.
   const request =
     new Map(pairs).size < pairs.length ? { path } : { path: route, query: Object.fromEntries(pairs) };
   for await (const bytes of session.chunks({ method: 'GET', ...request })) context.terminal.write(bytes);

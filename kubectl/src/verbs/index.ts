@@ -52,7 +52,10 @@ import { topNode, topPod } from './top.js';
 import { version } from './version.js';
 import { wait } from './wait.js';
 
-/** The verbs in the order of the help. A verb comes before those whose names begin with its name. */
+/**
+ * All commands of the built-in kubectl, in the order in which help lists them. A command must precede its
+ * subcommands (`create` before `create job`), because the last match wins.
+ */
 export const verbs: readonly Verb[] = [
   get,
   describe,

@@ -34,7 +34,7 @@ async function replaceObject(session: Session, { kind, object }: ObjectWithKind)
         .for(kind)
         .get(namespace, name)
         .catch((error: unknown) => {
-          // The write then reports the refusal or the missing object.
+          // Ignore API errors here. The PUT below reports a missing permission or a missing object.
           if (!(error instanceof ApiError)) throw error;
           return undefined;
         });

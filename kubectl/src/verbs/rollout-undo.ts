@@ -7,7 +7,10 @@ import { type Revision, requireRollouts, revisionsOf } from '../revisions.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import { readSelectedObjects, selectorFlags } from '../targets.js';
 
-/** The annotations of a Deployment that a rollback keeps. The others become those of the revision. */
+/**
+ * The annotations of a Deployment that a rollback keeps. All other annotations are replaced by the target
+ * revision's annotations.
+ */
 const isRetained = (key: string) =>
   key === lastAppliedAnnotation || key.startsWith('deployment.kubernetes.io/');
 
@@ -25,7 +28,7 @@ export const rolloutUndo: Verb = {
   },
 };
 
-/** Returns the message to print after the object's name. */
+/** Rolls the workload back, and returns the message to print after the object's name. */
 async function undo(session: Session, found: ObjectWithKind): Promise<string> {
   requireRollouts(found, 'rollbacker');
   const { kind, metadata, spec }: Deployment = found.object;

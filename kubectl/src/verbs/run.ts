@@ -138,7 +138,10 @@ function podFromFlags(session: Session) {
   };
 }
 
-/** With `--restart=Never`, it also waits for the exit code. */
+/**
+ * Attaches to the new pod or streams its log. With `--restart=Never`, also waits for the container to exit,
+ * and fails with its exit code if that is not 0.
+ */
 async function followPod(session: Session, pod: Pod): Promise<void> {
   const name = pod.spec?.containers[0]?.name ?? '';
   await followContainer(session, pod, name);

@@ -25,7 +25,7 @@ export const wait: Verb = {
     await session.each(chosen, async (found) => {
       if (timeoutMs === 0 && !isMet?.(found.object))
         throw new KubectlError(`condition not met for ${found.kind.resource}/${found.object.metadata.name}`);
-      // After the deadline, kubectl looks at no further object.
+      // As in kubectl, the remaining objects time out without being checked once the deadline has passed.
       if (timeoutMs > 0 && session.errors.length > 0 && context.clock.monotonicMs() >= deadlineMs - 1)
         throw timedOut(found);
       if (isMet === undefined) await waitForDeletion(session, found, deadlineMs);

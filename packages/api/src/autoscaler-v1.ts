@@ -5,16 +5,17 @@ import { isObject, type JsonObject } from './json/json.js';
 import { cpuMetric } from './rules/conditions.js';
 
 /*
- * autoscaling/v1 has only CPU utilization. Annotations hold the rest, in the shapes of Kubernetes' old
- * types.
+ * Converts HorizontalPodAutoscalers between autoscaling/v1 and v2. The only metric that v1 has fields for is
+ * CPU utilization. As in Kubernetes, other metrics, the behavior and the conditions are stored as JSON in
+ * annotations.
  */
 
 const prefix = 'autoscaling.alpha.kubernetes.io/';
 
-/** The field that holds the numbers of a metric in the spec, and of one in the status. */
+/** The field that holds a metric's values: `target` in the spec, and `current` in the status. */
 type Side = 'target' | 'current';
 
-/** A field's name in v1 and its path in v2. `*` stands for the side. */
+/** A field's name in v1 and its path in v2. `*` stands for "target" or "current". */
 const paths = {
   target: 'describedObject',
   metricName: 'metric.name',
@@ -64,7 +65,7 @@ function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
   const metric: JsonObject = { type: v1Metric.type };
   for (const [source, names] of sources.filter(([name]) => isObject(v1Metric[name]))) {
     const given = fieldsOf(v1Metric[source]);
-    // Earlier kubelab releases wrote the shape of v2.
+    // Earlier kubelab releases wrote the annotation in v2 format, which needs no conversion.
     if ('metric' in given || ('name' in given && side in given)) return v1Metric;
     const fields: JsonObject = {};
     for (const name of names) {
@@ -180,7 +181,10 @@ function decodeAnnotation(type: string, read: () => JsonObject[]): object[] {
   }
 }
 
-/** An empty list removes its annotation. */
+/**
+ * Returns the object's metadata with each value stored as a JSON annotation. An empty list removes the
+ * annotation.
+ */
 function withAnnotations(
   object: KubeObject,
   values: Readonly<Record<string, object>>,

@@ -44,7 +44,7 @@ export interface ManagedFieldsEntry {
   subresource?: string;
 }
 
-/** A kind in the table of kinds.ts. */
+/** Describes a kind that the API server serves: its names, verbs and subresources. See kinds.ts. */
 export interface KindInfo {
   /** Empty for the core group. */
   readonly group: string;
@@ -71,7 +71,7 @@ export interface KindInfo {
   readonly deprecation?: string;
   /** If set, objects are stored in this group and version and converted when they are read (convert.ts). */
   readonly storedAs?: { readonly group: string; readonly version: string };
-  /** For custom resources: functions that replace the tables of built-in kinds. */
+  /** Set only for custom resources, whose pruning, defaulting and validation come from their CRD. */
   readonly custom?: CustomKind;
 }
 
@@ -97,7 +97,10 @@ export interface CustomKind {
   undecodable?(object: KubeObject): FieldError[];
   /** Applies the schema's defaults, in place. */
   applyDefaults(object: KubeObject, options?: DefaultingOptions): void;
-  /** `warn` gets the violations of rules that an update may keep, because their values are unchanged. */
+  /**
+   * Validates the object. If an update leaves an invalid value unchanged, the rule violation is passed to
+   * `warn` instead of being returned (validation ratcheting).
+   */
   validate(
     object: KubeObject,
     old: KubeObject | undefined,
@@ -110,7 +113,7 @@ export interface CustomKind {
    * ApiError. Undefined for the strategy None, which only changes the apiVersion.
    */
   readonly convert?: (objects: readonly KubeObject[], apiVersion: string) => Promise<KubeObject[]>;
-  /** Finds another version of the kind, also one that is not served. */
+  /** Finds another version of the kind, even if that version is not served. */
   readonly version?: (apiVersion: string) => KindInfo | undefined;
   /** Fields that field selectors can use, such as `spec.color`. */
   readonly selectableFields: readonly string[];
@@ -148,7 +151,10 @@ export type StatusReason =
   | '';
 
 export interface DefaultingOptions {
-  /** After a server-side apply, a custom resource keeps the nulls that its schema forbids, and is refused. */
+  /**
+   * Keeps null values in non-nullable fields of a custom resource, so that validation rejects them.
+   * Server-side apply sets this option.
+   */
   readonly keepsNulls?: boolean | undefined;
 }
 

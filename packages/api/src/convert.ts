@@ -27,9 +27,9 @@ export function fromStored(kind: KindInfo, object: KubeObject): KubeObject {
 }
 
 /**
- * The conversion strategy None only changes the apiVersion. An object is pruned and gets defaults by the
- * current schema of the version in which it is stored, and is then pruned by that of `kind`. Throws ApiError
- * 500 if its version was removed from the CRD, and it cannot be read without a loss.
+ * Converts a custom resource with the strategy None, which only changes the apiVersion. The object is first
+ * pruned and defaulted with the schema of its stored version, then pruned with the schema of the requested
+ * version. Throws ApiError 500 if the stored version was removed from the CRD and pruning would lose fields.
  */
 function customFromStored(kind: KindInfo, custom: CustomKind, object: KubeObject): KubeObject {
   const converted: KubeObject = { ...object, apiVersion: groupVersionOf(kind), kind: kind.kind };

@@ -24,8 +24,9 @@ const schemaUnions: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Checks a value against a type. Wrong types throw an error (400). Unknown fields are dropped and reported.
- * Null values of optional fields are dropped too. Without `cluster`, the fields of all versions are known.
+ * Decodes parsed JSON, such as a request body, as the named API type. Wrong types throw an error (400).
+ * Unknown fields are dropped and reported. Null values of optional fields are dropped too. Without `cluster`,
+ * the fields of all supported Kubernetes versions are accepted.
  */
 export function decodeAs(
   typeName: string,
@@ -80,7 +81,7 @@ function wrongKindMessage(kind: KindInfo, apiVersion: string, name: string): str
 }
 
 /**
- * Decodes a custom resource. The metadata has the common type, and the CRD's schema determines all other
+ * Decodes a custom resource. The metadata is decoded as ObjectMeta, and the CRD's schema determines all other
  * fields.
  */
 function decodeCustom(

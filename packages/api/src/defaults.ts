@@ -21,9 +21,9 @@ import { rulesOf, shortType } from './rules/index.js';
 import { type FieldType, objectType } from './schema.js';
 
 /**
- * Applies the same defaults as Kubernetes (k8s.io/kubernetes pkg/apis/STAR/v1/defaults.go), in place. The
- * most frequent kinds have functions here, and `rules/` describes the others. Values such as ClusterIP and
- * NodePort are allocated elsewhere.
+ * Applies the same defaults as Kubernetes (k8s.io/kubernetes pkg/apis/<group>/v1/defaults.go), in place. The
+ * most common kinds have hand-written functions in this file. The other kinds get their defaults from the
+ * tables in `rules/`. Values such as ClusterIP and NodePort are allocated elsewhere.
  */
 export function applyDefaults(kind: KindInfo, object: KubeObject, options?: DefaultingOptions): void {
   if (kind.custom !== undefined) {
@@ -80,7 +80,7 @@ function defaultValue(type: FieldType, value: unknown): void {
 
 const defaultableFieldsCache = new Map<string, readonly { name: string; type: FieldType }[]>();
 
-/** Fields that may need defaults somewhere below them. Others are skipped. */
+/** Returns the fields whose nested types have defaults, so that defaulting can skip all other fields. */
 function defaultableFields(typeName: string): readonly { name: string; type: FieldType }[] {
   const known = defaultableFieldsCache.get(typeName);
   if (known !== undefined) return known;
@@ -117,7 +117,8 @@ function innerType(type: FieldType): string | undefined {
 const kindDefaults: Readonly<Record<string, Defaulter>> = {
   '/PersistentVolume': (object) => {
     defaultToPending(object);
-    // These defaults belong to the kind, because a PersistentVolumeSpec in a VolumeAttachment gets none.
+    // These defaults are set here, not on the PersistentVolumeSpec type, because the spec embedded in a
+    // VolumeAttachment is not defaulted.
     object.spec = Object.assign(
       { persistentVolumeReclaimPolicy: 'Retain', volumeMode: 'Filesystem' },
       object.spec,
@@ -146,7 +147,7 @@ function shareTemplateLabels({ metadata, spec }: KubeObject): void {
     Object.assign(metadata, { labels });
 }
 
-/** These defaults belong to the kind Job, because the JobSpec in a CronJob's template gets none. */
+/** Applies only to Job objects. The JobSpec in a CronJob's template does not get these defaults. */
 function defaultJobSpec(spec: JsonObject): void {
   if (spec.completions === undefined && spec.parallelism === undefined) spec.completions = 1;
   spec.parallelism ??= 1;
@@ -292,7 +293,7 @@ function defaultVolume(item: Volume): void {
 /**
  * Returns the QoS class of a pod. Guaranteed: the limits and requests of cpu and memory are set and equal in
  * all containers. BestEffort: no container has any. Burstable: all others. An amount of zero counts as none.
- * If the pod has resources of its own, only they count.
+ * If pod-level resources are set, container resources are ignored.
  */
 export function qosClass(spec: PodSpec): string {
   const { containers = [], initContainers = [] } = spec;
@@ -341,7 +342,7 @@ function defaultService(object: Service): void {
 
 function defaultNode({ spec = {}, status }: Node): void {
   if (status?.capacity !== undefined) status.allocatable ??= status.capacity;
-  // Old clients know only `podCIDR`, so it wins.
+  // Old clients know only `podCIDR`, so it takes precedence over `podCIDRs`.
   if (spec.podCIDR === undefined) {
     if (spec.podCIDRs?.[0] !== undefined) spec.podCIDR = spec.podCIDRs[0];
   } else if (spec.podCIDRs?.[0] !== spec.podCIDR) spec.podCIDRs = [spec.podCIDR];

@@ -1,21 +1,21 @@
 import type { Field } from './schema.js';
 import { minorOf, type Versioned } from './version.js';
 
+/** A behaviour that depends on the Kubernetes version that the cluster emulates, like a feature gate. */
 export interface Feature {
-  /** The first minor version of Kubernetes in which it is on by default. */
+  /** The first minor version of Kubernetes in which the feature is enabled by default. */
   readonly since?: number;
-  /** The last minor version in which it is on by default. */
+  /** The last minor version in which the feature is enabled by default. */
   readonly until?: number;
-  /**
-   * It is on in earlier Kubernetes versions too, because kubelab shipped it before the version was
-   * selectable.
-   */
+  /** kubelab also enables the feature in the versions before `since`. */
   readonly isEarly?: true;
-  /** Its kinds and fields are stored with a warning, because no component of kubelab acts on them. */
+  /**
+   * The feature's kinds and fields are stored with a warning, because no component of kubelab acts on them.
+   */
   readonly isInert?: true;
-  /** These are served only while it is on. */
+  /** Kinds that are served only while the feature is enabled. */
   readonly kinds?: readonly string[];
-  /** `Type.field`, separated by white space. These are dropped while it is off. */
+  /** Fields that are dropped while the feature is disabled, as `Type.field` separated by white space. */
   readonly fields?: string;
 }
 
@@ -23,8 +23,9 @@ const never = Number.POSITIVE_INFINITY;
 const alpha: Feature = { since: never };
 
 /**
- * All differences between the versions. The names are those of Kubernetes' feature gates, if there is one.
- * A field that was added after the oldest version and has no row is alpha, and is always dropped.
+ * All differences between the supported Kubernetes versions. The names are those of Kubernetes' feature
+ * gates, if there is one. A field that was added after the oldest version and has no row is alpha, and is
+ * always dropped.
  */
 const table = {
   KubeletPSI: { since: 34 },
@@ -165,8 +166,8 @@ export function hasFeature(cluster: Versioned, name: FeatureName): boolean {
 }
 
 /**
- * Whether a feature refuses input that lenient clusters accept. If the feature is on and this is false,
- * the caller warns instead.
+ * Whether the feature's stricter validation rejects requests, which needs a cluster with `isStrict`. On other
+ * clusters with the feature, the caller only warns.
  */
 export function isEnforced(cluster: Versioned, name: FeatureName): boolean {
   return cluster.kubernetesVersion?.isStrict === true && hasFeature(cluster, name);
@@ -186,7 +187,7 @@ export function featureOf(name: string): Feature | undefined {
   return featureByName.get(name);
 }
 
-/** Returns undefined for a field that all versions keep. */
+/** Returns the feature that gates a field, or undefined if the field is not gated. */
 export function featureOfField(typeName: string, { name, since }: Field): Feature | undefined {
   const listed = featureOf(`${typeName.slice(typeName.lastIndexOf('.') + 1)}.${name}`);
   return listed ?? (since === undefined ? undefined : alpha);
@@ -195,7 +196,10 @@ export function featureOfField(typeName: string, { name, since }: Field): Featur
 export const isAlphaField = (typeName: string, field: Field): boolean =>
   featureOfField(typeName, field) === alpha;
 
-/** Whether the version's types have the field. It may still be dropped. */
+/**
+ * Whether the field exists in the cluster's Kubernetes version. An existing field is still dropped if its
+ * feature is disabled.
+ */
 export function knowsField(cluster: Versioned, typeName: string, field: Field): boolean {
   if (field.since === undefined || field.since <= minorOf(cluster)) return true;
   return featureOfField(typeName, field)?.isEarly === true;

@@ -2,6 +2,7 @@ import type { KindInfo, SubresourceInfo } from './contract.js';
 import { kindFacts } from './generated/kind-facts.js';
 import { resources } from './generated/resources.js';
 
+/** The part of a KindInfo that is generated from Kubernetes' OpenAPI documents. */
 export type KindRow = Pick<
   KindInfo,
   'group' | 'version' | 'kind' | 'resource' | 'namespaced' | 'schema' | 'verbs' | 'subresources'
@@ -33,7 +34,10 @@ export function parseResource(line: string): KindRow {
   };
 }
 
-/** The table has only the action `connect`. Discovery lists the RBAC verb of each HTTP method instead. */
+/**
+ * For subresources such as exec and proxy, the generated table lists the action `connect`. Discovery lists
+ * the RBAC verb of each HTTP method instead.
+ */
 function withRbacVerbs(subresource: SubresourceInfo): SubresourceInfo {
   if (!subresource.verbs.includes('connect')) return subresource;
   const verbs =
@@ -46,7 +50,8 @@ export function kindRows(): (KindRow & Partial<KindInfo>)[] {
   const lines = new Map(resources.map((line) => [line.split(' ', 2).join(' ').replace('-/', ''), line]));
   return kindFacts.flatMap(({ apiVersion, ...facts }) => {
     const line = lines.get(`${apiVersion} ${facts.kind}`);
-    // The kind was not imported. `npm run generate`, which loads this file, handles that.
+    // Skips a kind that is not generated yet. This must not throw, because `npm run generate` also loads this
+    // file.
     if (line === undefined) return [];
     const published = parseResource(line);
     return { ...published, ...facts, subresources: published.subresources.map(withRbacVerbs) };

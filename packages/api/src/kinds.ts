@@ -1,3 +1,5 @@
+// The registry of built-in kinds, with lookups by kind, resource and short name.
+
 import type { KindInfo, SubresourceInfo } from './contract.js';
 import { featureOf, isOn } from './features.js';
 import type { CustomResourceDefinitionVersion } from './generated/types.js';
@@ -45,16 +47,16 @@ const review = (group: string, kind: string, resource: string, namespaced = fals
 
 const listed = kindRows().map(row);
 
-/** The stored kinds of all versions. */
+/** The built-in kinds that are stored in etcd, across all supported Kubernetes versions. */
 export const kinds: readonly KindInfo[] = listed.filter((kind) => kind.storedAs === undefined);
 
-/** Whether the cluster's version has a built-in kind. */
+/** Whether the cluster's Kubernetes version serves this built-in kind. */
 export function servesKind(cluster: Versioned, { kind }: KindInfo): boolean {
   const feature = featureOf(kind);
   return feature === undefined || isOn(cluster, feature);
 }
 
-/** The stored kinds of the cluster's version. */
+/** The stored kinds that the cluster's Kubernetes version serves. */
 export function kindsOf(cluster: Versioned): KindInfo[] {
   return kinds.filter((kind) => servesKind(cluster, kind));
 }
@@ -85,7 +87,10 @@ function storedKind(name: string): KindInfo {
   return found;
 }
 
-/** Further versions of stored kinds: HorizontalPodAutoscaler in autoscaling/v1 and Event in events.k8s.io. */
+/**
+ * Kinds that are served by converting from another stored version: HorizontalPodAutoscaler in autoscaling/v1
+ * and Event in events.k8s.io.
+ */
 export const viewKinds: readonly KindInfo[] = listed.filter((kind) => kind.storedAs !== undefined);
 
 /** Review kinds, such as SubjectAccessReview. The apiserver evaluates them but does not store them. */
@@ -222,8 +227,8 @@ export function qualifiedResource(kind: Pick<KindInfo, 'group' | 'resource'>): s
 }
 
 /**
- * The URL path of an object. Without a name it is that of the collection, and without a
- * namespace that of all namespaces.
+ * Returns the URL path of an object. Omit `name` for the path of the collection, and `namespace` for the
+ * collection across all namespaces.
  */
 export function objectPath(kind: KindInfo, namespace?: string, name?: string): string {
   const root = kind.group === '' ? `/api/${kind.version}` : `/apis/${kind.group}/${kind.version}`;

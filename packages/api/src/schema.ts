@@ -1,3 +1,5 @@
+// The type registry: the fields of each API type, as decoding, defaulting and patching need them.
+
 import { schema as table } from './generated/schema.js';
 import { interned } from './json/interned.js';
 
@@ -14,6 +16,10 @@ export type ScalarType =
   | 'intOrString'
   | 'any';
 
+/**
+ * The type of a field. `is` discriminates the union, and `of` is the type of a list's items or a map's
+ * values.
+ */
 export type FieldType =
   | { readonly is: 'scalar'; readonly scalar: ScalarType }
   | { readonly is: 'list'; readonly of: FieldType }
@@ -43,11 +49,13 @@ export interface Field {
   /** x-kubernetes-patch-merge-key, and the strategies of strategic merge patch. */
   readonly mergeKey: string | undefined;
   readonly strategies: readonly string[];
-  /** The default in the schema of a custom resource. Built-in types have theirs in `rules/`. */
+  /** The default in the schema of a custom resource. The defaults of built-in types are in `rules/`. */
   readonly fallback?: unknown;
-  /** The minor version that added the field to an older type. */
+  /** The Kubernetes minor version that added the field, if the field is newer than its type. */
   readonly since?: number | undefined;
-  /** The minor versions that publish the field as required, unless all agree. */
+  /**
+   * The Kubernetes minor versions in which the field is required. Set only if the supported versions differ.
+   */
   readonly requiredIn?: readonly number[] | undefined;
 }
 
@@ -59,8 +67,8 @@ const lazyTypes = new Map<string, () => ObjectType>();
 const emptyType: ObjectType = new Map();
 
 /**
- * Returns the fields of a type, or none if it is unknown. They are parsed at the first call,
- * so that programs start quickly.
+ * Returns the fields of a type, or an empty map for an unknown type. Each type is parsed on first use, so
+ * that programs start quickly.
  */
 export function objectType(name: string): ObjectType {
   const known = parsed.get(name);

@@ -146,7 +146,7 @@ export const statusErrors = {
     apiError('InternalError', `Internal error occurred: ${message}`, { details: { causes: [{ message }] } }),
 } as const;
 
-/** Stands for a value that a message leaves out, because it is long. */
+/** Pass this to `fieldErrors.invalid` in place of a value that is too long to print. */
 export const omittedValue = Symbol('omitted');
 
 /** Errors of validation, with the texts of Kubernetes' field errors. */

@@ -2,14 +2,14 @@ import type { KubernetesVersion, World } from '@kubelab/world';
 import { newestMinor, oldestMinor } from './generated/minors.js';
 
 /**
- * Anything that belongs to one cluster and knows its version, such as a World. There is no global version,
- * because one process can run several clusters.
+ * Anything that belongs to one cluster and knows which Kubernetes version the cluster emulates, such as a
+ * World. There is no global version, because one process can run several clusters.
  */
 export type Versioned = Pick<World, 'kubernetesVersion'>;
 
-/** The version of test clusters, and of data that records none. */
+/** The default version for test clusters, and for stored data that does not record a version. */
 export const oldestVersion: KubernetesVersion = { minor: oldestMinor, isStrict: false };
-/** The version of other new clusters. */
+/** The default version for new clusters, except test clusters. */
 export const newestVersion: KubernetesVersion = { minor: newestMinor, isStrict: false };
 export const versionRange = `1.${oldestMinor} to 1.${newestMinor}`;
 
@@ -20,7 +20,7 @@ export const gitVersionOf = (cluster: Versioned): string => `${releaseOf(cluster
 
 /**
  * Reads `1.37` or `1.37-lenient`, and the forms of other tools: `v1.37.2`, `1.37.x`. Returns undefined for
- * other texts, and for versions that kubelab does not have.
+ * other texts, and for versions that kubelab does not support.
  */
 export function parseVersion(text: string): KubernetesVersion | undefined {
   const [, digits, lenient] = /^v?1\.(\d+)(?:\.(?:\d+|x))?(-lenient)?$/.exec(text.trim()) ?? [];

@@ -59,7 +59,7 @@ t.test('for a wrong type, the error has the path and the expected type', async (
   for (const body of [null, 1, 'x', []]) t.match(podDecodeError(body), /^400 .*expected an object/);
 });
 
-t.test('texts that are invalid for their type are refused', async (t) => {
+t.test('malformed quantities, timestamps and base64 strings are rejected', async (t) => {
   t.match(
     podDecodeError(podWith({}, { resources: { limits: { cpu: '1 core' } } })),
     /^400 .*: quantities must match the regular expression/,
@@ -71,7 +71,7 @@ t.test('texts that are invalid for their type are refused', async (t) => {
   );
 });
 
-t.test('another kind or version is refused', async (t) => {
+t.test('a body with a different kind or apiVersion is rejected', async (t) => {
   t.equal(podDecodeError({ kind: 'Service' }), '400 Service in version "v1" cannot be handled as a Pod');
   t.match(
     podDecodeError({ apiVersion: 'apps/v2' }),
@@ -152,7 +152,7 @@ t.test('null in an optional field means the same as no value', async (t) => {
   t.match(decodeObject(podKind, { spec: { containers: [null] } }).object.spec, { containers: [{}] });
 });
 
-t.test('quantities become canonical, whether they are texts or numbers', async (t) => {
+t.test('quantities become canonical, whether they are sent as strings or numbers', async (t) => {
   const resources = { limits: { cpu: 0.5, memory: '1024Mi' }, requests: { cpu: 1 } };
   const { object } = decodeObject(podKind, podWith({}, { resources }));
   t.match(object.spec, {
@@ -169,10 +169,10 @@ t.test('every kind has a schema, and is found by each of its names', async (t) =
   t.equal(findResourceByName('deploy.apps'), deploymentKind);
   t.equal(findResourceByName('deploy.batch'), undefined);
   t.equal(objectPath(deploymentKind, 'a b', 'c/d'), '/apis/apps/v1/namespaces/a%20b/deployments/c%2Fd');
-  t.equal(objectPath(nodeKind, 'x', 'n'), '/api/v1/nodes/n', 'a node is in no namespace');
+  t.equal(objectPath(nodeKind, 'x', 'n'), '/api/v1/nodes/n', 'the namespace is ignored for a cluster-scoped kind');
 });
 
-t.test('defaults of a pod', async (t) => {
+t.test('a minimal pod gets the Kubernetes defaults', async (t) => {
   const probe = { httpGet: { port: 80 } };
   const container = { ports: [{ containerPort: 80 }], readinessProbe: probe };
   t.strictSame(decodeWithDefaults(podKind, podWith({ volumes: [{ name: 'v' }] }, container)), {
@@ -257,7 +257,7 @@ t.test('the QoS class depends on requests and limits', async (t) => {
   }
 });
 
-t.test('defaults of other kinds', async (t) => {
+t.test('Deployments, ReplicaSets, Services, Namespaces, Secrets and Nodes get their defaults', async (t) => {
   const spec = (kind: Parameters<typeof decodeWithDefaults>[0], given: object) =>
     decodeWithDefaults(kind, { metadata: { name: 'x' }, spec: given }).spec;
   t.match(spec(deploymentKind, {}), {
@@ -304,7 +304,7 @@ t.test('ports of endpoints are TCP by default', async (t) => {
   );
 });
 
-t.test('a subject has the API group of its kind', async (t) => {
+t.test('the default apiGroup of a RoleBinding subject depends on its kind', async (t) => {
   const group = 'rbac.authorization.k8s.io';
   const subjects = [
     { kind: 'User', name: 'u' },

@@ -1,3 +1,6 @@
+// Tests the type and field descriptions that `kubectl explain` prints. A key such as
+// `apps.v1.Deployment/spec` names one field, and a key that starts with an asterisk is shared by many types.
+
 import t from 'tap';
 import { fieldDescription, typeDescription } from '../src/descriptions/index.js';
 import { parseTexts, readTexts } from '../src/descriptions/texts.js';
@@ -116,7 +119,7 @@ t.test("a field's description mentions its default and its enum values", (t) => 
   t.end();
 });
 
-t.test('fields with the same name share a description, unless their type has its own', (t) => {
+t.test('fields with the same name share a description, unless their type overrides the description', (t) => {
   const condition = 'io.k8s.apimachinery.pkg.apis.meta.v1.Condition';
   t.equal(fieldDescription('io.k8s.api.apps.v1.Deployment', 'spec'), fieldDescription('x.y.v1.Z', 'spec'));
   t.not(fieldDescription(condition, 'status'), fieldDescription('io.k8s.api.apps.v1.Deployment', 'status'));

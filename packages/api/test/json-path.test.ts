@@ -1,7 +1,7 @@
 import t from 'tap';
 import { parseJsonPath, parseJsonPathTemplate } from '../src/index.js';
 
-t.test('a path finds fields at any depth, and many branches do not make it slow', async (t) => {
+t.test('recursive descent (..) finds fields at any depth, and stays fast when it is repeated', async (t) => {
   const object = { a: { a: { a: 1 } }, b: [{ a: 2 }] };
   t.strictSame(parseJsonPath('..a')?.(object), [object.a, object.a.a, 1, 2]);
   t.strictSame(parseJsonPath('..a..a')?.(object), [object.a.a, 1, 1]);

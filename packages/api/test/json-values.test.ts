@@ -3,8 +3,12 @@ import t from 'tap';
 import { deepClone, duplicateFields, parseTextStrictly } from '../src/json/json.js';
 
 const settings = { seed: 1, numRuns: 300 };
-/** Few keys, so that they repeat, with the characters that end strings and keys. */
+/**
+ * Generates object keys and strings. The set is small, so that duplicate keys are likely, and it includes
+ * quotes, colons and backslashes, which could confuse a scanner.
+ */
 const word = fc.constantFrom('a', 'b', ':', '"', '\\', '\\"', '":', '\\\\', '__proto__');
+// Generates JSON source text, which unlike a JavaScript object can contain duplicate keys.
 const { text } = fc.letrec<{ text: string }>((tie) => ({
   text: fc.oneof(
     { maxDepth: 3 },

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { deepEqual, parseJsonStrictly } from '../src/index.js';
 
-t.test('absent and undefined fields are equal, and inherited ones do not count', async (t) => {
+t.test('deepEqual treats absent and undefined fields as equal, and ignores inherited properties', async (t) => {
   const cases: readonly (readonly [unknown, unknown, boolean])[] = [
     [{ a: undefined }, {}, true],
     [{ a: 1, b: { c: [1] } }, { b: { c: [1] }, a: 1 }, true],
@@ -16,7 +16,7 @@ t.test('absent and undefined fields are equal, and inherited ones do not count',
   }
 });
 
-t.test('duplicate keys of a body are found in every format', async (t) => {
+t.test('duplicate JSON keys are found regardless of escapes, white space and nesting', async (t) => {
   const cases: readonly (readonly [text: string, duplicates: readonly string[]])[] = [
     ['{"a":1,"b":{"c":"\\u0041"}}\n', []],
     ['{"a":"\\u003cb\\u003e \\u0026 \\\\u003c"}', []],

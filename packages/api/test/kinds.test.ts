@@ -21,7 +21,7 @@ import { shortType, typesWithRules } from '../src/rules/index.js';
 import { decodeWithDefaults } from './support.js';
 
 const everyKind = [...kinds, ...viewKinds, ...reviewKinds];
-/** These two are implemented separately, so they are not in `everyKind`. */
+/** ComponentStatus and Binding are defined separately, so they are not in `everyKind`. */
 const unserved = ['ComponentStatus', 'Binding'];
 
 /** OpenAPI has only the action `connect`. Discovery lists the RBAC verb for each HTTP method instead. */
@@ -76,7 +76,7 @@ t.test('each name and short name identifies one kind', async (t) => {
   t.equal(new Set(order).size, order.length);
 });
 
-t.test('rules exist only for existing types and fields', async (t) => {
+t.test('the defaults and enums in rules/ refer only to types and fields that exist', async (t) => {
   const names = new Map(Object.keys(schema).map((name) => [shortType(name), name]));
   for (const type of typesWithRules) {
     const name = names.get(type) ?? '';

@@ -1,8 +1,13 @@
+// Tests that objects stored by an earlier kubelab release can still be updated. `applyLateRules` drops
+// disabled fields and adds newer defaults, but must not change an existing pod template.
+
 import t from 'tap';
 import { applyLateRules, deepClone, deploymentKind, replicaSetKind, validate } from '../src/index.js';
 import { decodeWithDefaults, errorTexts } from './support.js';
 
+/** `stopSignal` is an alpha field, which is dropped from new objects. */
 const container = { name: 'c', image: 'i', lifecycle: { stopSignal: 'SIGINT' } };
+/** The `fieldRef` lacks `apiVersion`, which is defaulted in new objects. */
 const volume = {
   name: 'v',
   downwardAPI: { items: [{ path: 'a', fieldRef: { fieldPath: 'metadata.name' } }] },
@@ -25,7 +30,7 @@ t.test('a new object loses disabled fields and gets all defaults', async (t) => 
   t.match(JSON.stringify(object.spec), '"apiVersion":"v1"');
 });
 
-t.test('a template of an earlier release does not change, nor does its copy in a ReplicaSet', async (t) => {
+t.test('a pod template stored by an earlier release stays unchanged in a Deployment and its ReplicaSet', async (t) => {
   const stored = decodeWithDefaults(deploymentKind, workload());
   const updated = deepClone(stored);
   applyLateRules(deploymentKind, updated, stored);

@@ -9,7 +9,7 @@ import {
   withoutNulls,
 } from '../src/index.js';
 
-t.test('an object gets the empty values that Go writes, and loses those that it omits', async (t) => {
+t.test('normalize adds the empty values that Go serializes, and removes those that Go omits', async (t) => {
   const pod = {
     metadata: { name: 'p', labels: {}, annotations: { a: '' }, finalizers: [] },
     spec: {
@@ -37,7 +37,7 @@ t.test('values without a schema are not changed', async (t) => {
   t.strictSame(revision.data, { list: [], map: {}, none: null });
 });
 
-t.test('nulls are added to a copy, and removed again', async (t) => {
+t.test('withNulls adds the nulls that Go serializes, and withoutNulls removes them', async (t) => {
   const pod = { status: { conditions: [{ type: 'Ready' }] } };
   const served = withNulls(podKind, pod);
   t.strictSame(served.status.conditions, [{ type: 'Ready', lastProbeTime: null, lastTransitionTime: null }]);

@@ -28,7 +28,7 @@ t.test('keys keep their order, and the caller chooses the layout of lists', asyn
   t.equal(readableYaml(value, layout), 'z:\n- ports: [80, 443]\na:\n- 80\n- 443\n');
 });
 
-t.test('any text is read back unchanged, as a key and as a value', async (t) => {
+t.test('any string survives a YAML round trip, as a key and as a value', async (t) => {
   const texts = fc.string({ unit: fc.constantFrom(...'a1 \n\t\r:#-,[\'"\\\u0085') });
   const property = fc.property(texts, fc.boolean(), (text, isOneLine) => {
     const value = { list: [{ [text]: text }] };

@@ -4,7 +4,7 @@ import { type KubeObject, shareParts } from '../src/index.js';
 const objectOf = (name: string, spec: string): KubeObject =>
   JSON.parse(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"${name}"},"spec":${spec}}`);
 
-t.test('equal parts are shared', async (t) => {
+t.test('shareParts makes two objects with equal specs refer to the same spec in memory', async (t) => {
   const spec = '{"containers":[{"name":"main"}]}';
   const similar = objectOf('a', spec);
   const object = objectOf('b', spec);
@@ -13,7 +13,7 @@ t.test('equal parts are shared', async (t) => {
   t.equal(object.metadata.name, 'b');
 });
 
-t.test('sharing changes the JSON of neither object', async (t) => {
+t.test('shareParts leaves the JSON of both objects unchanged', async (t) => {
   const specs = [
     ...['{}', '[]', 'null', '1', '"1"', '[1]', '[1,2]', '[{}]', '{"0":1}'],
     ...['{"a":1}', '{"a":null}', '{"a":1,"b":2}', '{"b":2,"a":1}', '{"__proto__":{}}'],

@@ -9,7 +9,7 @@ import {
   validate,
 } from '../src/index.js';
 
-/** Decodes an object and adds defaults, like the apiserver before it stores one. */
+/** Decodes an object and adds defaults, as the apiserver does before it stores an object. */
 export function decodeWithDefaults(kind: KindInfo, body: object): KubeObject {
   const { object } = decodeObject(kind, body);
   applyDefaults(kind, object);

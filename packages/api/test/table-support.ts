@@ -2,7 +2,10 @@ import t from 'tap';
 import { findResourceByName } from '../src/index.js';
 import { findings } from './support.js';
 
-/** A part of an object, and Kubernetes' validation errors for it. There are none if the part is valid. */
+/**
+ * A validation test case: a fragment of an object, followed by the expected errors. A valid fragment has no
+ * errors.
+ */
 export type Row = readonly [part: object, ...wrong: string[]];
 /** A kind, its rows, and a function that creates a complete object from the part in a row. */
 export type Table = readonly [kind: string, rows: readonly Row[], body: (part: object) => object];
@@ -14,7 +17,10 @@ function matchesPrefixes(found: readonly string[], wanted: readonly string[]): b
   return found.length === wanted.length && wanted.every((text, at) => found[at]?.startsWith(text) === true);
 }
 
-/** Tests all rows, and that there are at least `atLeast`. */
+/**
+ * Registers a validation test for each table. Also asserts that the tables have at least `atLeast` rows in
+ * total, so that rows are not lost unnoticed.
+ */
 export function testTables(tables: readonly Table[], atLeast: number): void {
   const count = tables.reduce((sum, [, rows]) => sum + rows.length, 0);
   t.test(`at least ${atLeast} rows`, async (t) => t.ok(count >= atLeast, String(count)));

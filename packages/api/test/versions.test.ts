@@ -1,3 +1,6 @@
+// Tests the support for several Kubernetes minor versions: the generated API tables, version parsing, and
+// version-dependent features and defaults.
+
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import t from 'tap';
@@ -21,7 +24,7 @@ const read = (path: string) =>
   readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8').replaceAll('\r\n', '\n');
 const cluster = (text: string) => ({ kubernetesVersion: parseVersion(text) });
 
-t.test('the imported tables match the pinned inputs, and nobody has edited them', async (t) => {
+t.test('the generated API tables match the pinned inputs and have no manual edits', async (t) => {
   const inputs = JSON.stringify(JSON.parse(read('scripts/import/inputs.json')));
   const names = ['go-fields', 'go-names', 'minors', 'resources', 'schema', 'types'];
   const paths = names.map((name) => `packages/api/src/generated/${name}.ts`);
@@ -52,14 +55,14 @@ t.test('each new kind belongs to a feature, so that older versions do not serve 
   );
 });
 
-t.test('versions are read as other tools write them', async (t) => {
+t.test('parseVersion accepts common version formats and rejects unsupported versions', async (t) => {
   for (const text of ['1.36', 'v1.36', '1.36.2', '1.36.x', '1.36\r'])
     t.strictSame(parseVersion(text), { minor: 36, isStrict: true }, text);
   for (const text of ['1.33', `1.${newestVersion.minor + 1}`, '2.36', '36', '', 'latest'])
     t.equal(parseVersion(text), undefined, text);
 });
 
-t.test('features depend on the version, and are not enforced in a lenient version', async (t) => {
+t.test('features depend on the version, and are not enforced if it has the suffix "-lenient"', async (t) => {
   const clusters = [{}, cluster('1.35'), cluster('1.36'), cluster('1.36-lenient')];
   t.strictSame(
     clusters.map((each) => hasFeature(each, 'ImageVolume')),

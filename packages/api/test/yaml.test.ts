@@ -5,7 +5,7 @@ import { apiErrorOf } from './support.js';
 
 const tooDeep = /^400 error converting YAML to JSON: nested deeper than 100 levels$/;
 
-t.test('a value is parsed as in Kubernetes', async (t) => {
+t.test('scalars are parsed as in Kubernetes', async (t) => {
   const text = 'a: 0644\nb: 0o644\nc: 644\nd: "0644"\ne: 08\nf: 1.0\ng: 2020-01-01\nh: ~\ni: true\nj: "no"\n';
   t.strictSame(parseYaml(text), {
     a: 420,
@@ -21,7 +21,7 @@ t.test('a value is parsed as in Kubernetes', async (t) => {
   });
 });
 
-t.test('texts and numbers are parsed by the rules of YAML 1.1, as in kubectl', async (t) => {
+t.test('booleans, strings and numbers are parsed by the rules of YAML 1.1, as in kubectl', async (t) => {
   t.strictSame(parseYaml('[y, Y, Yes, on, ON, n, NO, Off, yEs, tRUE, "yes", !!str no]'), [
     true,
     true,
@@ -63,7 +63,7 @@ t.test('anchors and merge keys are resolved', async (t) => {
   });
 });
 
-t.test('brackets and spaces inside texts and comments do not count as nesting', async (t) => {
+t.test('brackets and spaces inside strings and comments do not count as nesting', async (t) => {
   const brackets = '[{'.repeat(200);
   t.strictSame(parseYaml(`a: "${brackets}"`), { a: brackets });
   t.strictSame(parseYaml(`a: '${brackets}'`), { a: brackets });
@@ -77,7 +77,7 @@ t.test('brackets and spaces inside texts and comments do not count as nesting', 
   t.strictSame(parseYaml(`- "]]]]"\n- "${brackets}"\n`), [']]]]', brackets]);
 });
 
-t.test('nesting is limited in each style', async (t) => {
+t.test('nesting depth is limited in flow style, block style and JSON', async (t) => {
   const nestedKeys = Array.from({ length: 150 }, (_, at) => `${' '.repeat(at)}a:`).join('\n');
   t.match(
     apiErrorOf(() => parseYaml('['.repeat(5000))),
@@ -140,14 +140,14 @@ t.test('an alias that expands too far, or contains itself, is refused', async (t
   );
 });
 
-t.test('each alias is a separate value, and many are allowed', async (t) => {
+t.test('each alias becomes a separate copy, and 500 aliases are accepted', async (t) => {
   const value = parseYaml(`a: &a {x: [1]}\nb: [${'*a, '.repeat(500)}]\n`) as { a: object; b: object[] };
   t.equal(value.b.length, 500);
   t.strictSame(value.b[499], { x: [1] });
   t.not(value.b[0], value.b[1], 'otherwise setting a default in one alias would change the other');
 });
 
-t.test('the error for a duplicate key has its line', async (t) => {
+t.test('the error for a duplicate key includes the line number', async (t) => {
   t.equal(
     apiErrorOf(() => parseYaml('a: 1\nb:\n  c: 1\n  "c": 2\n')),
     '400 error converting YAML to JSON: yaml: line 4: key "c" already set in map',
@@ -216,7 +216,7 @@ t.test('a manifest contains all objects of all documents, and the items of lists
   t.strictSame(parseManifests(''), []);
 });
 
-t.test('a manifest that is not an object is refused with its line', async (t) => {
+t.test('a manifest that is not an object is rejected, and the error includes the line number', async (t) => {
   const valid = 'apiVersion: v1\nkind: Pod\nmetadata: {}\n---\n---\n';
   for (const text of [
     'a',
@@ -292,7 +292,7 @@ t.test('a duplicate key can be reported as a warning instead of an error', async
   t.strictSame(duplicates, ['line 3: key "a" already set in map']);
 });
 
-t.test('indentation means nothing within brackets and quotes, like in go-yaml', async (t) => {
+t.test('indentation is ignored within brackets and quotes, like in go-yaml', async (t) => {
   const text = 'a:\n  - args: [\n      x,\n    ]\n    b: {\nc: "d\ne"\n}\n    f: |\n      g\n';
   for (const lineEnd of ['\n', '\r\n'])
     t.strictSame(parseYaml(text.replaceAll('\n', lineEnd)), {

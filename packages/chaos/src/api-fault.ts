@@ -1,13 +1,13 @@
 import type { PinnedEnds } from './pod-fault.js';
 
 /*
- * Faults for clients of the API (docs/faults/api-clients.md). They do only what Kubernetes itself may do, so
- * a client that fails under them can fail in any cluster.
+ * Faults for clients of the API (docs/faults/api-clients.md). These faults cause only behavior that a real
+ * apiserver may also show, so a client that fails under them can fail in any cluster.
  */
 
 /**
  * - `fail`: the request is not applied, and gets the Status of `code`.
- * - `loseAnswer`: the request is applied, and its connection or stream breaks before the answer.
+ * - `loseAnswer`: the request is applied, and its connection or stream breaks before the response.
  * - `delay`: the request waits for `delayMs` before it is applied.
  * - `holdWatch`: the watch reports no changes, and ends with 410 after `delayMs` or when the fault is healed.
  * - `lagWatch`: the watch reports each change `delayMs` later, in order.
@@ -22,7 +22,10 @@ const writeVerbs = ['create', 'update', 'patch', 'delete', 'deletecollection'] a
 export const apiVerbs = ['get', 'list', 'watch', ...writeVerbs] as const;
 export type ApiVerb = (typeof apiVerbs)[number];
 
-/** A request matches if it matches all fields that are present. */
+/**
+ * A fault that the apiserver applies to matching requests. A request matches if it satisfies every filter
+ * field that is set.
+ */
 export interface ApiFault {
   readonly kind: 'api';
   readonly effect: ApiEffect;
@@ -33,10 +36,10 @@ export interface ApiFault {
   readonly group?: string;
   /** `NAMESPACE/NAME` */
   readonly serviceAccount?: string;
-  /** The beginning of the header User-Agent. */
+  /** A prefix of the User-Agent header. */
   readonly userAgent?: string;
 
-  /** Some of possibleVerbs(fault). Absent: all of those. */
+  /** A subset of possibleVerbs(fault). Defaults to all possible verbs. */
   readonly verbs?: readonly ApiVerb[];
   /**
    * `PLURAL[.GROUP][/SUBRESOURCE]`: `pods`, `deployments.apps`, `widgets/status`. Without a group it matches
@@ -45,19 +48,20 @@ export interface ApiFault {
   readonly resource?: string;
   readonly namespace?: string;
   /**
-   * The object's name; in a creation the name or generateName of the body. A final `*` matches any suffix.
+   * The object's name. For a create request, this is the name or generateName in the body. A final `*`
+   * matches any suffix.
    */
   readonly name?: string;
 
   /** The number of matches to let through before the fault applies, counted across all apiservers. */
   readonly skip?: number;
   /**
-   * The number of matches that are hit after the skipped ones. Absent: all. For watches, a match is a whole
-   * watch.
+   * How many matching requests the fault affects after `skip`. Unlimited by default. For watches, a match is
+   * a whole watch.
    */
   readonly count?: number;
 
-  /** Required for `fail`, and only for it. */
+  /** The HTTP status code. Required for the effect `fail`, and not allowed for other effects. */
   readonly code?: (typeof apiFaultCodes)[number];
   /** Only with the code 429. Default: 1. */
   readonly retryAfterSeconds?: number;
@@ -71,7 +75,7 @@ export interface ApiFault {
   readonly durationMs?: number;
 }
 
-/** Returns the verbs on which Kubernetes can have the fault's effect. */
+/** Returns the verbs to which the fault's effect can apply. For example, only writes can fail with 409. */
 export function possibleVerbs({ effect, code }: Pick<ApiFault, 'effect' | 'code'>): readonly ApiVerb[] {
   if (effect === 'holdWatch' || effect === 'lagWatch') return ['watch'];
   if (effect === 'staleList') return ['list', 'watch'];
@@ -79,38 +83,41 @@ export function possibleVerbs({ effect, code }: Pick<ApiFault, 'effect' | 'code'
 }
 
 /**
- * Faults never hit these, nor paths without a resource (health, discovery), so a fault can always be healed.
+ * The users and the API group that API faults never affect. Non-resource paths (health, discovery) are also
+ * exempt, so a fault can always be healed.
  */
 export const apiFaultExemptions: { readonly users: readonly string[]; readonly apiGroup: string } = {
   users: ['kubelab:chaos-0', 'dashboard-0', 'kubelab:history', 'system:apiserver'],
   apiGroup: 'chaos.kubelab.dev',
 };
 
-/** A fault that a component should have. An id stands for the same fault as long as the cluster exists. */
+/** A fault that the chaos engine wants a component to apply. Fault IDs are never reused within a cluster. */
 export interface DesiredFault<F> {
   readonly id: string;
   readonly fault: F;
-  /** For a fault between pods whose `from` and `to` were resolved at injection time. */
+  /** The two sides of a pod network fault, if `from` and `to` were resolved at injection time. */
   readonly ends?: PinnedEnds | undefined;
 }
 
 /** The activity of a fault that a component is applying. */
 export interface FaultActivity {
   readonly id: string;
-  /** Hits in this component since it got the fault. The sum over all components is the fault's total. */
+  /**
+   * How often the fault has taken effect in this component. The sum over all components is the fault's total.
+   */
   readonly hits: number;
   /** Sentences for the user about what the fault cannot affect at the moment, and why. */
   readonly warnings: readonly string[];
 }
 
-/** Limit of the faults of one component. */
+/** The maximum number of faults that one component applies at a time. */
 export const desiredFaultsMax = 100;
 
 /** Wire methods of each apiserver, for members of `kubelab:operators`. */
 export const apiFaultMethods = {
   /**
    * { faults: DesiredFault<ApiFault>[] } -> { faults: FaultActivity[] }. Replaces the list: known ids keep
-   * their state, and missing ones are healed. The faults are in effect when the answer arrives.
+   * their state, and missing ones are healed. The faults are in effect when the response arrives.
    */
   set: 'debug.apiFaults.set',
   /** {} -> { faults: FaultActivity[] } */

@@ -6,18 +6,24 @@ export interface FaultArguments {
   /** The fault's name on the command line. Default: the kind, with hyphens. */
   readonly word?: string;
   /**
-   * The type's options, without those that an earlier type declares. A value is a text, a list with commas or
-   * a whole number.
+   * The command-line options of this fault type. Omit options that an earlier entry of `faultTypes` declares.
+   * An option's value is a string by default, a comma-separated list with `list`, or an integer with `whole`.
    */
   readonly options?: readonly (readonly [flags: string, help: string, value?: 'list' | 'whole'])[];
   readonly examples?: readonly string[];
-  /** Converts the words after the kind, and the options, to fields for the parser. Throws ArgumentError. */
+  /**
+   * Converts the positional arguments after the fault kind, and the options, to the input of `parseFault`.
+   * Throws ArgumentError.
+   */
   fields(words: readonly string[], options: FaultOptions): object;
 }
 
 export class ArgumentError extends Error {}
 
-/** The command line also accepts `lose-answer` for `loseAnswer`. Returns an unknown word as it is. */
+/**
+ * Maps a kebab-case argument to its entry in `names`, for example `lose-answer` to `loseAnswer`. Returns an
+ * unknown argument unchanged.
+ */
 export function canonicalName(names: readonly string[], word: string): string {
   return names.find((name) => hyphenated(name) === word) ?? word;
 }
@@ -26,7 +32,7 @@ export function hyphenated(name: string): string {
   return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** Splits at spaces. `active scheduler` is one name. */
+/** Splits a space-separated list of fault targets. A role such as `active scheduler` counts as one target. */
 export function splitTargets(text: string): string[] {
   return text.replace(/\s+/g, ' ').split(/(?<!\bactive) /);
 }

@@ -1,3 +1,6 @@
+// Recognizes the names by which a fault targets cluster components: an instance (`etcd-raft-1`), a component
+// kind (`apiserver`), or a role (`leader`, `active scheduler`).
+
 import { type ComponentKind, componentKinds, descriptions, instanceNamed } from '@kubelab/topology';
 
 export type TargetKind = ComponentKind;
@@ -14,8 +17,8 @@ export function kindOf(name: string): TargetKind | undefined {
 }
 
 /**
- * The chaos engine and the dashboard. `*` never includes them, because the engine must
- * stay reachable to heal faults.
+ * Whether the instance is an observer, such as the chaos engine or the dashboard. The wildcard target `*`
+ * excludes observers, because the engine must stay reachable to heal faults.
  */
 export function isObserver(name: string): boolean {
   return instanceNamed(name)?.description.observer === true;
@@ -39,4 +42,5 @@ export function isTarget(text: string): boolean {
   );
 }
 
+/** Describes the valid targets, for error messages. */
 export const targetForms = `an instance (etcd-raft-1, node-2), a kind (${targetKinds.join(', ')}), leader, or active ${electedKinds.join(' or active ')}`;

@@ -28,7 +28,7 @@ import type { PodNetworkFault } from './pod-fault.js';
 
 export type PodsState = 'running' | 'frozen' | 'killed';
 
-/** The combined effect of process faults on one component. */
+/** The combined effect of process faults on one component. The state `asleep` means paused. */
 export interface ProcessHold {
   readonly process: 'running' | 'asleep' | 'down';
   /** Always `running` unless the component is a kubelet. */
@@ -53,9 +53,15 @@ export function processHoldOf(effects: readonly Effect[]): ProcessHold {
   };
 }
 
-/** One segment of the link between two pods. kube-proxy applies all faults between pods in this form. */
+/**
+ * The common form in which kube-proxy applies all pod network faults. Overlapping faults act like consecutive
+ * segments of the link between two pods.
+ */
 export interface LinkSegment {
-  /** `connections`: a one-way fault selects TCP connections by their client, not by the sender. */
+  /**
+   * The traffic that the segment blocks. With `connections`, a one-way fault selects TCP traffic by the side
+   * that opened the connection, not by the sender of each packet.
+   */
   readonly blocks: 'nothing' | 'packets' | 'connections';
   readonly oneWay: boolean;
   readonly delayMs: number;

@@ -1,20 +1,23 @@
+// The RPC methods and message types of the chaos engine (chaos-0), which the CLI and the dashboard call.
+
 import type { FaultPod } from './effect.js';
 import type { Fault } from './faults.js';
 import type { Illustration } from './stage.js';
 
+/** The source of a fault: the CLI (`command`), the dashboard (`page`), a Fault API object, or a scenario. */
 export type FaultOrigin = 'command' | 'page' | 'object' | 'scenario';
 export type FaultState = 'injecting' | 'active' | 'healed' | 'failed';
 
 /**
- * The effects of a fault on clients, as measured by the consistency checker's clients. A figure is 0 if
- * there was no effect, and null if it is unknown: nothing measured it, it could not be judged
- * in time, or it was not over yet.
+ * The effects of a fault on clients, as measured by the consistency checker's clients. A value is 0 if there
+ * was no effect. It is null if the effect was not measured, could not be evaluated in time, or was still
+ * ongoing.
  */
 export interface FailoverReport {
   readonly faultId: string;
-  /** The incident that the fault caused. Absent if history-0 did not answer. */
+  /** The incident that the fault caused. Absent if the history service (history-0) did not respond. */
   readonly incidentId?: number;
-  /** `kubelab chaos report` adds the time of the injection. */
+  /** The time of the injection. Set by `kubelab chaos report`. */
   readonly injectedAtMs?: number;
   readonly leaderlessMs: number | null;
   readonly lostWrites: number | null;
@@ -44,7 +47,7 @@ export interface FaultRecord {
   readonly targets: readonly string[];
   /** For pod faults and podLink: the pods that matched at the injection. */
   readonly pods?: readonly FaultPod[];
-  /** The nodes that the fault hits together with their pods. */
+  /** The nodes that the fault affects as a whole, including their pods. */
   readonly nodes?: readonly string[];
   /** For faults from an API object: its uid and the number of the injection, as `UID/0`. */
   readonly object?: string;
@@ -53,8 +56,8 @@ export interface FaultRecord {
   /** Why the fault could not be injected, or is not healed yet. */
   readonly error?: string;
   /**
-   * For isolated pods, and faults of API clients and between pods: the sum of the hits that components have
-   * reported.
+   * How many requests, packets or connections the fault has affected, summed over all components. Set for pod
+   * isolation, API faults and pod network faults.
    */
   readonly hits?: number;
   /** Sentences about requests or pods that the fault cannot affect. */
@@ -62,13 +65,13 @@ export interface FaultRecord {
   readonly report?: FailoverReport;
 }
 
-/** Wire methods of chaos-0. Heads are JSON. */
+/** The RPC methods of chaos-0 for faults. Each comment shows the JSON request and response. */
 export const chaosMethods = {
   /** { fault, reason?, origin?, ignoredFlags? } -> { id }. Each ignored flag becomes a warning. */
   inject: 'chaos.inject',
   /**
-   * { id? } -> HealResponse. Without an id it heals everything, including faults
-   * that others set with debug.links.
+   * { id? } -> HealResponse. Without an id it heals everything, including faults that were set directly on a
+   * component with debug.links.
    */
   heal: 'chaos.heal',
   /** {} -> { faults: FaultRecord[] }: the active faults and the last 200 that ended, oldest first. */
@@ -77,7 +80,7 @@ export const chaosMethods = {
   follow: 'chaos.follow',
 } as const;
 
-/** Further methods of chaos-0, for the verdict, labs and scenarios. */
+/** Further methods of chaos-0, for the consistency checker (the "verdict"), labs and scenarios. */
 export const liveMethods = {
   /** { clients? } -> VerdictReport */
   start: 'verdict.start',
@@ -93,21 +96,27 @@ export const liveMethods = {
    * last event has `done`. With `step: true`, it waits for `proceed` before each step that has a lesson.
    */
   run: 'scenario.run',
-  /** { id } -> TemporaryGrant, or {} if the scenario does not wait for this one. Use grantTemporarily(). */
+  /**
+   * { id } -> TemporaryGrant, the temporary RBAC grant that the scenario needs. Returns {} if the scenario is
+   * not waiting for a grant with this ID. Use grantTemporarily().
+   */
   loan: 'lab.loan.get',
   /**
-   * {} -> {}: continues the scenario that waits at a lesson. With { id, error? }: after a temporary RBAC
-   * grant.
+   * {} -> {}: continues the scenario that waits at a lesson. With { id, error? }, it reports the result of a
+   * temporary RBAC grant.
    */
   proceed: 'scenario.proceed',
-  /** { observations: Observation[] } -> {}: passes what a failover test's client saw on to history-0. */
+  /**
+   * { observations: Observation[] } -> {}: forwards the observations of a failover test's client to
+   * history-0.
+   */
   observe: 'scenario.observe',
 } as const;
 
 export const observationsPerCallMax = 100;
 
 export interface HealResponse {
-  /** Ids of faults, and names of components on which others had set faults. */
+  /** Ids of faults, and names of components whose faults were set without the chaos engine. */
   readonly healed: readonly string[];
   readonly notHealed: readonly { readonly id: string; readonly why: string }[];
 }
@@ -153,8 +162,8 @@ export interface VerdictReport {
     readonly failed: number;
     readonly lastFailure?: string;
     /**
-     * The Service had ready endpoints, but answered no request for this long: a violation. Absent if every
-     * such outage was shorter than 10 s.
+     * How long the Service responded to no request although it had ready endpoints. This counts as a
+     * violation. Absent if every such outage was shorter than 10 s.
      */
     readonly outageMs?: number;
     /** The reason why no requests are sent: the cluster lacks a component that the Service needs. */
@@ -183,6 +192,7 @@ export interface StepOutline {
 /** The text and the question that a learner gets before a step, and the answer for afterwards. */
 export interface Lesson extends Illustration {
   readonly explain: string;
+  /** A question for the learner. */
   readonly ask?: string;
   readonly answer?: string;
   /** Commands that confirm the answer while the scenario waits at the next lesson. */
@@ -197,7 +207,10 @@ export type ScenarioEvent =
       readonly step: number;
       readonly state: 'running' | 'passed' | 'failed';
       readonly text: string;
-      /** The running step waits until the caller has passed this id to grantTemporarily(). */
+      /**
+       * The ID of a temporary RBAC grant. The running step waits until the caller has passed this ID to
+       * grantTemporarily().
+       */
       readonly loan?: string;
     }
   /**

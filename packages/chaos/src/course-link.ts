@@ -3,7 +3,7 @@
  * file.
  */
 export type CourseLink =
-  /** `name` is that of the file without `.md`. It is empty for a heading in the same chapter. */
+  /** `name` is the chapter's file name without `.md`. It is empty for a heading in the same chapter. */
   | { readonly to: 'chapter'; readonly name: string; readonly heading: string | undefined }
   | { readonly to: 'lab' | 'exercise'; readonly name: string }
   /** Another file of the repository, which the page does not have. */

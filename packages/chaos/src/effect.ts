@@ -44,14 +44,17 @@ export interface Link {
   readonly to: string;
 }
 
-/** Resolves a fault's names in a real or a simulated cluster. Throws a FaultError that names `field`. */
+/**
+ * Resolves a fault's targets to component instances in a real or a simulated cluster. Throws a FaultError
+ * that names `field`.
+ */
 export interface Resolver {
   /** All instances. */
   readonly names: readonly string[];
   instances(target: string, field: string): readonly string[];
   /** Resolves the field `target`, and refuses an instance that is needed to heal the fault. */
   healable(target: string): readonly string[];
-  /** Keeps the links that can have faults. */
+  /** Returns the candidate links that support fault injection. */
   links(
     candidates: readonly Link[],
     field: string,
@@ -73,7 +76,7 @@ export type ClusterService = 'api' | 'dns';
 /** What chaos-0 has to look up before it derives a fault's effects. */
 export interface Lookups {
   readonly targets: readonly string[];
-  /** Whether the targets' kubelets are asked for their NodeFacts. */
+  /** Whether chaos-0 fetches `NodeFacts` from the targets' kubelets. */
   readonly inspects: boolean;
   readonly services?: readonly ClusterService[] | undefined;
 }
@@ -81,7 +84,7 @@ export interface Lookups {
 export interface LookupResults {
   /** The pods that a target selects. Never empty. */
   pods(target: string): readonly FaultPod[];
-  /** The nodes of `zone=` or `node-of/`. Never empty. */
+  /** The nodes that a `zone=` or `node-of/` target selects. Never empty. */
   nodes(target: string): readonly string[];
   /** Returns an error message if the node could not be queried. */
   facts(node: string): NodeFacts | string;
@@ -114,11 +117,13 @@ export const dnsAnswers = ['none', 'SERVFAIL', 'NXDOMAIN', 'wrong'] as const;
 export interface DnsDisturbance {
   readonly delayMs?: number;
   /**
-   * `none`: queries get no answer. `SERVFAIL`, `NXDOMAIN`: they get this status. `wrong`: an address at which
-   * nobody listens.
+   * `none`: queries get no response. `SERVFAIL`, `NXDOMAIN`: they get this status. `wrong`: they get an
+   * address on which nothing listens.
    */
   readonly answer?: (typeof dnsAnswers)[number];
-  /** Affects only these names, and those that begin with them: `db` is also `db.shop.svc.cluster.local`. */
+  /**
+   * Affects only these names, and those that begin with them: `db` also matches `db.shop.svc.cluster.local`.
+   */
   readonly names?: readonly string[];
 }
 

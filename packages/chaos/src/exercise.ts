@@ -1,8 +1,9 @@
 import { messageOf } from '@kubelab/world/helpers';
 
 /*
- * Exercises: chaos-0 breaks something, and the learner repairs it. docs/course/teachers.md has their format.
- * Texts are plain, with empty lines between paragraphs and `code` in backticks. They come from users' files.
+ * Exercises: the chaos engine (chaos-0) breaks something, and the learner repairs it. docs/course/teachers.md
+ * has their format. Exercise texts can come from user-provided files. They are plain text, with empty lines
+ * between paragraphs and `code` in backticks.
  */
 
 /** The objects of an exercise are in this namespace, or in one that begins with `exercise-`. */
@@ -15,7 +16,10 @@ const exerciseBackupFile = 'exercise-backup.tar';
 export const exerciseMethods = {
   /** {} -> ExerciseList */
   list: 'exercise.list',
-  /** stream {} -> ExerciseProgress, at once and after each change, whoever caused it. */
+  /**
+   * stream {} -> ExerciseProgress. Sends the current progress, then an update after each change by any
+   * client.
+   */
   follow: 'exercise.follow',
   /** stream ExerciseSource -> SetUpEvent. It ends the open exercise first. Use startExercise(). */
   start: 'exercise.start',
@@ -31,7 +35,10 @@ export const exerciseMethods = {
   end: 'exercise.end',
 } as const;
 
-/** The name of an exercise that chaos-0 has, or the text of a file with the files that it applies. */
+/**
+ * The exercise to start: either the name of an exercise known to chaos-0, or the `text` of an exercise file
+ * together with the `files` that the exercise applies.
+ */
 export interface ExerciseSource {
   readonly name: string;
   readonly text?: string;
@@ -47,7 +54,7 @@ export interface ExerciseSummary {
   readonly level: number;
   /** The problem, as a user would report it. */
   readonly symptom: string;
-  /** False if it needs a cluster of processes or containers. */
+  /** Whether the exercise works in the in-browser cluster. False if it needs real processes or containers. */
   readonly runsInTab: boolean;
   /** True if only `kubelab exercise start` can start it, because it writes a backup. */
   readonly needsCommandLine: boolean;
@@ -72,7 +79,10 @@ export interface OpenExercise extends ExerciseSummary {
   readonly hintsLeft: number;
   /** The latest check. */
   readonly check?: ExerciseCheck;
-  /** Command lines. They and the explanation are present after `solve` or a check that passed. */
+  /**
+   * The commands that solve the exercise. `solution` and `explanation` are present after `solve` or a check
+   * that passed.
+   */
   readonly solution?: readonly string[];
   readonly explanation?: string;
 }
@@ -83,12 +93,18 @@ export interface ExerciseCheck {
   readonly goals: readonly { readonly text: string; readonly met: boolean; readonly saw?: string }[];
 }
 
-/** A part of the set-up that the caller does with its own permissions, so that chaos-0 needs none for it. */
+/**
+ * A part of the set-up that the caller does with its own permissions, so that chaos-0 does not need those
+ * permissions.
+ */
 export type CallerTask =
   | { readonly do: 'apply'; readonly path: string; readonly body: string }
   | { readonly do: 'backup' };
 
-/** Steps have no text, because it would give the cause away. Step 0 is the end of the previous exercise. */
+/**
+ * A progress update while an exercise is set up. Steps have no description, which would reveal the cause to
+ * the learner. Step 0 cleans up the previous exercise.
+ */
 export type SetUpEvent =
   | { readonly is: 'step'; readonly step: number; readonly steps: number }
   | { readonly is: 'task'; readonly id: string; readonly task: CallerTask }
@@ -112,7 +128,10 @@ export interface ExerciseCaller {
   onStep(step: number, steps: number): void;
 }
 
-/** Resolves when the symptom shows. If the set-up fails, chaos-0 undoes it, and this rejects. */
+/**
+ * Sets up an exercise, and resolves once its symptom is visible. If the set-up fails, chaos-0 rolls it back
+ * and the promise rejects.
+ */
 export async function startExercise(caller: ExerciseCaller, source: ExerciseSource): Promise<OpenExercise> {
   for await (const event of caller.stream(exerciseMethods.start, source)) {
     if (event.is === 'open') return event.exercise;

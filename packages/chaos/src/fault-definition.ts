@@ -74,7 +74,7 @@ const status = {
 
 const column = (name: string, jsonPath: string, type = 'string') => ({ name, jsonPath, type });
 
-/** The CustomResourceDefinition that chaos-0 creates when it starts. */
+/** The CustomResourceDefinition of Fault objects. The chaos engine (chaos-0) creates it at startup. */
 export const faultDefinition = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',

@@ -1,3 +1,6 @@
+// The spec and status of the Fault custom resource, with which users inject faults through the Kubernetes
+// API.
+
 import { isRecord } from '@kubelab/world/helpers';
 import { type Fault, parseFault } from './faults.js';
 import { FaultError } from './fields.js';
@@ -29,7 +32,10 @@ export interface FaultObjectStatus {
   readonly healedAt?: string;
   /** The id of the last injection, as in `kubelab chaos list`. */
   readonly id?: string;
-  /** The hits of the last injection, for faults of API clients and between pods. */
+  /**
+   * How many requests, packets or connections the last injection affected. Set for API faults and pod network
+   * faults.
+   */
   readonly hits?: number;
   /** The pods (`NAMESPACE/NAME`) and the whole nodes that the last injection selected. */
   readonly pods?: readonly string[];

@@ -8,28 +8,38 @@ export interface WithDuration {
   readonly durationMs?: number;
 }
 
-/** Everything about one kind of fault. All functions are pure, and none handles the duration. */
+/**
+ * Defines one kind of fault: how it is parsed, described and turned into effects, and how the CLI and the
+ * dashboard offer it. All methods are pure. The `duration` field is common to all kinds, so faults.ts handles
+ * it.
+ */
 export interface FaultType<F extends { readonly kind: string }> {
   readonly kind: F['kind'];
   /** A one-shot fault, which needs no healing. */
   readonly isInstant?: boolean;
-  /** Throws FaultError. Fields that it does not read are refused. */
+  /** Throws FaultError for invalid input. The caller rejects any field that this method does not read. */
   parse(fields: FieldReader): F;
   describe(fault: F): string;
-  /** Throws FaultError if the cluster cannot have this fault. */
+  /** Throws FaultError if the fault cannot be applied to this cluster. */
   effects(fault: F, cluster: Resolver): readonly Effect[];
-  /** Undefined if the effects need no `Resolver.site`. */
+  /**
+   * Returns the pods, nodes and Services to look up before `effects` is called, or undefined if none are
+   * needed.
+   */
   lookups?(fault: F): Lookups | undefined;
-  /** Says where the fault does less than its name suggests. */
+  /** Returns warnings for the user about limits of the fault's effect in this cluster. */
   warnings?(fault: F, cluster: Resolver): readonly string[];
-  /** Required of a fault that has no field `target`. */
+  /** Describes what the fault affects. Required if the fault has no `target` field. */
   readonly scope?: {
-    /** The column Target of Fault objects. */
+    /** The text of the Target column in `kubectl get faults`. */
     text(fault: F): string;
     /** The targets that a cluster must have. */
     needs(fault: F): readonly string[];
   };
-  /** The schemas of its fields in Fault objects, unless an earlier type has them. */
+  /**
+   * The OpenAPI schemas of this kind's fields in the Fault CRD. Omit fields that an earlier entry of
+   * `faultTypes` declares.
+   */
   readonly properties?: Readonly<Record<string, object>>;
   /** CEL rules for Fault objects. */
   readonly rules?: readonly { readonly rule: string; readonly message: string }[];

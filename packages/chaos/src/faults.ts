@@ -1,8 +1,8 @@
 /*
- * Faults as data. The command line, the dashboard, scenarios and the spec of API objects use the same fields,
- * whose JSON names are those below. A target names an instance (`etcd-raft-1`, `node-2`), a kind (`apiserver`
- * means all instances), `leader` (the Raft leader) or `active KIND` (`active scheduler`), which is resolved
- * at the moment of the injection.
+ * Lists all fault types, and parses and describes faults. The command line, the dashboard, scenarios and the
+ * spec of API objects all use the same JSON fields. A target names an instance (`etcd-raft-1`, `node-2`), a
+ * kind (`apiserver` means all instances), `leader` (the Raft leader) or `active KIND` (`active scheduler`),
+ * which is resolved at the moment of the injection.
  */
 
 import { isRecord } from '@kubelab/world/helpers';
@@ -89,8 +89,8 @@ export function neededTargets(fault: Fault): readonly string[] {
 }
 
 /**
- * Whether the fault fails if a part of it cannot be carried out. The other forms predate this rule, and
- * continue with a warning so that existing scripts keep working.
+ * Whether the fault fails if a part of it cannot be carried out. A fault that is not strict continues with a
+ * warning so that existing scripts keep working.
  */
 export function isStrict(fault: Fault): boolean {
   const hasPlacementTarget = namedTargets(fault).some((target) => parsePlacementTarget(target) !== undefined);

@@ -2,7 +2,7 @@ import { isTarget, targetForms } from './components.js';
 import type { LinkDisturbance } from './effect.js';
 import { parseBandwidth, parseDuration, parseRate } from './quantities.js';
 
-/** An error in the description of a fault: its location and the expected value. */
+/** Reports an invalid fault spec. The message has the path of the field and the expected value. */
 export class FaultError extends Error {
   override readonly name = 'FaultError';
   readonly path: string;
@@ -12,7 +12,7 @@ export class FaultError extends Error {
   }
 }
 
-/** Limits for the description of a fault. */
+/** Upper bounds for the values in a fault spec. */
 export const faultLimits = {
   groupsMax: 16,
   namesMax: 64,
@@ -22,12 +22,15 @@ export const faultLimits = {
   durationMsMax: 24 * 3_600_000,
   skewMsMax: 10 * 365 * 24 * 3_600_000,
   podsMax: 1_000,
-  /** Limit of the requests that a fault skips or hits by count. */
+  /** The maximum for an API fault's `skip` and `count`. */
   requestsMax: 1_000_000,
   textLengthMax: 512,
 } as const;
 
-/** Reads the fields of an object and remembers the names that were read, in order to reject all others. */
+/**
+ * Reads and validates the fields of a fault spec. It records which fields were read, so that
+ * `rejectUnknownFields` can reject the rest.
+ */
 export class FieldReader {
   readonly #value: Readonly<Record<string, unknown>>;
   readonly #basePath: string;
@@ -67,7 +70,10 @@ export class FieldReader {
     throw new FaultError(this.path(field), `must be a string, not ${show(value)}`);
   }
 
-  /** Reads a text that narrows a fault. An empty text is an error, because it would select everything. */
+  /**
+   * Reads an optional string that restricts what a fault matches, such as a namespace. An empty string is an
+   * error, because it would select everything.
+   */
   filter<F extends string>(field: F, wanted: string, pattern = /./): { readonly [name in F]?: string } {
     const value = this.take(field);
     if (value === undefined) return {};
@@ -80,7 +86,7 @@ export class FieldReader {
     return result;
   }
 
-  /** Reads an optional integer from `least` to `most`. */
+  /** Reads an optional integer within the given inclusive range. */
   whole<F extends string>(
     field: F,
     { least, most }: { readonly least: number; readonly most: number },
@@ -135,7 +141,7 @@ export class FieldReader {
     throw new FaultError(this.path(field), `must be a list of 1 to ${most} ${wanted}`);
   }
 
-  /** Reads a time from `NAMEMs` (a number) or `NAME` (text). */
+  /** Reads a duration in either of two forms, for example `delayMs: 100` or `delay: 100ms`. */
   duration<F extends string>(
     field: F,
     { least = 0, most = faultLimits.durationMsMax }: { readonly least?: number; readonly most?: number } = {},

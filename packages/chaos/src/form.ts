@@ -9,10 +9,14 @@ export interface FaultField {
   readonly initial: string;
   /** The field is only shown while the field `effect` has one of these values. */
   readonly effects?: readonly string[];
-  /** Converts a filled field to fields of the fault. Default: one with the same name and type. */
+  /**
+   * Converts the entered text to fields of the fault spec. By default, the text sets the spec field with the
+   * same name.
+   */
   readonly read?: (text: string) => object;
 }
 
+/** The dashboard form with which a user injects one kind of fault. */
 export interface FaultForm {
   readonly title: string;
   readonly about: string;
@@ -30,6 +34,7 @@ const fieldOfType =
     initial,
   });
 
+/** Builders for form fields, by input type. */
 export const input = {
   text: fieldOfType('text'),
   number: fieldOfType('number'),

@@ -1,6 +1,7 @@
 /*
- * The kubelet's part of node faults and pod faults: it drops packets, and freezes or kills containers.
- * chaos-0 resolves all targets first, so a kubelet needs no API access to apply or heal a fault.
+ * The kubelet's part of node faults and pod faults: it drops packets, and freezes or kills containers. The
+ * chaos engine (chaos-0) resolves all targets first, so a kubelet needs no API access to apply or heal a
+ * fault.
  */
 
 /** An address or CIDR. With `port`, only this TCP or UDP port. */
@@ -12,9 +13,9 @@ export interface Peer {
 /** Drops packets without a response. */
 export interface NetworkCut {
   readonly action: 'cut';
-  /** Pod UIDs. Absent: the node and all its pods. */
+  /** The UIDs of the pods to cut off. Defaults to the node and all its pods. */
   readonly pods?: readonly string[];
-  /** Absent: everything outside the pod or node. */
+  /** The addresses to block. Defaults to everything outside the pod or node. */
   readonly peers?: readonly Peer[];
   readonly direction: 'both' | 'out' | 'in';
 }
@@ -26,7 +27,7 @@ export type NodeDisturbance =
   /** Cuts the node off and freezes its pods, before the node is killed. The next kubelet start ends it. */
   | { readonly action: 'powerOff' };
 
-/** What a node can do at the moment. */
+/** A kubelet's report of its node's addresses, its pods, and the faults that it can apply. */
 export interface NodeFacts {
   /** The node's addresses and pod CIDRs. */
   readonly ranges: readonly string[];
@@ -45,7 +46,10 @@ export interface NodeFacts {
   }[];
 }
 
-/** Wire methods of each kubelet, for members of `kubelab:operators`. Hits are dropped packets. */
+/**
+ * Wire methods of each kubelet, for members of `kubelab:operators`. `FaultActivity.hits` counts dropped
+ * packets.
+ */
 export const nodeFaultMethods = {
   /** { faults: DesiredFault<NodeDisturbance>[] } -> { faults: FaultActivity[] }, like apiFaultMethods.set. */
   set: 'debug.nodeFaults.set',

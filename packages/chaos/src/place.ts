@@ -12,7 +12,10 @@ export type PlacementTarget =
 const nodeForms = 'a node (node-1), the node of a pod (node-of/role=primary) or a zone (zone=a)';
 const podForms = 'pods (pod/db-0, pod/shop/db-0, role=primary)';
 
-/** Returns undefined for any other target, such as a component. */
+/**
+ * Parses targets such as `pod/db-0`, `role=primary`, `node-of/role=primary` and `zone=a`. Returns undefined
+ * for any other target, such as a component.
+ */
 export function parsePlacementTarget(target: string): PlacementTarget | undefined {
   const [, zone] = /^zone=([-\w.]+)$/.exec(target) ?? [];
   if (zone !== undefined) return { is: 'zone', zone };

@@ -2,7 +2,10 @@ import type { FaultRecord } from './contract.js';
 import type { FaultPod } from './effect.js';
 import type { PodSet } from './pod-fault.js';
 
-/** What an active fault cuts off, for the topology and for traces. Pods are `NAMESPACE/NAME`. */
+/**
+ * Describes which pods an active fault disconnects, so that the topology view and traces can show it. Pods
+ * are identified as `NAMESPACE/NAME`.
+ */
 export interface PodCut {
   readonly id: string;
   readonly text: string;
@@ -18,7 +21,10 @@ interface LabelledPod extends FaultPod {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Compiles a label selector. This package cannot import the API's parser. */
+/**
+ * Compiles a label selector. The caller provides this function, because this package cannot import the
+ * selector parser of @kubelab/api.
+ */
 type CompileSelector = (selector: string) => (labels: LabelledPod['labels']) => boolean;
 
 type CutScope = Omit<PodCut, 'id' | 'text'>;
@@ -66,7 +72,8 @@ function cutScopeOf(
     case 'podPartition':
       return partitioned([selected(fault.from), selected(fault.to)], fault.oneWay === true);
     case 'partition': {
-      // The record lacks the groups of nodes that a zone or `*` has selected, so they count as one side.
+      // The fault record does not store the group of a node that was selected by a zone or `*`. All such
+      // nodes are treated as one side.
       const unnamed = nodes.filter((node) => !fault.groups.flat().includes(node));
       const sides = [...fault.groups, unnamed].filter((group) => group.some((name) => nodes.includes(name)));
       return unnamed.length === nodes.length ? undefined : partitioned(sides.map(onNodes), false);

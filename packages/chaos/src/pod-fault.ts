@@ -1,7 +1,8 @@
 /*
- * Faults of the network between pods (docs/faults/pod-network.md). They affect each pair of a pod of `from`
- * and another pod of `to`, also established connections and pods that are created later. The sets may
- * overlap: the name `db-0` and the selector `app=db` separate db-0 from its peers.
+ * Faults of the network between pods (docs/faults/pod-network.md). A fault affects the traffic between any
+ * pod in `from` and any other pod in `to`. This includes established connections and, except for podLink,
+ * pods that are created later. The sets may overlap: the name `db-0` and the selector `app=db` separate db-0
+ * from its peers.
  */
 
 /** Selects pods of a namespace by labels or by name. With neither, it selects all of them. */
@@ -34,7 +35,10 @@ export interface PodDelayFault extends BetweenPods {
   readonly oneWay?: boolean;
 }
 
-/** A bad link between the pods that `from` and `to` select at the injection. Later pods are not affected. */
+/**
+ * Degrades the link between the pods that `from` and `to` select at injection time. Pods that are created
+ * later are not affected.
+ */
 export interface PodLinkFault extends BetweenPods {
   readonly kind: 'podLink';
   readonly delayMs?: number;
@@ -52,14 +56,18 @@ export interface PodLinkFault extends BetweenPods {
 
 export type PodNetworkFault = PodPartitionFault | PodDelayFault | PodLinkFault;
 
-/** Replaces a PodSet with the result of a lookup. Ranges apply only to proxied connections. */
+/**
+ * One side of a fault, resolved at injection time to pod UIDs or address ranges. It overrides the fault's
+ * `PodSet`. Ranges apply only to proxied connections.
+ */
 export type PinnedEnd = { readonly uids: readonly string[] } | { readonly ranges: readonly string[] };
 
 export type PinnedEnds = Readonly<Record<'from' | 'to', PinnedEnd>>;
 
 /**
- * Wire methods of each kube-proxy, for members of `kubelab:operators`. All kube-proxies need the same list,
- * also those of nodes that are added later. Hits are packets, and connections through Services.
+ * Wire methods of each kube-proxy, for members of `kubelab:operators`. Every kube-proxy needs the same list
+ * of faults, including on nodes that are added later. `FaultActivity.hits` counts the affected packets and
+ * Service connections.
  */
 export const podFaultMethods = {
   /** { faults: DesiredFault<PodNetworkFault>[] } -> { faults: FaultActivity[] }, like apiFaultMethods.set. */

@@ -25,7 +25,10 @@ export function parsePodSet(given: unknown, path: string): PodSet {
   return pods;
 }
 
-/** A namespace has no dots, so the slash in `app.kubernetes.io/name=db` belongs to the label. */
+/**
+ * Converts a short form such as `shop/app=db` to a PodSet. A namespace has no dots, so the slash in
+ * `app.kubernetes.io/name=db` belongs to the label.
+ */
 export function expandPodSet(text: string): PodSet {
   const [, namespace = 'default', pods = ''] = /^(?:([-\w]+)\/)?(.*)$/s.exec(text) ?? [];
   if (pods === '*') return { namespace };

@@ -1,4 +1,4 @@
-// Parts of the OpenAPI schema of Fault objects.
+// Builders for the field schemas in the OpenAPI schema of the Fault CRD.
 
 export const text = (description: string) => ({ type: 'string', description });
 export const time = (description: string) => ({

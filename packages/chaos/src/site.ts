@@ -1,4 +1,5 @@
-// What a fault needs to know about pods and nodes. chaos-0 looks it up once, at the injection.
+// Helpers with which fault types turn information about pods and nodes into effects. The chaos engine
+// (chaos-0) looks that information up once, at injection time.
 import { instanceNamed, namesOnNode } from '@kubelab/topology';
 import { kindOf } from './components.js';
 import type { Effect, FaultPod, LookupResults, Resolver } from './effect.js';
@@ -16,7 +17,7 @@ export function requireLookupResults({ site }: Resolver): LookupResults {
   return site;
 }
 
-/** Resolves components, and also `zone=` and `node-of/`. */
+/** Returns the instance names that a component, `zone=` or `node-of/` target selects. */
 export function resolveInstances(cluster: Resolver, target: string, field = 'target'): readonly string[] {
   return parsePlacementTarget(target) === undefined
     ? cluster.instances(target, field)
@@ -37,9 +38,13 @@ export function componentsOnNodeNetwork(cluster: Resolver, node: string): string
   return typeof facts !== 'string' && facts.sharesNetwork ? [node] : componentsOn(cluster, node);
 }
 
+/**
+ * What a fault requires of a node: to drop packets (`cut`), to freeze containers, or to kill containers
+ * (`crash`).
+ */
 type Ability = 'cut' | 'freeze' | 'crash';
 
-/** Returns why the node lacks the ability, or undefined if it has it. */
+/** Returns why the node lacks the capability, or undefined if the node supports it. */
 export function unsupportedReason(cluster: Resolver, node: string, ability: Ability): string | undefined {
   const facts = requireLookupResults(cluster).facts(node);
   if (typeof facts === 'string') return facts;
@@ -48,7 +53,7 @@ export function unsupportedReason(cluster: Resolver, node: string, ability: Abil
   return facts.freezeProblem && `${node} cannot freeze pods: ${facts.freezeProblem}`;
 }
 
-/** Throws FaultError if the node lacks the ability. */
+/** Returns the node's facts. Throws FaultError if the node lacks the capability. */
 export function requireAbility(cluster: Resolver, node: string, ability: Ability): NodeFacts {
   const facts = requireLookupResults(cluster).facts(node);
   if (typeof facts === 'string') throw new FaultError('fault.target', facts);
@@ -89,7 +94,10 @@ export function uncutPodWarnings(cluster: Resolver, node: string): string[] {
     .map(({ key }) => `pod ${key} uses the network of this machine, so its outgoing connections are not cut`);
 }
 
-/** Tells all kube-proxies about a cut, so that they do not acknowledge data for the other side. */
+/**
+ * Returns the effects that apply a network cut in every kube-proxy. Otherwise a proxy would acknowledge data
+ * on behalf of the unreachable side.
+ */
 export function proxyCuts({ names }: Resolver, ends: PinnedEnds, oneWay: boolean): Effect[] {
   return names
     .filter((name) => kindOf(name) === 'kube-proxy')
@@ -97,8 +105,9 @@ export function proxyCuts({ names }: Resolver, ends: PinnedEnds, oneWay: boolean
 }
 
 /**
- * A node with its own network keeps the kubelet's port open for healing. The node controller watches that
- * port, and must not learn from it that the kubelet has died.
+ * Blocks the links from the controller managers to a node that has a separate network. The kubelet's port
+ * stays open so that the fault can be healed, and the node controller would otherwise detect the kubelet's
+ * exit through that port.
  */
 export function nodeControllerCuts(cluster: Resolver, node: string): Effect[] {
   if (requireAbility(cluster, node, 'cut').sharesNetwork) return [];

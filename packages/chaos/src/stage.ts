@@ -1,3 +1,6 @@
+// Types and helpers for the pages of guides (course chapters and labs): their illustrations, and the shell
+// commands that they contain.
+
 /** The picture beside one page of a chapter or a lab. Only the dashboard uses it. */
 export interface Illustration {
   /** The parts of the cluster diagram to show. Default: all. */
@@ -7,14 +10,15 @@ export interface Illustration {
   readonly view?: string;
 }
 
-/** A command that is still running has no exit code. */
+/** The exit code and output of a shell command. `code` is undefined while the command is running. */
 export interface CommandResult {
   readonly code?: number | undefined;
   readonly output: string;
 }
 
 /**
- * Separates a command of one line from its comment. An interactive zsh would treat the comment as arguments.
+ * Splits the trailing `# comment` from a single-line shell command. An interactive zsh would treat the
+ * comment as arguments.
  */
 export function splitComment(text: string): { readonly line: string; readonly comment: string } {
   const marker = [...text.matchAll(/'[^']*'|"(?:\\.|[^"\\])*"|\\.| #/g)].find(([part]) => part === ' #');

@@ -1,10 +1,13 @@
+// Temporary RBAC grants. When a scenario needs objects that the chaos engine (chaos-0) may not write, the
+// user's client grants it access to just those objects.
+
 import { isRecord, messageOf } from '@kubelab/world/helpers';
 import { liveMethods } from './contract.js';
 import type { ExerciseCaller } from './exercise.js';
 
 /**
- * The name of the roles and bindings of a temporary grant. chaos-0 may always delete them, and never create
- * them.
+ * The name of the roles and bindings of a temporary grant. chaos-0 has permission to delete these objects,
+ * but not to create them.
  */
 export const temporaryGrantName = 'kubelab:scenario-loan';
 
@@ -21,9 +24,9 @@ export interface TemporaryGrant {
 export type Grantor = Pick<ExerciseCaller, 'call' | 'patch'>;
 
 /**
- * Handles a ScenarioEvent that has a `loan` id: gives chaos-0 permissions for the requested objects only. The
- * user writes the role, so the API refuses permissions that the user lacks. Does nothing if the scenario no
- * longer waits for it.
+ * Handles a ScenarioEvent whose `loan` field has the ID of a requested grant: gives chaos-0 permissions for
+ * the requested objects only. The user writes the role, so the API refuses permissions that the user lacks.
+ * Does nothing if the scenario no longer waits for the grant.
  */
 export async function grantTemporarily(grantor: Grantor, id: string): Promise<void> {
   const grant = await grantor.call(liveMethods.loan, { id });

@@ -3,7 +3,10 @@ import { kindOf } from './components.js';
 import type { Effect } from './effect.js';
 import { type PinnedEnds, type PodNetworkFault, podFaultMethods } from './pod-fault.js';
 
-/** A fault that selects traffic instead of components. All instances of one kind apply it and count hits. */
+/**
+ * A fault that selects traffic instead of components. Every apiserver or every kube-proxy applies the fault,
+ * and counts the requests or packets that it affects.
+ */
 export type TrafficFault = ApiFault | PodNetworkFault;
 
 interface Carrier {
@@ -11,7 +14,10 @@ interface Carrier {
   readonly methods: { readonly set: string; readonly list: string };
 }
 
-/** The components that apply each kind. chaos-0 needs to know nothing else about it. */
+/**
+ * For each kind of traffic fault, the component that applies it, and the RPC methods that the chaos engine
+ * calls on that component.
+ */
 export const trafficCarriers: Readonly<Record<TrafficFault['kind'], Carrier>> = {
   api: { component: 'apiserver', methods: apiFaultMethods },
   podPartition: { component: 'kube-proxy', methods: podFaultMethods },

@@ -1,7 +1,9 @@
 import type { VerdictReport } from './contract.js';
 import { humanDuration } from './quantities.js';
 
-/** Describes the first violation in a report. Returns undefined if there is none. */
+/**
+ * Describes the first violation in a report of the consistency checker. Returns undefined if there is none.
+ */
 export function violationOf({
   store,
   watch,

@@ -1,7 +1,10 @@
 import t from 'tap';
 import { type CallerTask, courseLink, startExercise } from '../src/index.js';
 
-/** Returns the paths that a caller patches for a task, and its answer to chaos-0. */
+/**
+ * Runs `startExercise` against a fake chaos engine that requests one set-up task. Returns the patched API
+ * paths, the task results that were sent back, and the final error.
+ */
 async function runTask(task: CallerTask) {
   const patched: string[] = [];
   const answers: object[] = [];
@@ -20,7 +23,7 @@ async function runTask(task: CallerTask) {
   return { patched, answers, failure };
 }
 
-t.test("a caller uses its permissions only for objects in the exercise's namespaces", async (t) => {
+t.test("startExercise applies only objects in the exercise's namespaces", async (t) => {
   for (const path of [
     '/api/v1/namespaces/exercise/secrets/a.b',
     '/apis/rbac.authorization.k8s.io/v1/namespaces/exercise-data/roles/shop%3Areader',

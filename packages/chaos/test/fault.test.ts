@@ -9,6 +9,7 @@ import {
   parseFaultSpec,
 } from '../src/index.js';
 
+/** Each case has an input, the parsed fault, and the fault's one-line description. */
 const validFaults: readonly (readonly [object, Fault, string])[] = [
   [{ kind: 'kill', target: 'leader' }, { kind: 'kill', target: 'leader' }, 'kill leader'],
   [
@@ -132,7 +133,7 @@ const validFaults: readonly (readonly [object, Fault, string])[] = [
   ],
 ];
 
-t.test('a fault that is formatted and parsed again is the same, and has a short description', async (t) => {
+t.test('valid faults are parsed and described, and parsing is idempotent', async (t) => {
   for (const [written, fault, text] of validFaults) {
     t.strictSame(parseFault(written), fault, text);
     t.strictSame(parseFault(parseFault(written)), fault, 'a parsed fault can be parsed again');
@@ -140,6 +141,7 @@ t.test('a fault that is formatted and parsed again is the same, and has a short 
   }
 });
 
+/** Each case has an input, the field path in the error, and a pattern for the error message. */
 const invalidFaults: readonly (readonly [unknown, string, RegExp])[] = [
   ['kill', 'fault', /object/],
   [{ kind: 'explode' }, 'fault.kind', /one of kill, stop.*not "explode"/],
@@ -190,7 +192,7 @@ t.test('for an invalid fault, the error has the field and its expected value', a
   for (const [value, path, message] of invalidFaults) {
     try {
       parseFault(value);
-      t.fail(`${JSON.stringify(value)} was taken`);
+      t.fail(`${JSON.stringify(value)} was accepted`);
     } catch (error) {
       if (!(error instanceof FaultError)) throw error;
       t.equal(error.path, path, JSON.stringify(value));

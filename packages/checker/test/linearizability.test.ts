@@ -11,6 +11,7 @@ import {
   txnModel,
 } from '../src/checker/models.js';
 
+/** The return time of an operation whose response was lost. Test titles call this a lost operation. */
 const lost = Number.POSITIVE_INFINITY;
 function timed<O>(calledAtMs: number, returnedAtMs: number, operation: O, client = 'c'): HistoryEntry<O> {
   return { client, operation, calledAtMs, returnedAtMs };
@@ -38,6 +39,7 @@ const refusedSwap = (expected: string | undefined, found: string | undefined): R
   read: true,
 });
 
+/** A test title, the expected verdict, and the history to check. */
 type Case<O> = readonly [string, 'linearizable' | 'violation', readonly HistoryEntry<O>[]];
 
 const registers: readonly Case<RegisterOperation>[] = [
@@ -282,7 +284,7 @@ t.test('30,000 operations of ten clients, some without a response, are checked q
 });
 
 t.test(
-  'one stale read among thirty thousand operations is found and shrunk to the few that prove it',
+  'one stale read among thirty thousand operations is found and shrunk to a minimal counterexample',
   async (t) => {
     const history = simulateHistory(30_000, 10, 50);
     const operationOf = (entry: HistoryEntry<RegisterOperation>) => entry.operation;

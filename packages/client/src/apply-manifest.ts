@@ -10,8 +10,8 @@ import {
 import type { CallContext, KindClient } from './client.js';
 
 /**
- * Applies a user's manifest server-side, and gives it the outcome of `kubectl apply`
- * where the two differ:
+ * Applies a user's manifest with server-side apply, but behaves like client-side `kubectl apply` in these
+ * cases:
  * - A key without a value, which Helm often writes, is left out, unless a custom resource allows null there.
  *   The server would read `pods: null` in a quota as 0.
  * - A value of the wrong type is an ApiError 400. The server's 500 would look like an outage.
@@ -47,7 +47,9 @@ export async function applyManifest(
   }
 }
 
-/** Removes the null fields that `paths` names, such as `spec.ports[0].name`. Returns their number. */
+/**
+ * Removes the null fields that `paths` names, such as `spec.ports[0].name`. Returns how many were removed.
+ */
 function removeNulls(value: unknown, path: string, paths: ReadonlySet<string | undefined>): number {
   if (Array.isArray(value))
     return value.reduce((sum: number, item, at) => sum + removeNulls(item, `${path}[${at}]`, paths), 0);

@@ -20,10 +20,10 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export interface CallContext {
-  /** Trace of the event that caused this call; the call continues it. */
+  /** The trace context of the event that caused this call. The request becomes part of that trace. */
   readonly trace?: Traceparent | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** As in ApiRequest. */
+  /** The time limit of the call. See `ApiRequest`. */
   readonly deadlineMs?: number;
 }
 
@@ -244,7 +244,7 @@ export class KindClient<T extends KubeObject> {
     return send(this.#transport, request);
   }
 
-  /** Checks only the name of the kind, which determines the type. */
+  /** Checks only the `kind` field, and trusts the server for the rest of the object's type. */
   #hasExpectedKind(value: unknown): value is T {
     return isKubeObject(value) && value.kind === this.kind.kind;
   }
@@ -296,16 +296,13 @@ export class Client {
     return asScale(await send(this.transport, { method: 'PUT', path, body: encode(scale), ...context }));
   }
 
-  /**
-   * Reads a PodMetricsList of metrics.k8s.io. This API is aggregated, so its kinds
-   * are not in the table of kinds.
-   */
+  /** Reads a PodMetricsList of metrics.k8s.io. This API is aggregated, so its kinds have no `KindInfo`. */
   podMetrics(namespace: string, labelSelector: string, context?: CallContext): Promise<unknown> {
     const path = `/apis/metrics.k8s.io/v1beta1/namespaces/${encodeURIComponent(namespace)}/pods`;
     return this.read(path, { labelSelector }, context);
   }
 
-  /** Reads a path of an API whose kinds are not in the table of kinds. */
+  /** Sends a GET request to any API path. Use this for kinds that have no `KindInfo`. */
   read(path: string, query: Readonly<Record<string, string>>, context?: CallContext): Promise<unknown> {
     return send(this.transport, { method: 'GET', path, query, ...context });
   }
@@ -318,7 +315,7 @@ async function send(transport: ApiTransport, request: ApiRequest): Promise<unkno
   return parseResponse(text);
 }
 
-/** The server behind an aggregated API may send anything. */
+/** Throws ApiError for invalid JSON, which an aggregated API server may send. */
 function parseResponse(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -340,7 +337,7 @@ function encode(value: unknown): Uint8Array {
   return encoder.encode(jsonText(value));
 }
 
-/** The header Retry-After becomes `details.retryAfterSeconds`. */
+/** Converts an error response to an ApiError. The Retry-After header becomes `details.retryAfterSeconds`. */
 export function toApiError({ code, headers }: Omit<ApiResponse, 'body'>, text: string): ApiError {
   const status = parseStatus(text, code);
   const retryAfterSeconds = Number(headers['retry-after']);

@@ -5,7 +5,10 @@ import { connectApiserver } from './wire-transport.js';
 
 type WireOptions = Parameters<typeof connectApiserver>[1];
 
-/** Connects over WebSocket, or over HTTPS if there is a kubeconfig. Rejects with UserFileError. */
+/**
+ * Connects a component to the apiserver: over HTTPS if a kubeconfig path is given, and otherwise over
+ * kubelab's internal WebSocket protocol. Rejects with UserFileError if the kubeconfig is invalid.
+ */
 export async function connectCluster(
   context: WireContext,
   { kubeconfig, ...options }: WireOptions & { readonly kubeconfig: string | undefined },

@@ -7,7 +7,10 @@ import { Informer } from './informer.js';
 import type { QueueMetrics } from './queue-metrics.js';
 import { type Reconcile, runWorkers, WorkQueue } from './work-queue.js';
 
-/** The dependencies that a program gives to its controllers. Programs add their own. */
+/**
+ * The dependencies that every controller receives. A component can extend this interface with further
+ * dependencies.
+ */
 export interface ControllerBase {
   readonly world: World;
   readonly log: Logger;
@@ -18,7 +21,10 @@ export interface ControllerBase {
   readonly queueMetrics?: QueueMetrics;
 }
 
-/** Informers are shared: there is one watch per kind. */
+/**
+ * What `runControllers` adds to each controller's context. The controllers share their informers, so there is
+ * one watch per kind.
+ */
 export interface ControllerRun {
   informer<T extends KubeObject>(kind: KindInfo): Informer<T>;
   /** Stops the informer of a kind that is no longer served. */
@@ -31,9 +37,9 @@ export interface ControllerRun {
 export interface ControllerOf<Context> {
   readonly name: string;
   readonly workers: number;
-  /** It runs only in the versions of Kubernetes that have this feature. */
+  /** If set, the controller runs only in the versions of Kubernetes that have this feature. */
   readonly feature?: FeatureName;
-  /** The source of its Events. Default: NAME-controller. */
+  /** The source component in the controller's Events. Default: NAME-controller. */
   readonly eventSource?: string;
   /** Subscribes to informers, which add keys to the queue. Returns the function that reconciles a key. */
   start(context: Context, queue: WorkQueue): Reconcile;
@@ -85,8 +91,8 @@ class SharedInformers {
 }
 
 /**
- * Runs the controllers until the signal aborts. Reconciliations begin when all informers are synced. If a
- * kind is forbidden, only the controllers that requested its informer in `start` keep waiting.
+ * Runs the controllers until the signal aborts. Reconciliations begin when all informers are synced. If RBAC
+ * forbids listing a kind, only the controllers that requested its informer in `start` keep waiting.
  */
 export async function runControllers<Base extends ControllerBase>(
   controllers: readonly ControllerOf<Base & ControllerRun>[],

@@ -2,7 +2,10 @@ import type { Timer, World } from '@kubelab/world';
 
 /** The default `minSyncPeriod` of Kubernetes' kube-proxy. */
 const minSyncPeriodMs = 1_000;
-/** Applies if there is only an endpoint delay. It bounds the number of delayed syncs. */
+/**
+ * The minimum time between syncs if the cluster has an endpoint delay but is not in strict mode. It limits
+ * the number of pending syncs.
+ */
 const batchMs = 100;
 
 type PacedWorld = Pick<World, 'timers' | 'isStrict' | 'endpointDelayMs'>;
@@ -10,9 +13,10 @@ type PacedWorld = Pick<World, 'timers' | 'isStrict' | 'endpointDelayMs'>;
 type Capture = () => () => void;
 
 /**
- * Decides when a proxy sees endpoint changes. As in kube-proxy, a change after a quiet period is synced
- * immediately, and further changes wait for the end of the minimum sync period. In a rollout, the new pod's
- * readiness triggers a sync, so the old pod receives connections for almost a second after its SIGTERM.
+ * Rate-limits and delays the endpoint changes that a proxy applies. As in kube-proxy, a change after a quiet
+ * period is synced immediately, and further changes wait for the end of the minimum sync period. In a
+ * rollout, the new pod's readiness triggers a sync, so the old pod receives connections for almost a second
+ * after its SIGTERM.
  */
 export class EndpointPacer {
   readonly #world: PacedWorld;

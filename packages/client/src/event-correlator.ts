@@ -1,6 +1,6 @@
 /** Events with the same source, object and reason count as similar within this time. */
 const similarWindowMs = 600_000;
-/** From this number of different messages on, similar events are combined into one. */
+/** Similar events are combined into one Event once they have this many different messages. */
 const similarMax = 10;
 const combinedPrefix = '(combined from similar events): ';
 /** Size limit of each cache. The least recently used record is evicted first. */
@@ -35,8 +35,8 @@ export interface CorrelatedEvent {
 
 /**
  * Correlates events like client-go (tools/record, EventCorrelator): a repeated event increases a count,
- * events that differ only in their message are combined from the tenth on, and the rate per object is
- * limited. Its only state is a limited number of records.
+ * events that differ only in their message are combined once there are ten of them, and the rate per object
+ * is limited. Its only state is a limited number of records.
  */
 export class EventCorrelator {
   readonly #similar = new LruCache<{ messages: Set<string>; atMs: number }>();
@@ -44,7 +44,10 @@ export class EventCorrelator {
   readonly #tokenBuckets = new LruCache<{ tokens: number; atMs: number }>();
   #prunedAtMs = 0;
 
-  /** `newName` is called if the event is new. */
+  /**
+   * Decides whether the event creates an Event object, updates one, or is dropped. Calls `newName` to name a
+   * new Event.
+   */
   correlate(event: EventIdentity, nowMs: number, newName: () => string): CorrelatedEvent {
     if (nowMs - this.#prunedAtMs >= pruneIntervalMs) this.#prune(nowMs);
     const { message, key } = this.#combine(event, nowMs);

@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 import { type Client, isNotFound, type KindClient } from './client.js';
 import { EventCorrelator } from './event-correlator.js';
 
-/** Limit of waiting events. Further ones are dropped, and their number is logged. */
+/** The maximum number of queued events. Further events are dropped, and their number is logged. */
 const queueMax = 1_000;
 
 export interface EventInput {
@@ -64,8 +64,8 @@ export class EventRecorder {
   }
 
   /**
-   * Returns a recorder with another component name, because each controller has a name of its own.
-   * It stops together with this one.
+   * Returns a child recorder that reports `component` as the source, so that each controller can use its
+   * name. Stopping this recorder also stops the child.
    */
   as(component: string): EventRecorder {
     const known = this.#children.get(component);
@@ -122,7 +122,7 @@ export class EventRecorder {
       }
     }
     const event = this.#buildEvent(object, input, { namespace, name: known.name }, now);
-    // In client-go, a combined Event has only a source.
+    // As in client-go, a combined Event sets `source` but leaves the reporting fields empty.
     const combined =
       message === input.message ? {} : { message, reportingComponent: '', reportingInstance: '' };
     const repeated = known.count > 1 ? { count: known.count, firstTimestamp: timestamp(known.firstMs) } : {};

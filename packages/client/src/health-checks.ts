@@ -1,7 +1,7 @@
 import { dialWire, FailoverSteps, noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 
-/** A caller starts new checks if the last ones are older than this. */
+/** A call of `whenKnown` starts new health checks if the previous checks are older than this. */
 const refreshMs = 500;
 /** A caller waits for the new results if the last checks are older than this. */
 const staleMs = 1_000;
@@ -16,6 +16,7 @@ export interface HealthTarget {
   readonly address: Address;
 }
 
+/** The state of a backend: healthy (`well`), slow to respond, or down. */
 export type Health = 'well' | 'slow' | 'down';
 
 export interface Probe {
@@ -83,7 +84,9 @@ export class HealthChecks {
         this.#byName.set(target.name, new CheckedBackend(target.address, this.#openProbe(target)));
   }
 
-  /** Calls `then` as soon as the results of `of()` are fresh. Under steady traffic they always are. */
+  /**
+   * Calls `callback` as soon as the health results are up to date. Under steady traffic, that is immediately.
+   */
   whenKnown(callback: () => void): void {
     const nowMs = this.#world.clock.monotonicMs();
     const ageMs = nowMs - this.#checkedAtMs;

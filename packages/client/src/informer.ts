@@ -12,7 +12,10 @@ const retryAfterMaxMs = 60_000;
  * its RBAC roles.
  */
 const forbiddenAfterMs = 5_000;
-/** On a busy machine the roles take longer, so the warning comes later. */
+/**
+ * A warning is logged only after a kind has been forbidden for this long, because a busy machine needs more
+ * time to create the RBAC roles.
+ */
 const warnAfterMs = 30_000;
 
 export interface InformerHandlers<T> {
@@ -45,7 +48,7 @@ export function splitKey(key: string): { namespace: string | undefined; name: st
 }
 
 /**
- * Finds objects by another key than their own, for example pods by node or by owner.
+ * Finds objects by a secondary key, for example pods by node or by owner.
  * The informer keeps it up to date.
  */
 export interface Index<T> {
@@ -84,8 +87,8 @@ class ObjectIndex<T extends KubeObject> implements Index<T> {
 
 /**
  * Keeps a local copy of all objects of a kind: it lists them, then watches for changes, like client-go's
- * reflector and informer. All readers share the objects, and the objects share their equal parts, so nobody
- * may change them.
+ * reflector and informer. Callers must not modify the objects: all readers share them, and equal nested
+ * values are shared between objects to save memory.
  */
 export class Informer<T extends KubeObject> {
   readonly #client: KindClient<T>;
@@ -97,7 +100,10 @@ export class Informer<T extends KubeObject> {
   readonly #stopping = new AbortController();
   readonly #syncWaiters: (() => void)[] = [];
   readonly #settleWaiters: (() => void)[] = [];
-  /** The object that was added last. The next one is often a replica of the same workload. */
+  /**
+   * The object that was added last. The next new object is often a replica of the same workload, and can
+   * share nested values with this object.
+   */
   #lastAdded: T | undefined;
   #synced = false;
   #isForbidden = false;
@@ -244,7 +250,8 @@ export class Informer<T extends KubeObject> {
   #put(object: T, trace: Traceparent | undefined): void {
     const key = keyOf(object);
     const known = this.#objects.get(key);
-    // The object was deleted and created again while the watch was interrupted. The two only share a name.
+    // The object was deleted and created again while the watch was interrupted. The UIDs differ, so report
+    // the old object as deleted first.
     if (known !== undefined && known.metadata.uid !== object.metadata.uid) this.#remove(known, undefined);
     const old = this.#objects.get(key);
     if (old !== undefined && old.metadata.resourceVersion === object.metadata.resourceVersion) return;

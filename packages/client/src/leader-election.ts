@@ -6,8 +6,9 @@ import { recordLeaseLost, recordTakeover } from './lease-steps.js';
 import type { ProcessWatch, WatchableProcess } from './process-watch.js';
 
 /**
- * A paused or disconnected holder is replaced at most leaseDurationMs plus leaseLookMs after its last
- * renewal. A holder whose process has exited is replaced immediately. These values are Kubernetes'.
+ * Kubernetes' default timings for leader election. A paused or disconnected holder is replaced at most
+ * `leaseDurationMs` plus one poll interval after its last renewal. A holder whose process has exited is
+ * replaced immediately.
  */
 export const electionTimes = {
   leaseDurationMs: 15_000,
@@ -18,8 +19,9 @@ export const electionTimes = {
 /** The timings while `ElectionOptions.isUrgent` is true. Standbys poll four times per lease duration. */
 const urgentTimes = { leaseDurationMs: 3_000, renewPeriodMs: 1_000 } as const;
 /**
- * Until an instance has seen the lease, its pauses grow by this much, up to retryPeriodMs. The first attempts
- * in a new cluster fail because the namespace is missing, or because another instance created the lease.
+ * Until an instance has seen the lease, its retry delay grows by this much per attempt, up to retryPeriodMs.
+ * The first attempts in a new cluster fail because the namespace is missing, or because another instance
+ * created the lease.
  */
 const firstPauseStepMs = 50;
 /** Time limit for releasing the lease, because the apiservers may have stopped too. */
@@ -68,27 +70,27 @@ export interface ElectionOptions {
   readonly name: string;
   readonly identity: string;
   /**
-   * Without it, this instance neither watches others nor can be watched. A holder that has exited is then
-   * replaced only when its lease expires.
+   * Lets instances detect the exit of each other's processes. Without this option, a holder that has exited
+   * is replaced only when its lease expires.
    */
   readonly watchable?: WatchableProcess | undefined;
   /** Does the leader's work until the signal aborts. Called again for each later term. */
   readonly lead: (signal: AbortSignal) => Promise<void>;
   /**
-   * While it returns true, the holder takes a short lease, so that it is replaced within four seconds however
-   * it fails. That costs a write each second. It still leads until it sees its successor or reaches
-   * renewDeadlineMs, so the leader's work must tolerate a second leader.
+   * While this function returns true, the holder uses a short lease, so that a standby takes over within four
+   * seconds of any failure. That costs one write per second. The old holder keeps leading until it sees its
+   * successor or reaches `renewDeadlineMs`, so the leader's work must tolerate two leaders.
    */
   readonly isUrgent?: () => boolean;
-  /** Called whenever the Lease was read, which shows that this instance can take part. */
+  /** Called whenever the Lease was read, which shows that this instance can take part in the election. */
   readonly observed?: () => void;
 }
 
 /**
  * Elects a leader among several instances, like client-go's leaderelection. A holder that cannot renew its
- * lease within renewDeadlineMs stops leading. Others may take over only later, leaseDurationMs after they saw
- * the lease change. They measure that by their own clocks, and only while they are running. A holder whose
- * process has exited is replaced immediately.
+ * lease within renewDeadlineMs stops leading. Standbys may take over only later, leaseDurationMs after they
+ * saw the lease change. They measure that by their own clocks, and only while they are running. A holder
+ * whose process has exited is replaced immediately.
  */
 export class LeaderElector {
   readonly #options: ElectionOptions;
@@ -246,7 +248,7 @@ export class LeaderElector {
     return (await this.#holder?.watch.confirmExited()) === true;
   }
 
-  /** Limits the call, so that a holder knows before its deadline that it could not renew. */
+  /** Sets the request's timeout, so that a holder learns of a failed renewal by the renew deadline. */
   #callOptions(): { readonly deadlineMs: number } {
     const { renewDeadlineMs } = electionTimes;
     const sinceMs =

@@ -1,6 +1,12 @@
+// Records leader election events as trace steps, each with its possible causes. Incident reports are built
+// from these steps.
+
 import { failureOf, type StepCause, type Subject, secondsText, type Tracer } from '@kubelab/telemetry';
 
-/** If a Lease expires within this time after its holder stopped leading, both count as one outage. */
+/**
+ * If a Lease expires within this time after its holder stopped leading, the two events belong to the same
+ * outage.
+ */
 const outageMs = 3_600_000;
 
 interface Elector {
@@ -13,16 +19,16 @@ interface Elector {
 interface Takeover {
   /** The previous holder, if one is known. */
   readonly before: string | undefined;
-  /** The Lease named no other instance. */
+  /** True if no other instance held the Lease at the time of the takeover. */
   readonly isReleased: boolean;
   /** The Lease's duration if it had expired. Undefined if it was taken before it expired. */
   readonly expiredAfterMs: number | undefined;
   readonly timeMs: number | undefined;
-  /** This instance has held the Lease since it started. */
+  /** Whether this process has held the Lease before. */
   readonly hasLed: boolean;
 }
 
-/** Records that this instance has taken a Lease, and why it could. */
+/** Records that this instance has acquired a Lease, and why the Lease was available. */
 export function recordTakeover({ tracer, name, identity }: Elector, takeover: Takeover): void {
   const { before, isReleased, expiredAfterMs, timeMs } = takeover;
   const subject = `lease/${name}` as const;
@@ -60,7 +66,10 @@ export function recordTakeover({ tracer, name, identity }: Elector, takeover: Ta
   recordAcquired({ kind: 'lease.holderLost', subject });
 }
 
-/** `deadlineMs` is given if the instance stops because it could not renew its Lease for that long. */
+/**
+ * Records that this instance has stopped leading. `deadlineMs` is set if the reason is that it could not
+ * renew its Lease for that long.
+ */
 export function recordLeaseLost({ tracer, name, identity }: Elector, deadlineMs: number | undefined): void {
   const kubernetes = '10 s (--leader-elect-renew-deadline), and the process ends';
   const inferredCause = (kind: StepCause['kind'], subject: Subject): StepCause => {

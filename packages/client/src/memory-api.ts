@@ -45,7 +45,7 @@ export class MemoryApi implements ApiTransport {
   readonly #watchers = new Set<(change: Change) => void>();
   readonly #changes: Change[] = [];
   readonly #counts = new Map<string, number>();
-  /** All write requests, also those that failed. */
+  /** All write requests, including failed requests. */
   readonly writes: ApiWrite[] = [];
   /** Called before each request. If it returns a status code, the request fails with it. */
   refuse: ((method: string, path: string) => number | undefined) | undefined;
@@ -108,7 +108,7 @@ export class MemoryApi implements ApiTransport {
     return method === 'GET' ? this.#read(target) : this.#write(request, target, body);
   }
 
-  /** Starts with the changes after the requested resourceVersion. */
+  /** Opens a watch, which first replays the changes after the requested resourceVersion. */
   stream(request: ApiRequest): Promise<ApiStream> {
     const resource = parsePath(request.path)?.kind.resource;
     const from = Number(request.query?.resourceVersion ?? this.#revision);

@@ -14,7 +14,10 @@ type Label = { readonly kind: string; readonly key: string } | undefined;
 /** Caches the last label, because all watchers receive the same payload in turn. */
 let lastLabel: { readonly payload: Uint8Array; readonly label: Label } | undefined;
 
-/** Labels a message for traces. Both ends use it, so a client's record can replace that of a dead server. */
+/**
+ * Returns the label under which an API request or watch event appears in traces. Client and server compute
+ * the same label, so the client's trace record can be used if the server has crashed.
+ */
 export function describeApiMessage(
   method: string,
   { head, payload }: Message,
@@ -31,8 +34,8 @@ export function describeApiMessage(
 }
 
 /**
- * Returns `watch pods MODIFIED` and `Pod/web` from the start of an event, and undefined for other streams,
- * such as logs. The resource of a custom kind is guessed from its name.
+ * Labels a watch event, for example with kind `watch pods MODIFIED` and key `Pod/web`. Returns undefined for
+ * other streams, such as logs. The resource of a custom kind is guessed from its name.
  */
 export function eventLabel(payload: Uint8Array): Label {
   if (lastLabel?.payload !== payload) lastLabel = { payload, label: labelOf(payload) };
@@ -51,7 +54,10 @@ function labelOf(payload: Uint8Array): Label {
   return { kind: `watch ${resources.get(kind) ?? `${kind.toLowerCase()}s`} ${type}`, key: `${kind}/${name}` };
 }
 
-/** Follows the nesting, because owners, annotations and the data of a Secret may have a `name` too. */
+/**
+ * Finds `kind` and `metadata.name` in possibly truncated JSON. It tracks the nesting depth, because owner
+ * references, annotations and the data of a Secret may have a `name` too.
+ */
 function scanKindAndName(fields: string): { kind: string; name: string } {
   const found = { kind: '', name: '' };
   const tokens = /"((?:[^"\\]|\\.)*)"?(:?)|[{}]/g;
@@ -65,6 +71,7 @@ function scanKindAndName(fields: string): { kind: string; name: string } {
     else if (depth === 0 && field === 'kind') found.kind = text;
     else if (depth === 1 && outer === 'metadata' && field === 'name') found.name = text;
   }
-  // A substring would keep the whole text in memory for as long as the record.
+  // Copy the strings, because a substring would keep the whole JSON text in memory for as long as the trace
+  // record exists.
   return { kind: Buffer.from(found.kind).toString(), name: Buffer.from(found.name).toString() };
 }

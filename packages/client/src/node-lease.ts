@@ -6,8 +6,8 @@ const namespace = 'kube-node-lease';
 const leaseDurationSeconds = 40;
 
 /**
- * Reports that a node is alive (KEP-589) by renewing or creating its Lease. The Node owns the Lease, which is
- * deleted with it. Rejects with ApiError.
+ * Reports that a node is alive (KEP-589) by renewing or creating its Lease. The Node owns the Lease, so
+ * deleting the Node also deletes the Lease. Rejects with ApiError.
  */
 export async function renewNodeLease(client: Client, { metadata }: Node, nowMs: number): Promise<void> {
   const { name, uid = '' } = metadata;

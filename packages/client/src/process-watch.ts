@@ -17,11 +17,14 @@ export interface ProcessWatch {
   /** Whether the process has ever responded during this watch. */
   readonly hasResponded: boolean;
   /**
-   * False while the process has exited or is unresponsive. A connection without responses closes after
-   * seconds.
+   * False while the process has exited or is unresponsive. The connection to an unresponsive process closes
+   * after a few seconds.
    */
   readonly isConnected: boolean;
-  /** Connects again to confirm that nobody listens, since another process may have replaced the first one. */
+  /**
+   * Connects again to confirm that nothing listens at the address, because the process may have been
+   * restarted.
+   */
   confirmExited(): Promise<boolean>;
   close(): void;
 }
@@ -39,7 +42,10 @@ export type WatchProcess = (options: Omit<ProcessWatchOptions, 'tls'>) => Proces
 
 /** A component that can be watched and can watch others. */
 export interface WatchableProcess {
-  /** The address for others. If the component listens on all addresses, its name is the host. */
+  /**
+   * The address at which other components watch this process. If it listens on 0.0.0.0, the component's name
+   * is used as the hostname.
+   */
   readonly address: Address;
   readonly watch: WatchProcess;
 }
@@ -64,8 +70,8 @@ function watchProcess(context: WireContext, options: ProcessWatchOptions): Proce
     tls,
     to,
     refused: () => {
-      // A refusal cannot cross a blocked link, so a node that is cut off or without power is only
-      // unresponsive.
+      // Ignore "connection refused" while a fault blocks the link. A node that is cut off or powered off must
+      // look unresponsive, as on a real network.
       if (endedAtMs !== undefined || context.links.fault(to, 'hello')?.blocked === true) return;
       endedAtMs = clock.monotonicMs();
       ended?.();

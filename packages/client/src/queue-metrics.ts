@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 /** client-go's buckets, from ten nanoseconds to about seventeen minutes. */
 const buckets = Array.from({ length: 12 }, (_, index) => Number(`1e${index - 8}`));
 
-/** Receives the events of a work queue. For each key they arrive in this order. */
+/** Receives the events of a work queue. Each key is first added, then started, then done. */
 export interface QueueObserver {
   added(key: string): void;
   begun(key: string): void;
@@ -22,7 +22,9 @@ export class QueueMetrics {
   readonly #workDuration: Histogram;
   readonly #unfinished: Counter;
   readonly #longest: Counter;
-  /** Monotonic milliseconds by queue and key, one entry per key in the queues. */
+  /**
+   * When each key was queued, and when its processing started, by queue name and key. Times are monotonic.
+   */
   readonly #waiting = new Map<string, Map<string, number>>();
   readonly #working = new Map<string, Map<string, number>>();
 

@@ -1,3 +1,6 @@
+// Helpers for components that record steps (timeline entries) for incident reports. A subject is a string,
+// such as `pod/default/web`, that identifies what a step is about.
+
 import type { Endpoint, KubeObject } from '@kubelab/api';
 import type { Subject } from '@kubelab/telemetry';
 
@@ -8,8 +11,9 @@ export function podSubject({ metadata }: Pick<KubeObject, 'metadata'>): Subject<
 
 /** A pod that was added to or removed from a Service's ready endpoints. */
 export interface EndpointChange {
-  /** The subject of steps about this change. `service` is NAMESPACE/NAME, and `pod` a name. */
+  /** Identifies the endpoint in incident reports, as `endpoint/NAMESPACE/SERVICE/POD`. */
   readonly subject: Subject<'endpoint'>;
+  /** The Service, as `NAMESPACE/NAME`. */
   readonly service: string;
   readonly pod: string;
   readonly isAdded: boolean;

@@ -2,17 +2,17 @@ import type { Traceparent } from '@kubelab/telemetry';
 
 /**
  * Connects a client to an apiserver. All transports carry the same requests: HTTP's method, path, query,
- * headers and body. Implementations are wire (`connectApiserver`: WebSocket and msgpack, with failover
- * between instances), HTTPS, and in-process calls of the apiserver's handler.
+ * headers and body. Implementations are kubelab's internal wire protocol (`connectApiserver`: WebSocket and
+ * msgpack, with failover between instances), HTTPS, and in-process calls of the apiserver's handler.
  */
 export interface ApiTransport {
   /**
-   * Rejects only with ApiError. If there is no connection, or if it breaks, that is `ServiceUnavailable`;
-   * reads are retried within the deadline.
+   * Rejects only with ApiError. If there is no connection, or if it breaks, the error's reason is
+   * `ServiceUnavailable`. Reads are retried within the deadline.
    */
   request(request: ApiRequest): Promise<ApiResponse>;
   /**
-   * For responses without an end: watches and followed logs. Rejects like request(). The iteration throws
+   * Opens a streaming response, for watches and followed logs. Rejects like request(). The iteration throws
    * ApiError if the stream breaks.
    */
   stream(request: ApiRequest): Promise<ApiStream>;
@@ -44,8 +44,8 @@ export interface ApiResponse {
 }
 
 /**
- * Chunks as sent by the server. For a watch, each has one or more complete lines of JSON with a WatchEvent.
- * `trace` belongs to the write that caused the chunk's event.
+ * Chunks as sent by the server. For a watch, each chunk has one or more complete lines of JSON with a
+ * WatchEvent. `trace` belongs to the write that caused the chunk's event.
  */
 export interface ApiStream
   extends AsyncIterable<{ readonly bytes: Uint8Array; readonly trace: Traceparent | undefined }> {

@@ -17,14 +17,14 @@ import type { ApiRequest, ApiResponse, ApiStream, ApiTransport } from './transpo
 
 /**
  * A long deadline, so that slow requests can finish. Servers that have exited or are unresponsive are
- * detected much earlier, by their connection.
+ * detected much earlier, when their connection fails.
  */
 const deadlineMsDefault = 30_000;
 const retryDelayMs = 100;
 
 /**
- * Connects to the apiservers over packages/wire. It uses a connection to one of
- * them, and another when that breaks.
+ * Connects to the apiservers over kubelab's internal RPC protocol (packages/wire). The transport uses one
+ * apiserver at a time, and fails over to another when the connection breaks.
  */
 export function connectApiserver(
   context: WireContext,

@@ -6,10 +6,11 @@ import type { QueueObserver } from './queue-metrics.js';
 const backoffMinMs = 5;
 const backoffMaxMs = 30_000;
 
-/** Limit of earlier sampled events that are linked to a reconcile; older ones are dropped. */
+/** The maximum number of earlier traces that a reconcile span links to. The oldest are dropped first. */
 const linkedTracesMax = 16;
 const noTraces: readonly Traceparent[] = [];
 
+/** The traces of the events that added a key to the queue. */
 export interface Cause {
   readonly trace: Traceparent;
   readonly earlier: readonly Traceparent[];
@@ -86,8 +87,8 @@ export class WorkQueue {
   }
 
   /**
-   * Returns and forgets the traces of the events that added this key: the latest one (sampled ones are
-   * preferred), and earlier sampled ones.
+   * Returns and forgets the traces of the events that added this key: the latest trace and the earlier
+   * sampled traces. An unsampled trace never replaces a sampled trace.
    */
   causeOf(key: string): Cause | undefined {
     const cause = this.#traces.get(key);
@@ -204,7 +205,10 @@ export function isNamespaceTerminating({ status }: ApiError): boolean {
   return status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true;
 }
 
-/** A child of the span that caused it, with links to events that arrived while the key was waiting. */
+/**
+ * Starts the span of one reconcile. It is a child of the span that added the key, and links to events that
+ * arrived while the key was waiting.
+ */
 function reconcileSpan(
   tracer: Tracer | undefined,
   name: string,

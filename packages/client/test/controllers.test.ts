@@ -8,7 +8,7 @@ import { EventRecorder } from '../src/events.js';
 import { MemoryApi } from '../src/memory-api.js';
 import { simulatedHost } from './support.js';
 
-t.test('a forbidden kind blocks only its own controllers, and an unserved kind blocks none', async (t) => {
+t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 blocks no controller', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('controller-manager');
   const warnings: unknown[] = [];
@@ -46,7 +46,7 @@ t.test('a forbidden kind blocks only its own controllers, and an unserved kind b
   t.equal(reconciled.at(-1), 'pods', 'the controller starts once its kind is allowed');
 });
 
-t.test('controllers share informers, begin when those are synced, and stop with them', async (t) => {
+t.test('controllers share informers and wait for them to sync, and an abort stops both', async (t) => {
   const host = simulatedHost();
   const api = new MemoryApi();
   const put = (name: string) => api.put('pods', { apiVersion: 'v1', kind: 'Pod', metadata: { name } });

@@ -2,7 +2,10 @@ import { createSimulation, type World } from '@kubelab/world';
 import t from 'tap';
 import { EndpointPacer } from '../src/endpoint-pacer.js';
 
-/** Returns the time of each sync, with the number of changes that it applies. */
+/**
+ * Simulates endpoint changes at the given times, and returns the resulting syncs. "3 at 1.0" means that the
+ * first three changes are in effect after 1.0 seconds.
+ */
 async function syncsOf(
   settings: Partial<World>,
   changesMs: readonly number[],

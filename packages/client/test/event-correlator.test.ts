@@ -26,7 +26,7 @@ t.test('a repeated event increases its count', async (t) => {
 });
 
 t.test(
-  'from the tenth message on, similar events are combined into one, with the latest message',
+  'the tenth and later similar events are combined into one Event with the latest message',
   async (t) => {
     const correlator = new EventCorrelator();
     const name = nameGenerator();

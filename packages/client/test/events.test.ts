@@ -11,7 +11,7 @@ import { simulatedHost } from './support.js';
 
 const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value));
 
-/** Stores events. They can be removed, as if they had expired. */
+/** A fake API that keeps Events in `stored`. A test clears that map to simulate their expiry. */
 function fakeEventApi() {
   const stored = new Map<string, Record<string, unknown>>();
   const respond = (code: number, value: unknown) => ({ code, headers: {}, body: encode(value) });
@@ -47,7 +47,7 @@ const pod: Pod = {
   metadata: { name: 'web', namespace: 'default', uid: 'u1' },
 };
 
-t.test('similar events are combined in the API; a deleted one is written again', async (t) => {
+t.test('similar events are combined in the API; a deleted Event is created again', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('kubelet');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
@@ -102,7 +102,7 @@ t.test('an Event names its object and its source, and has the time in its name',
   t.equal(api.writes.length, 2);
 });
 
-t.test('a recorder limits floods, survives API errors, and writes nothing after stop', async (t) => {
+t.test('a recorder rate-limits bursts, survives API errors, and writes nothing after stop', async (t) => {
   const { api, recorder, pass, logged } = setUpRecorder();
   api.refuse = () => 500;
   for (let count = 0; count < 1_002; count += 1) recorder.record(pod, pulled);

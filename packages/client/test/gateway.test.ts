@@ -1,4 +1,5 @@
-// Tests the kubeconfig HTTPS client against the gateway that serves the API to hosted programs.
+// Tests the kubeconfig HTTPS client against the gateway that serves the API to external programs, such as the
+// real kube-scheduler.
 import { statusErrors } from '@kubelab/api';
 import { aborted } from '@kubelab/world';
 import t, { type Test } from 'tap';
@@ -10,6 +11,10 @@ import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf, textO
 const get = { method: 'GET', path: '/api/v1/pods' } as const;
 const trustedCa = { 'certificate-authority-data': btoa(tls.caPem) };
 
+/**
+ * Starts a gateway in front of a fake API, and connects to it through a kubeconfig. "own" is the bearer token
+ * that the gateway has issued to the program.
+ */
 async function connectToGateway(t: Test, user: object = { token: 'own' }, trust: object = trustedCa) {
   const host = simulatedHost();
   const api = new ScriptedTransport();
@@ -47,7 +52,7 @@ t.test('a request arrives with its query, body, trace and headers, but without c
   t.strictSame([api.requests[0]?.query, api.requests[0]?.headers], [{ watch: '1' }, headers]);
 });
 
-t.test("only the program's token gets the host's identity; others are passed to the apiserver", async (t) => {
+t.test("the gateway forwards unknown tokens to the apiserver, and rejects requests without a token", async (t) => {
   for (const token of ['owl', 'longer']) {
     const { api, transport } = await connectToGateway(t, { token });
     await transport.request(get);
@@ -62,7 +67,7 @@ t.test("only the program's token gets the host's identity; others are passed to 
   await t.rejects(connectToGateway(t, { token: 'two words' }), /credentials cannot be used/);
 });
 
-t.test('a token file is read again after a minute, and a damaged one is ignored', async (t) => {
+t.test('a token file is read again after a minute, and invalid content is ignored', async (t) => {
   const { api, transport, world, pass, logged } = await connectToGateway(t, {
     token: 'own',
     tokenFile: 'token',
@@ -95,7 +100,7 @@ t.test('a 403 is logged only if the request was for a Lease', async (t) => {
   }
 });
 
-t.test('watches and followed logs are streamed, and end when their source breaks', async (t) => {
+t.test('watches and followed logs are streamed, and end when the upstream stream fails', async (t) => {
   const { api, transport } = await connectToGateway(t);
   api.open = () => streamOf([line(1), line(2)]);
   const read = async (request: object) => (await readAll(transport.stream({ ...get, ...request }))).join('');
@@ -111,7 +116,7 @@ t.test('watches and followed logs are streamed, and end when their source breaks
   t.strictSame([code, textOf(body)], [410, '1\n']);
 });
 
-t.test('a body may have 4 MiB', async (t) => {
+t.test('request bodies are limited to 4 MiB', async (t) => {
   const { api, transport } = await connectToGateway(t);
   const post = async (size: number) =>
     (await transport.request({ ...get, method: 'POST', body: new Uint8Array(size) })).code;
@@ -122,7 +127,7 @@ t.test('a body may have 4 MiB', async (t) => {
   );
 });
 
-t.test('a request that was sent fails with 504, and one to an untrusted server with 503', async (t) => {
+t.test('a request aborted after sending fails with 504, and an untrusted server causes 503', async (t) => {
   const { api, transport, logged } = await connectToGateway(t);
   const caller = new AbortController();
   const cancelled = new Promise<void>((resolve) => {

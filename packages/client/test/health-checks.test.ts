@@ -17,6 +17,8 @@ t.test('a paused component is slow, then down, and healthy again when it respond
   const checks = new HealthChecks(world, wireProbes(host, tls));
   const names = ['ready', 'starting', 'absent'];
   checks.follow(names.map((name) => target(name)));
+  // Advances time, then returns the health of the three components in the order of `names`. "well" means
+  // healthy.
   const healthAfter = async (durationMs: number) => {
     await pass(durationMs);
     await finish(new Promise<void>((known) => checks.whenKnown(known)));
@@ -31,7 +33,7 @@ t.test('a paused component is slow, then down, and healthy again when it respond
 });
 
 t.test(
-  'results are refreshed after 500 ms, and callers wait only for those older than a second',
+  'results are refreshed after 500 ms, and callers block only if the results are over 1 s old',
   async (t) => {
     const { world, pass } = simulatedHost();
     const events: string[] = [];
@@ -58,6 +60,7 @@ t.test(
 );
 
 t.test('a probe is replaced only if the address changes', async (t) => {
+  // "+a" means that a probe for target a was opened, and "-a" that it was closed.
   const probes: string[] = [];
   const checks = new HealthChecks(simulatedHost().world, ({ name }) => {
     probes.push(`+${name}`);

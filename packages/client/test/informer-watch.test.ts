@@ -56,18 +56,19 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
   t.strictSame(changes, ['+a', '-a']);
 });
 
-t.test('a watch is reopened within 50 ms after its end, after an event, or without a server', async (t) => {
+t.test('a watch is reopened within 50 ms if it ends normally, fails after an event, or gets 503', async (t) => {
   const broken = [line({ type: 'ADDED', object: pod('a') }), line(null)];
   for (const stream of [streamOf([]), streamOf(broken), streamOf([], 503)]) {
     const { transport, informer, pass } = setUpInformer();
     transport.open = () => stream;
     informer.start();
     await pass(1_000);
+    // A retry every 25 to 50 ms makes about 20 to 40 requests per second.
     t.ok(transport.requests.length > 20 && transport.requests.length <= 42);
   }
 });
 
-t.test('a refused list is repeated with backoff; only a lasting 403 settles the informer', async (t) => {
+t.test('a failed list is retried with backoff, and only a persistent 403 resolves whenSettled()', async (t) => {
   for (const code of [403, 404, 503]) {
     const { transport, informer, pass } = setUpInformer();
     transport.answer = () => reply('refused', code);
@@ -82,7 +83,7 @@ t.test('a refused list is repeated with backoff; only a lasting 403 settles the 
   }
 });
 
-t.test('late handlers and indexes get the existing objects, and then follow changes', async (t) => {
+t.test('handlers and indexes added after the sync get the existing objects and later changes', async (t) => {
   const host = simulatedHost();
   const api = new MemoryApi();
   const informer = new Informer(new Client(api), podKind, host);

@@ -12,7 +12,7 @@ const configMap = (name: string, uid: string, version: number): ConfigMap => ({
   kind: 'ConfigMap',
   metadata: { name, namespace: 'default', uid, resourceVersion: String(version) },
 });
-/** Every watch ends immediately, because its version is no longer available. */
+/** A watch response that fails immediately with 410, because the resourceVersion is too old. */
 const expired: ApiStream = {
   code: 410,
   headers: {},
@@ -40,6 +40,7 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
     close: async () => undefined,
   };
   const informer = new Informer<ConfigMap>(new Client(transport), configMapKind, { world, log });
+  // Each entry is NAME/UID, prefixed with "+" for an addition, "~" for an update and "-" for a deletion.
   const changes: string[] = [];
   const describe = ({ metadata }: ConfigMap) => `${metadata.name}/${metadata.uid}`;
   informer.handle({
@@ -54,13 +55,13 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   t.strictSame(
     changes,
     ['-gone/c', '~changed/b', '-again/d', '+again/e'],
-    'a new uid is a delete and an add',
+    'a recreated object is reported as a deletion and an addition',
   );
   t.strictSame(informer.inNamespace('default').map(describe), ['same/a', 'changed/b', 'again/e']);
   informer.stop();
 });
 
-/** Returns the times in ms at which an informer opens watches that are all answered with `refusal`. */
+/** Returns the times in ms at which an informer opens watches that all fail with `refusal`. */
 async function watchTimes(refusal: Pick<ApiStream, 'code' | 'headers'>): Promise<number[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler');
@@ -83,7 +84,7 @@ async function watchTimes(refusal: Pick<ApiStream, 'code' | 'headers'>): Promise
   return times;
 }
 
-t.test('refused watches are opened less and less often, and not before Retry-After', async (t) => {
+t.test('failed watches are retried with backoff, and not before Retry-After', async (t) => {
   const plain = await watchTimes({ code: 429, headers: {} });
   t.ok(plain.length > 5 && plain.length < 20, `${plain.length} watches in 30 s`);
   const requestTimes = await watchTimes({ code: 429, headers: { 'retry-after': '8' } });
@@ -93,7 +94,7 @@ t.test('refused watches are opened less and less often, and not before Retry-Aft
   );
 });
 
-t.test('items without kind and apiVersion get those of their list', async (t) => {
+t.test('items without kind and apiVersion inherit both fields from their list', async (t) => {
   const { metadata } = configMap('plain', 'a', 1);
   const list = { apiVersion: 'v1', kind: 'ConfigMapList', metadata: {}, items: [{ metadata }] };
   const client = new Client({

@@ -4,6 +4,10 @@ import { simulatedHost } from './support.js';
 
 const pem = (name: string) => `-----BEGIN ${name}-----`;
 
+/**
+ * Writes a kubeconfig to a simulated disk and parses it. The options override fields of the cluster, of the
+ * user, and at the top level.
+ */
 async function read({ cluster = {}, user = {}, top = {} }) {
   const { world, finish } = simulatedHost();
   const config = {
@@ -19,7 +23,7 @@ async function read({ cluster = {}, user = {}, top = {} }) {
   return finish(readKubeconfig(world.disk, '/kube/config'));
 }
 
-t.test('files are relative to the kubeconfig, and data takes precedence over them', async (t) => {
+t.test('file paths are relative to the kubeconfig, and inline *-data fields take precedence', async (t) => {
   const user = {
     'client-certificate': 'a.pem',
     'client-key': 'a.pem',

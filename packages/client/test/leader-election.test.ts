@@ -5,7 +5,10 @@ import { Client } from '../src/client.js';
 import { holderAnnotations, LeaderElector } from '../src/leader-election.js';
 import { MemoryApi } from '../src/memory-api.js';
 
-/** A standby that finds nobody listening at any address. The Lease has the address of scheduler-0. */
+/**
+ * Creates a standby elector whose process watch reports every holder's process as exited. The Lease is always
+ * annotated with the address of scheduler-0.
+ */
 function standby() {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler-1');
@@ -44,7 +47,7 @@ t.test('a holder whose process has exited is replaced immediately', async (t) =>
 });
 
 t.test(
-  "a client-go holder keeps its Lease until it expires, despite an earlier holder's address in it",
+  "a stale address annotation does not cause an early takeover from a client-go holder",
   async (t) => {
     const { elector, renew, pass } = standby();
     renew('host_4f2a');

@@ -1,4 +1,5 @@
-// Several electors, with one Lease that refuses stale writes, and a simulated network between them.
+// Tests LeaderElector with several instances on a simulated network. They compete for one Lease in a fake API
+// that rejects stale writes.
 import { apiError, type Lease } from '@kubelab/api';
 import { serveWire } from '@kubelab/wire';
 import { aborted } from '@kubelab/world';
@@ -12,8 +13,12 @@ import { reply, ScriptedTransport, simulatedHost, textOf } from './support.js';
 class Election {
   readonly host = simulatedHost();
   readonly pass = this.host.pass;
-  /** When each leader's work started and ended, in seconds. */
+  /**
+   * The changes of leadership: "+a 0" means that elector a started leading at second 0, and "-a 16" that it
+   * stopped at second 16.
+   */
   readonly terms: string[] = [];
+  /** The electors whose API requests fail with 503. */
   readonly cutOff = new Set<string>();
   lease: Lease | undefined;
   #version = 0;
@@ -43,6 +48,7 @@ class Election {
     });
     elector.start();
     await this.pass(100);
+    // The HTTP methods of the elector's requests so far. "cached" is a GET with resourceVersion=0.
     const calls = () =>
       transport.requests
         .map(({ method, query }) => (query?.resourceVersion === '0' ? 'cached' : method))
@@ -95,7 +101,8 @@ t.test('a holder that cannot renew stops before a standby takes over', async (t)
   await election.pass(6_000);
   election.cutOff.add('a');
   await election.pass(20_000);
-  // a renewed at 5 s and fails from 10 s on, every 2 s. b saw that renewal at 8 s.
+  // Elector a last renews at 5 s, and its attempts fail every 2 s from 10 s on. Elector b sees that renewal
+  // at 8 s, and takes over 15 s later.
   t.strictSame(election.terms, ['+a 0', '-a 16', '+b 23']);
   t.strictSame(
     a.requests.slice(3, 8).map(({ deadlineMs = 0 }) => Math.round(deadlineMs / 1000)),
@@ -137,7 +144,7 @@ t.test('only the holder releases the Lease when it stops, after its work has fin
   t.equal(election.terms.at(-1), '+b 4');
   t.match(b.steps[0], { text: /a has released it/, wait: undefined });
   election.cutOff.add('b');
-  await t.resolves(election.host.finish(b.elector.stop()), 'a failed release is no error');
+  await t.resolves(election.host.finish(b.elector.stop()), 'stop() resolves even if the release fails');
 });
 
 t.test('a crashed holder is replaced immediately, a paused one when its Lease expires', async (t) => {
@@ -170,7 +177,7 @@ t.test('a holder restores a deleted Lease, keeps an edited one, and yields to an
   t.strictSame(election.terms, ['+a 0', '-a 15', '+a 30'], 'a Lease without a duration lasts 15 s');
 });
 
-t.test('an urgent holder takes a short Lease, and is replaced within four seconds', async (t) => {
+t.test('while isUrgent is true, the holder takes a short Lease, and is replaced within four seconds', async (t) => {
   let isUrgent = false;
   const { election, a, b } = await startTwoElectors({ isUrgent: () => isUrgent });
   isUrgent = true;
@@ -184,7 +191,7 @@ t.test('an urgent holder takes a short Lease, and is replaced within four second
   t.ok(b.elector.isLeader);
 });
 
-t.test('in a new cluster, the first attempts follow each other quickly', async (t) => {
+t.test('in a new cluster, the first attempts to get the Lease use short retry delays', async (t) => {
   const election = new Election();
   election.cutOff.add('a');
   const { calls } = await election.join('a');
@@ -192,7 +199,7 @@ t.test('in a new cluster, the first attempts follow each other quickly', async (
   t.equal(calls(), 'GET GET GET GET', 'at 0, 50, 150 and 300 ms');
 });
 
-t.test("a standby that watches no processes waits for the end of a crashed holder's Lease", async (t) => {
+t.test("a standby without a process watch waits until a crashed holder's Lease expires", async (t) => {
   const election = new Election();
   await election.join('a');
   await election.join('b', { watchable: undefined });

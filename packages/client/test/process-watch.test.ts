@@ -3,7 +3,7 @@ import t from 'tap';
 import { watchableProcess } from '../src/process-watch.js';
 import { simulatedHost } from './support.js';
 
-t.test('a process has exited only while nothing listens at its address', async (t) => {
+t.test('a process watch reports an exit only while nothing listens at its address', async (t) => {
   const host = simulatedHost();
   const { simulation, tls, pass, finish } = host;
   const address = { host: 'server', port: 1 };
@@ -22,7 +22,7 @@ t.test('a process has exited only while nothing listens at its address', async (
   };
   t.strictSame(await stateLater(), { ends: 1, hasResponded: false, hasEnded: true });
   await listen();
-  t.equal(await finish(watch.confirmExited()), false, 'a successor is found before the watch reconnects');
+  t.equal(await finish(watch.confirmExited()), false, 'confirmExited() detects a restarted process before the watch reconnects');
   t.strictSame(await stateLater(), { ends: 1, hasResponded: true, hasEnded: false });
   simulation.pause('server');
   t.strictSame(await stateLater(), { ends: 1, hasResponded: true, hasEnded: false });

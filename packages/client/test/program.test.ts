@@ -1,4 +1,5 @@
-// Own process: the watchdog of a program ends the process group of its host.
+// Own process: these tests run external programs in place of a component, and each program's watchdog kills
+// the host's process group on exit.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Lease } from '@kubelab/api';
@@ -17,7 +18,7 @@ import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf } from
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
-t.test("only Kubernetes' own program gets default flags, and the user's flags override them", async (t) => {
+t.test("only an upstream Kubernetes binary gets default flags, and the user's flags override them", async (t) => {
   const argumentsFor = (path: string, args: string[]) =>
     argumentsOf({
       program: { path, args, directory: '/d' },
@@ -71,14 +72,14 @@ t.test("the role follows the program's Lease requests and their responses", asyn
   t.strictSame(await exchange('GET', 'kube-scheduler', 'scheduler-1'), ['standby', 'scheduler-1']);
   await exchange('PUT', 'kube-scheduler', 'host_1');
   await simulation.run({ untilMs: simulation.nowMs + 15_001 });
-  t.equal(observed.role, 'standby', 'without a renewal');
+  t.equal(observed.role, 'standby', 'the program becomes a standby when its Lease expires');
   t.strictSame(
     terms.map(({ aborted }) => aborted),
     [true, true],
   );
 });
 
-t.test('a write continues the trace of the object that it names, for a while', async (t) => {
+t.test('a write continues the trace of the object that it references, for up to 10 s', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler-2');
   const { tracer } = silentTelemetry(world, 'scheduler', 'scheduler-2');
@@ -98,11 +99,11 @@ t.test('a write continues the trace of the object that it names, for a while', a
   const ownerReferences = [{ uid: world.random.uuid() }];
   const echo = { ...object, metadata: { ...object.metadata, ownerReferences } };
   traces.received('/api/v1/pods', encode({ type: 'MODIFIED', object: echo }), other);
-  t.equal(traceId('PUT', 'pods/web/status'), 'a'.repeat(32), 'the echo of its own write is ignored');
+  t.equal(traceId('PUT', 'pods/web/status'), 'a'.repeat(32), 'the watch event for the program\'s own status write is ignored');
   t.equal(
     traceId('PUT', 'services/owner', ownerReferences[0]?.uid),
     'c'.repeat(32),
-    'a write to the owner continues the trace of the echo',
+    'a write to the owner continues the trace of that status event',
   );
   await Promise.all([world.timers.sleep(10_001), simulation.run({ untilMs: simulation.nowMs + 11_000 })]);
   t.equal(traceId('POST', 'pods/web/binding'), undefined);
@@ -244,13 +245,15 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
   t.equal(host.steps.at(-1)?.kind, 'lease.acquired', 'releasing the Lease does not report lease.lost');
 });
 
-t.test("a write continues the latest change's trace, except for status echoes and Leases", async (t) => {
+t.test("a write continues the latest change's trace, except for Leases and the program's status writes", async (t) => {
   const { world, telemetry, pass } = simulatedHost();
   const traces = new InferredTraces(telemetry.tracer, world.clock, 'mine');
   const event = line({
     type: 'MODIFIED',
     object: { apiVersion: 'v1', kind: 'Any', metadata: { name: 'x' } },
   });
+  // Each row has a resource, the trace ID digit of a watch event, the path of the next write, and the digit
+  // of the trace that the write must continue.
   for (const [resource, change, target, cause] of [
     ['leases', 'a', 'x', undefined],
     ['nodes', 'b', 'x', 'b'],

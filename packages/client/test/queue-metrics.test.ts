@@ -11,7 +11,8 @@ t.test(
     const world = simulation.world('controller-manager');
     const metrics = new Metrics();
     const queue = new WorkQueue(world, new QueueMetrics(world, metrics).of('deployment'));
-    // Virtual time advances only from one event to the next, so an event is needed.
+    // Virtual time advances only from one event to the next, so this helper schedules a timer at the target
+    // time.
     const advance = async (ms: number) => {
       let hasElapsed = false;
       world.timers.setTimeout(() => {

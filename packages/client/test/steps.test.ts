@@ -10,6 +10,8 @@ t.test("a Service's endpoint changes list only pods that became ready or stopped
     endpoint('ending', { ready: false, terminating: true }),
     endpoint('new'),
   ];
+  // "+" marks a pod that became ready, "-" a pod that is no longer ready, and "leaves" a terminating or
+  // deleted pod.
   t.strictSame(
     endpointChanges({ namespace: 'shop', service: 'web' }, before, after).map(
       ({ pod, isAdded, isLeaving }) => `${isAdded ? '+' : '-'}${pod}${isLeaving ? ' leaves' : ''}`,

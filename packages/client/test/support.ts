@@ -1,3 +1,5 @@
+// Shared fixtures for the tests of the API client: a fake transport, and a simulated host with virtual time.
+
 import { type Step, silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
@@ -8,7 +10,7 @@ export const line = (value: unknown): Uint8Array => Buffer.from(`${JSON.stringif
 const headers = { 'content-type': 'application/json' };
 export const reply = (value: unknown, code = 200): ApiResponse => ({ code, headers, body: line(value) });
 
-/** A stream that ends after these chunks, or throws the error among them. */
+/** Creates a stream that yields the chunks in order. If a chunk is an Error, the stream throws it. */
 export function streamOf(chunks: readonly (Uint8Array | Error)[], code = 200): ApiStream {
   const iterate = async function* () {
     for (const bytes of chunks) {
@@ -25,7 +27,7 @@ export async function readAll(stream: Promise<ApiStream>): Promise<string[]> {
   return chunks;
 }
 
-/** Records requests, and answers them as the test says. */
+/** A fake ApiTransport that records requests. A test provides the responses by replacing the two handlers. */
 export class ScriptedTransport implements ApiTransport {
   readonly requests: ApiRequest[] = [];
   answer: (request: ApiRequest) => ApiResponse | Promise<ApiResponse> = () => reply({});

@@ -15,6 +15,10 @@ const sending =
     else stream.fail(error);
   };
 
+/**
+ * Starts a simulated apiserver with the given handlers, and connects a transport to it. The default stream
+ * handler sends "large" in two chunks.
+ */
 async function connected(unary: UnaryHandler, stream = sending(['lar', 'ge'])) {
   const host = simulatedHost();
   const { tls, simulation, finish } = host;
@@ -25,7 +29,7 @@ async function connected(unary: UnaryHandler, stream = sending(['lar', 'ge'])) {
   return { transport, ...host };
 }
 
-t.test('requests and responses keep their parts, without absent parameters', async (t) => {
+t.test('requests and responses arrive unchanged, except that undefined query parameters are omitted', async (t) => {
   const { transport, finish } = await connected(({ head, payload }) => {
     t.strictSame(head, { method: 'PUT', path: '/api', query: { a: '1' }, headers: {} });
     return { head: { code: 201, headers: { age: 3 } }, payload };
@@ -38,6 +42,8 @@ t.test('requests and responses keep their parts, without absent parameters', asy
 });
 
 t.test('reads are retried, and writes only if they were certainly not executed', async (t) => {
+  // The first call fails with the row's error. The expected outcome is the body of the retry ("second"), the
+  // body read as a stream ("large"), or the status code and whether the request may have been executed.
   for (const [method, code, options, expected] of [
     ['GET', 'unavailable', { mayHaveExecuted: true }, 'second'],
     ['POST', 'unavailable', { mayHaveExecuted: true }, '503 true'],
@@ -87,7 +93,7 @@ t.test('a response without a code is an ApiError', async (t) => {
   }
 });
 
-t.test('a stream yields its chunks, and breaks with an ApiError', async (t) => {
+t.test('a stream yields its chunks, and throws an ApiError if it fails', async (t) => {
   const read = async (handler: StreamHandler) => {
     const { transport, finish } = await connected(() => message(''), handler);
     return finish(readAll(transport.stream(get)));

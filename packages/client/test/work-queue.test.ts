@@ -58,7 +58,7 @@ t.test('keys are processed in order, and a key that is added twice is processed 
   t.equal(queue.length, 0);
 });
 
-t.test('an idle worker starts immediately, also with a key that was processed before', async (t) => {
+t.test('an idle worker starts immediately, even with a key that was processed before', async (t) => {
   const { queue, advance, starts, startWorkers } = setUp();
   void startWorkers();
   for (const key of ['a', 'a']) {
@@ -99,7 +99,7 @@ t.test('a key with two delays is processed once, after the shorter one', async (
   t.strictSame(starts, ['a@100', 'b@200']);
 });
 
-t.test('delays are compared by the time at which they end', async (t) => {
+t.test('a shorter delay does not replace a delay that expires earlier', async (t) => {
   const { queue, advance, starts, startWorkers } = setUp();
   void startWorkers();
   queue.addAfter('a', 100);
@@ -134,7 +134,7 @@ t.test('the delay after a failure doubles from 5 ms up to 30 s', async (t) => {
   );
 });
 
-t.test('a success resets the delay, and each key has its own', async (t) => {
+t.test('backoff is tracked per key, and a success resets it', async (t) => {
   const { queue, advance, starts, startWorkers } = setUp();
   let failuresLeft = 0;
   void startWorkers(async () => {
@@ -180,7 +180,7 @@ t.test('a failure in a terminating namespace is not retried', async (t) => {
   t.strictSame(logLevels, ['debug', 'debug']);
 });
 
-t.test('after stop, running reconciles finish and no other starts', async (t) => {
+t.test('after stop, running reconciles finish and no new reconcile starts', async (t) => {
   const { simulation, queue, sleep, advance, starts, startWorkers } = setUp();
   let endedAtMs: number | undefined;
   void startWorkers(async () => void (await sleep(100)), 2).then(() => {

@@ -9,7 +9,8 @@ export const behaviourFlags = {
     description: `which timeouts to use: ${timingsNames.join(' or ')}`,
     default: 'kubelab',
   },
-  // A string, because a Compose file cannot omit a flag depending on a variable.
+  // This flag takes "true" or "false" as a value, because a Docker Compose file cannot include a boolean flag
+  // conditionally.
   strict: {
     kind: 'string',
     description: "with true, use Kubernetes' timeouts regardless of --timings, and its proxy behaviour",

@@ -1,7 +1,7 @@
 import { formatLogLine } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
-/** Warnings are normal during startup, so they are printed only if it takes longer than this. */
+/** Warnings are normal during startup, so they are printed only if startup takes longer than this. */
 const stuckAfterMs = 120_000;
 /** A message is not repeated within this time. */
 const repeatMs = 60_000;
@@ -9,8 +9,9 @@ const repeatMs = 60_000;
 const messagesMax = 256;
 
 /**
- * Returns a destination of log lines for a terminal that many components share. It prints errors as one line
- * of text each, and warnings only while the component's start is stuck. history-0 gets all lines anyway.
+ * Returns a log sink for a terminal that many components share. It prints errors as one line of text each,
+ * and warnings only while the component's start is stuck. The full log is still sent to the history service
+ * (history-0).
  */
 export function briefLog(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,

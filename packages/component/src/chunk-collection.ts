@@ -1,14 +1,14 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 
-/** The size of a TLS record. Node.js allocates a buffer for each one that it receives. */
+/** The size of a TLS record. Node.js allocates a buffer for each record that it receives. */
 const chunkBytes = 16 * 1024;
 const garbageBytesMax = 2 ** 20;
 
 /**
- * Large messages leave many buffers but few objects, so V8 would let 32 MiB of dead buffers pile up. glibc's
- * heap grows with them, and cannot shrink again because of a few blocks in between that stay in use. The
- * returned function follows a component's messages, and calls `collect` after each `garbageBytesMax` of large
- * ones received.
+ * Returns a message listener that triggers a garbage collection after every `garbageBytesMax` bytes of large
+ * received messages. Large messages allocate many buffers but few objects, so V8 would otherwise let 32 MiB
+ * of dead buffers accumulate. Those buffers would grow glibc's heap, which fragmentation then keeps from
+ * shrinking.
  */
 export function chunkCollector(
   collect: () => void,

@@ -1,6 +1,9 @@
 import { FlagError, type FlagSpec, type Flags } from './flags.js';
 
-/** The flags of components that another program can replace, and that can work with any apiserver. */
+/**
+ * Flags of the scheduler and the controller-manager. With these flags, the component connects to any
+ * Kubernetes apiserver, or runs an external program in its place.
+ */
 export const clientFlags = {
   kubeconfig: {
     kind: 'path',
@@ -52,8 +55,9 @@ function parseProgramArgs(json: string): string[] {
 }
 
 /**
- * With --kubeconfig, the flags that place a component in a kubelab cluster are optional. Returns the
- * arguments with defaults for them. `name` must be unique, because it names the holder of a Lease.
+ * With --kubeconfig, the flags that connect a component to a kubelab cluster are optional. Returns the
+ * arguments with defaults for them. `name` must return a unique name, because that name is the holder
+ * identity in leader election.
  */
 export function withKubeconfigDefaults(args: readonly string[], name: () => string): readonly string[] {
   const has = (flag: string) => args.some((argument) => argument.split('=')[0] === `--${flag}`);

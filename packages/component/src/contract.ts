@@ -16,7 +16,7 @@ export interface ComponentConfig {
   readonly links: Links;
   /** The debug service; the component serves it together with its own services. */
   readonly debug: WireService;
-  /** The current faults of a DNS server's responses. Absent: it has none. */
+  /** For a DNS server: returns the injected faults that currently affect its responses. */
   readonly dnsFaults?: () => readonly DnsFault[];
 }
 
@@ -32,7 +32,7 @@ export interface RunningComponent {
   ready(): boolean;
   /** Set by kube-proxy. */
   readonly proxyMode?: string | undefined;
-  /** Another program that does the component's work, as a child of this process. */
+  /** An external program that does the component's work, as a child of this process. */
   readonly program?: {
     readonly name: string;
     readonly pid: number;
@@ -62,7 +62,7 @@ export interface ComponentFaults {
   readonly links: Readonly<Record<string, readonly LinkFault[]>>;
   readonly disk?: DiskFault;
   readonly skewMs: number;
-  /** Absent: none. */
+  /** The injected DNS faults. Omitted if there are none. */
   readonly dns?: readonly DnsFault[];
 }
 
@@ -94,7 +94,10 @@ export const operatorsGroup = 'kubelab:operators';
 /** Members of this group may read every component's /metrics, but not use the operators' methods. */
 export const monitoringGroup = 'kubelab:monitoring';
 
-/** The `authorize` function of services for operators. Throws WireError for all others. */
+/**
+ * The `authorize` function of services for operators. Throws WireError unless the caller is in
+ * `operatorsGroup`.
+ */
 export function requireOperator({ organizations, commonName }: Identity, method: string): void {
   if (organizations.includes(operatorsGroup)) return;
   throw new WireError(
@@ -103,7 +106,7 @@ export function requireOperator({ organizations, commonName }: Identity, method:
   );
 }
 
-/** A component that listens on all addresses can be reached at 127.0.0.1. */
+/** Converts a listen address to an address for local connections: 0.0.0.0 becomes 127.0.0.1. */
 export function ownAddress({ host, port }: Address): Address {
   return { host: host === '0.0.0.0' ? '127.0.0.1' : host, port };
 }

@@ -1,16 +1,21 @@
 import { existsSync, openSync, readSync } from 'node:fs';
 import type { CpuTimes } from './stall-steps.js';
 
-/** Nanoseconds on a CPU and in the run queue: https://docs.kernel.org/scheduler/sched-stats.html */
+/**
+ * This file has the nanoseconds that the process has spent on a CPU and in the run queue: https://docs.kernel.org/scheduler/sched-stats.html
+ */
 const path = '/proc/self/schedstat';
 const cgroupRoot = '/sys/fs/cgroup';
-/** cgroup v2 and v1. The limit files hold a quota and a period. */
+/** The CPU controller's files in cgroup v2 and v1. The limit files hold a quota and a period. */
 const cgroupLayouts = [
   { stat: 'cpu.stat', limit: ['cpu.max'], unitsPerMs: 1e3 },
   { stat: 'cpu/cpu.stat', limit: ['cpu/cpu.cfs_quota_us', 'cpu/cpu.cfs_period_us'], unitsPerMs: 1e6 },
 ];
 
-/** Without Linux's statistics, the time that the process waited is not known, and counts as 0. */
+/**
+ * Returns a function that reads how long this process has run, waited for a CPU, and been throttled. Without
+ * Linux's scheduler statistics, the wait time is reported as 0.
+ */
 export function cpuTimes(): CpuTimes {
   if (!existsSync(path))
     return () => {
@@ -25,7 +30,10 @@ export function cpuTimes(): CpuTimes {
   };
 }
 
-/** A container sees its own cgroup at the root of the hierarchy. The root cgroup of a host has no limit. */
+/**
+ * Returns a function that reads the CPU limit and throttled time from the root cgroup. A container sees its
+ * own cgroup at the root of the hierarchy. The root cgroup of a host has no limit.
+ */
 function throttlingReader(): () => Pick<ReturnType<CpuTimes>, 'cpuLimit' | 'throttledMs'> {
   const layout = cgroupLayouts.find(({ stat, limit }) =>
     [stat, ...limit].every((name) => existsSync(`${cgroupRoot}/${name}`)),

@@ -26,16 +26,22 @@ export interface DebugOptions {
   readonly component: string;
   readonly telemetry: Telemetry;
   readonly links: Links;
-  /** Faults of the component's World (faulty-world.ts). Absent: its disk and clock cannot have faults. */
+  /**
+   * The injected disk, clock and DNS faults (faulty-world.ts). If omitted, the component does not support
+   * those faults.
+   */
   readonly worldFaults?: WorldFaults;
   readonly isStrict?: boolean | undefined;
-  /** Undefined until the component serves. */
+  /** Returns the running component, or undefined while it is starting. */
   readonly running: () => Pick<RunningComponent, 'role' | 'ready' | 'program' | 'proxyMode'> | undefined;
   /** Describes this process. */
   readonly processInfo: () => { readonly pid: number; readonly memoryBytes: number };
 }
 
-/** The debug service of a component; contract.ts lists its methods. */
+/**
+ * The RPC service through which operators read a component's status, traces and messages, and inject faults.
+ * contract.ts lists its methods.
+ */
 export function debugService(options: DebugOptions): WireService {
   const { world, links } = options;
   const startedAtMs = world.clock.monotonicMs();
@@ -125,7 +131,7 @@ function spansFeed({ telemetry: { tracer } }: DebugOptions, sinceMs: number): Fe
   };
 }
 
-/** Returns the spans of one trace. All spans together would not fit into a frame's head. */
+/** Returns the spans of one trace. All spans together would not fit into one response header. */
 function spansOf({ tracer }: Telemetry, head: unknown): readonly SpanRecord[] {
   if (!isRecord(head) || typeof head.traceId !== 'string')
     throw new WireError('invalidArgument', 'expected { traceId: 32 hexadecimal digits }');

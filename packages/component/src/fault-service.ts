@@ -14,12 +14,15 @@ import { requireOperator } from './contract.js';
 
 /** Limit of the pods and addresses in one fault. */
 const listLengthMax = 10_000;
-/** A partition has one entry for each of its groups. */
+/** The maximum length of a fault list. One partition fault can take an entry for each of its groups. */
 const entriesMax = desiredFaultsMax * faultLimits.groupsMax;
 
-/** Faults that a component applies to its own work. */
+/** The injected faults that a component applies itself, such as an apiserver's request faults. */
 export interface FaultList<F> {
-  /** Replaces the list: known ids keep their state. Throws FaultError, and then changes nothing. */
+  /**
+   * Replaces the list: known ids keep their state. If a fault is invalid, throws FaultError and leaves the
+   * list unchanged.
+   */
   set(faults: readonly DesiredFault<F>[]): Promise<void> | void;
   list(): Promise<readonly FaultActivity[]> | readonly FaultActivity[];
 }
@@ -38,7 +41,10 @@ export function faultService<F extends Fault>(
   return faultListService(methods, parse, faults);
 }
 
-/** `parse` throws FaultError. */
+/**
+ * Creates the RPC service with which the chaos engine sets and lists a component's faults. `parse` must throw
+ * FaultError for an invalid fault.
+ */
 export function faultListService<F>(
   methods: { readonly set: string; readonly list: string },
   parse: (value: unknown, path: string) => F,

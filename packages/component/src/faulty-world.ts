@@ -10,23 +10,27 @@ export type DnsFault = DnsDisturbance;
 /** Faults of a component's own World. The debug service can change them at any time. */
 export interface WorldFaults {
   disk: DiskFault | undefined;
-  /** Added to the wall clock. Intervals stay correct. */
+  /** An offset that is added to the wall clock. The monotonic clock is unaffected. */
   skewMs: number;
-  /** Faults of its responses, if it is a DNS server. */
+  /** Faults of DNS responses. Only a DNS server uses them. */
   dns?: readonly DnsFault[];
 }
 
 const originalDisks = new WeakMap<Disk, Disk>();
 
-/** Returns the World for code that applies other faults, which a disk fault must not obstruct. */
+/**
+ * Returns the World with its original disk. Code that injects other faults uses it, so that a disk fault
+ * cannot block the injection.
+ */
 export function withoutDiskFaults(world: World): World {
   const disk = originalDisks.get(world.disk);
   return disk === undefined ? world : { ...world, disk };
 }
 
 /**
- * Wraps a World so that faults can be set. Without faults, each call goes directly to the original; this
- * costs an addition for the clock and a comparison for the disk.
+ * Wraps a World so that disk and clock faults can be injected through the returned `faults` object. Without
+ * faults, each call goes directly to the original; this costs an addition for the clock and a comparison for
+ * the disk.
  */
 export function faultyWorld(base: World): { readonly world: World; readonly faults: WorldFaults } {
   const faults: WorldFaults = { disk: undefined, skewMs: 0 };

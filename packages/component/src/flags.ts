@@ -23,7 +23,10 @@ export interface FlagSpec {
    * The default as text. A flag without a default is required, except for booleans, which default to false.
    */
   readonly default?: string;
-  /** The flag names other components, so --peers-file updates it at run time. Its value is a `Changing`. */
+  /**
+   * Whether --peers-file can update the flag at run time, as for flags that list other components. The parsed
+   * value is then wrapped in a `Changing`.
+   */
   readonly changes?: true;
 }
 
@@ -54,8 +57,8 @@ export class FlagError extends Error {
 }
 
 /**
- * Parses a command line. The texts in `fromFile` replace its values. Throws FlagError with the name of the
- * flag and the expected value.
+ * Parses a command line. `fromFile` has the values from --peers-file, which override the command line. Throws
+ * FlagError with the name of the flag and the expected value.
  */
 export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   specs: S,
@@ -77,7 +80,10 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
   return values;
 }
 
-/** Gives the flags that follow --peers-file the values of `updated`. Returns the names of changed ones. */
+/**
+ * Copies the values in `updated` to the flags that can change at run time. Returns the names of the flags
+ * that changed.
+ */
 export function updateFlags<S extends Readonly<Record<string, FlagSpec>>>(
   flags: Flags<S>,
   updated: Flags<S>,

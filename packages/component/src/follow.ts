@@ -4,9 +4,10 @@ import { propertiesOf } from '@kubelab/world/helpers';
 
 const batchMs = 50;
 const batchMax = 2_000;
-/** Limit of records that wait for a batch; further ones are dropped. */
+/** The maximum number of records that wait to be sent. Further records are dropped. */
 const pendingMax = 20_000;
 
+/** A source of records, such as spans or messages, that the debug service streams to a client. */
 export interface Feed<T> {
   /** Records collected so far, oldest first. */
   readonly recent: readonly T[];
@@ -14,16 +15,16 @@ export interface Feed<T> {
   readonly follow: (listener: (record: T) => void) => () => void;
   /** Converts a record to the plain object that is sent; undefined omits it. */
   readonly plain: (record: T) => Readonly<Record<string, unknown>> | undefined;
-  /** Called whenever no record is waiting any more. */
+  /** Called whenever all pending records have been sent. */
   readonly drained?: () => void;
 }
 
-/** With `{ follow: false }`, only existing records are sent. */
+/** Whether a request also asks for future records. That is the default, unless it has `{ follow: false }`. */
 export const wantsFollow = (head: unknown): boolean => propertiesOf(head).follow !== false;
 
 /**
- * Sends the existing records, then, with `follow`, new ones in batches. If the reader is slow, records are
- * dropped, so that memory stays limited.
+ * Sends the feed's existing records and, unless following is turned off, its new records in batches. If the
+ * reader is slow, records are dropped, so that memory stays limited.
  */
 export async function followFeed<T>(
   world: World,

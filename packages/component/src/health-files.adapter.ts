@@ -6,12 +6,16 @@ import type { RunningComponent } from './contract.js';
 /*
  * Health files let checks run without starting Node.js (deploy/healthy.sh). In the directory
  * KUBELAB_HEALTH_DIRECTORY, a running component keeps the file `NAME.running`, and `NAME.ready` while it is
- * ready. It writes them again every few seconds from its event loop, so old files mean that it hangs.
+ * ready. The component rewrites the files every few seconds from its event loop, so stale files mean that the
+ * component hangs.
  */
 
 /** deploy/healthy.sh tolerates files of up to three times this age. */
 const everyMs = 5_000;
-/** Shorter interval during the start, because other components wait for this one. */
+/**
+ * A shorter interval until the component is first ready, because the startup of other components depends on
+ * it.
+ */
 const startingEveryMs = 100;
 
 export interface HealthFiles {

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 
 /**
- * Health check of a container: `node dist/health.mjs NAME PORT [PAGE]` asks the component in this container
- * whether it is ready, or with /healthz whether it runs. It uses the component's own certificate from /pki,
+ * Health check of a container: `node dist/health.mjs NAME PORT [PATH]` requests /readyz (the default) or
+ * /healthz from the component in this container. The script uses the component's own certificate from /pki,
  * prints the response, and exits with 0 or 1. It loads no packages, because it runs every few seconds.
  */
 

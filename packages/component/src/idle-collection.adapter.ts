@@ -4,20 +4,26 @@ import { collectGarbage, shrinkHeap } from '@kubelab/world/garbage-collector';
 import { packRecords } from './packed-bytes.js';
 
 const checkEveryMs = 15_000;
-/** Components start together. Different intervals keep them from pausing together. */
+/**
+ * A random addition to the interval, so that components that start together do not all pause for garbage
+ * collection at once.
+ */
 const checkSpreadMs = 2_000;
-/** A process that used more CPU time between two checks is busy; its garbage is collected later. */
+/** A process that used more CPU time than this between two checks is busy; its garbage is collected later. */
 const quietCpuMs = 0.2 * checkEveryMs;
 /** Minimum growth since the last collection, in bytes and as a factor. Less is not worth a pause. */
 const growthBytesMin = 2 * 2 ** 20;
 const growthFactorMin = 1.1;
-/** This growth of the buffers is collected immediately. A snapshot of the store unpacks that much. */
+/**
+ * If buffer memory grows by this much, the next idle check collects garbage. Taking an etcd snapshot can
+ * decompress that much data.
+ */
 const bufferGrowthBytesMax = 8 * 2 ** 20;
 /** Checks between two collections while memory grows: about a minute. */
 const checksMin = 4;
 /**
- * Checks between two collections while memory does not grow. Memory becomes free then too, as when the store
- * compacts its history.
+ * Checks between two collections while memory does not grow. Garbage can appear without growth, for example
+ * when etcd compacts its history.
  */
 const checksMax = 16;
 /** Only heaps up to this size are shrunk: small heaps gain the most, and large ones take too long. */
@@ -25,8 +31,8 @@ const shrunkHeapMax = 48 * 2 ** 20;
 
 /**
  * V8 lets a heap grow to several times its live objects, and collects only when a process allocates memory. A
- * process with little work therefore keeps the garbage of minutes or hours. This function collects it while
- * the process is quiet, and packs the recent spans and messages before that.
+ * process with little work therefore keeps the garbage of minutes or hours. This function runs the garbage
+ * collector while the process is idle. It first compresses the recent spans and messages.
  */
 export function collectWhenQuiet(
   { timers, random }: Pick<World, 'timers' | 'random'>,
@@ -37,7 +43,7 @@ export function collectWhenQuiet(
     telemetry.messages.pack(packRecords);
     const isLarge = () => process.memoryUsage().heapUsed > shrunkHeapMax;
     if (isLarge()) collectGarbage('major');
-    // A second collection returns the pages that the first has emptied.
+    // A second collection releases the memory pages that the first collection has emptied.
     if (isLarge() || !process.features.inspector) collectGarbage('major');
     else await shrinkHeap();
   };
@@ -53,11 +59,14 @@ interface Usage {
   readonly cpuMs: number;
 }
 
-/** Returns a function that performs one check. It depends only on its arguments. */
+/**
+ * Returns a function that checks CPU and memory usage, and calls `collect` if the process is idle and a
+ * collection is due.
+ */
 export function idleCollector(collect: () => Promise<void>, readUsage: () => Usage): () => Promise<void> {
   /** Memory use after the latest collection. */
   let retained = { bytes: 0, bufferBytes: 0 };
-  /** The start counts as busy, and its garbage is collected at the first quiet check. */
+  /** Startup counts as busy. Its garbage is collected at the first idle check. */
   let lastCpuMs = Number.NEGATIVE_INFINITY;
   let checks = checksMax;
   return async () => {

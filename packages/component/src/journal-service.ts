@@ -4,10 +4,12 @@ import type { Timer, World } from '@kubelab/world';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 
 /**
- * The stream with which history-0 reads a journal:
+ * The streaming RPC with which the history service (history-0) reads a component's journal. The journal
+ * buffers numbered JSON lines in separate queues ("lanes"), such as incident steps and usage samples. `run`
+ * identifies one run of the process.
  * - request `{ cursors: { LANE: { run, last } } }`: the last line that the reader has stored in each lane
- * - the first response has the head `{ run }`, and each further one a JournalHead and lines of JSON
- * - the reader sends `{ lane, last }` for lines that the component may forget
+ * - the first response has the head `{ run }`, and each later response has a JournalHead and lines of JSON
+ * - the reader sends `{ lane, last }` for lines that the component may discard
  */
 export const journalMethod = 'debug.journal';
 
@@ -20,7 +22,7 @@ export interface JournalHead {
   readonly toMs: number;
 }
 
-/** Steps are sent almost immediately, because the component may be the next one to be killed. */
+/** Incident steps are sent almost immediately, because they would be lost if this component were killed. */
 const stepDelayMs = 5;
 const otherDelayMs = 200;
 const batchBytesMax = 256 * 1024;
@@ -63,7 +65,7 @@ export function journalStream({ timers }: World, journal: Journal): StreamHandle
   };
 }
 
-/** Returns false if the reader has to catch up first. */
+/** Sends all unsent journal lines. Returns false if backpressure stopped the sending early. */
 function sendAll(stream: WireStream, journal: Journal, sent: Map<Lane, number>): boolean {
   for (const lane of lanes) {
     for (;;) {

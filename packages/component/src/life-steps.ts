@@ -5,13 +5,13 @@ import { type CpuTimes, watchOwnStalls } from './stall-steps.js';
 
 /** A command or a fault that is older than this is not taken as the reason for a start or a stop. */
 const causeWindowMs = 10_000;
-/** Readiness is polled this often at first. The pause grows if the component stays unready. */
+/** Readiness is polled this often at first. The interval grows if the component stays unready. */
 const readyCheckMs = 20;
 const readyCheckMaxMs = 1_000;
 
 /**
- * Starts a component, and records its start, its readiness, its stalls and its stop for incident reports.
- * history-0 records the exit of its process.
+ * Starts a component, and records its start, its readiness, its stalls and its stop as steps (timeline
+ * entries) for incident reports. The process's exit is recorded by the history service instead.
  */
 export async function withLifecycleSteps(
   world: Pick<World, 'timers' | 'clock'>,

@@ -6,12 +6,14 @@ import type { Connection, ConnectionHandlers, Network } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
 
 /**
- * Returns a network on which a machine of docker compose fails like a process: its connections are cut, and
- * new ones are refused. Packets alone do not show that, because Docker often removes a killed machine's
- * interface before its components have closed their sockets.
+ * Wraps a network to detect when a machine (a container that stands for a host under Docker Compose) goes
+ * down. Connections to that machine then close, and new connections are refused. TCP alone does not detect
+ * the failure, because Docker often removes a killed machine's interface before its components have closed
+ * their sockets.
  *
- * A machine that runs holds a FIFO open, which `directory` has under its name and under its address
- * (deploy/compose/machine.sh). A disconnected machine keeps it open, so it is only unresponsive.
+ * Each running machine holds a FIFO open. The FIFO is in `directory`, under both the machine's name and its
+ * IP address (deploy/compose/machine.sh). A disconnected machine keeps its FIFO open, so it appears
+ * unresponsive rather than down.
  */
 export function withMachineWatch(network: Network, directory: string): Network {
   return {
@@ -31,7 +33,10 @@ export function withMachineWatch(network: Network, directory: string): Network {
   };
 }
 
-/** Returns a stream that closes when the machine goes down. Throws MachineDownError if it does not run. */
+/**
+ * Returns a stream that closes when the machine goes down. Throws MachineDownError if the machine is already
+ * down.
+ */
 function openLivenessPipe(path: string): Socket {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {

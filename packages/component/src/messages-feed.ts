@@ -1,3 +1,6 @@
+// Provides a component's recorded network messages to the `debug.messages` RPC, as a one-time log or as a
+// live feed.
+
 import { isOfKind, type MessageCollector, type MessageListener, type MessageLog } from '@kubelab/telemetry';
 import { type CapturedRecord, ContentBudget } from '@kubelab/telemetry/contents';
 import { isRecord } from '@kubelab/world/helpers';
@@ -17,8 +20,9 @@ const monitoringMethods = new Set([
 const isClusterTraffic = ({ kind }: CapturedRecord) => !monitoringMethods.has(kind.split(' ', 1)[0] ?? '');
 
 /**
- * The response to `debug.messages { asLog: true, kind? }`. With `kind`, it has the matching messages, the
- * records from which connections are joined, and one example of each other kind on each route, for hints.
+ * The response to `debug.messages { asLog: true, kind? }`. With `kind`, the log contains the messages of that
+ * kind, plus the records needed to correlate connections across components. It also keeps one message of
+ * every other kind per sender and receiver, so that the reader can suggest other kinds.
  */
 export function messageLog(messages: MessageCollector, kind: string): MessageLog {
   const log = messages.log();
@@ -33,8 +37,8 @@ export function messageLog(messages: MessageCollector, kind: string): MessageLog
 
 /**
  * The feed of `debug.messages`. With `{ contentsOf: NAMES }` in the request, new records have a `content`.
- * NAMES are all components that the reader follows; their messages are only decoded by the sender. Contents
- * go to this reader alone, and the component keeps none.
+ * NAMES lists the components that the reader follows. A message from one of those components is decoded only
+ * by its sender, to avoid duplicate work. Contents are sent only to this reader, and are not stored.
  */
 export function messagesFeed(
   messages: MessageCollector,

@@ -20,7 +20,10 @@ export interface FaultableNode extends FaultList<NodeDisturbance> {
   crash(podUids: readonly string[]): Promise<void>;
 }
 
-/** Serves `nodeFaultMethods` of packages/chaos. */
+/**
+ * The kubelet's RPC service through which the chaos engine injects node and pod faults. See
+ * `nodeFaultMethods` in packages/chaos.
+ */
 export function nodeFaultService(node: FaultableNode): WireService {
   const service = faultListService(nodeFaultMethods, parseDisturbance, node);
   return {
@@ -53,7 +56,7 @@ function parseDisturbance(value: unknown, path: string): NodeDisturbance {
   };
 }
 
-/** The values become part of nftables rules, so nothing but addresses and numbers may pass. */
+/** The values become part of nftables rules, so only IP addresses, CIDRs and port numbers are accepted. */
 function parsePeer(value: unknown, path: string): Peer {
   const { range, port } = propertiesOf(value);
   if (typeof range === 'string' && /^(\d+(\.\d+){3}|[\da-f]*:[\da-f:]+)(\/\d+)?$/i.test(range)) {

@@ -5,11 +5,14 @@ import type { PackRecords } from '@kubelab/telemetry';
 const chunkBytesMin = 64;
 
 /**
- * Compressed bytes, for data that is kept for minutes and seldom read. Versions of objects, Events and spans
- * repeat each other, so they shrink to about a tenth.
+ * Compressed bytes, for data that is kept for minutes and seldom read. Object versions, Events and spans are
+ * highly repetitive, so they compress to about a tenth.
  */
 export class PackedBytes {
-  /** A string has its exact size, whereas zlib's result keeps a larger buffer in memory. */
+  /**
+   * The compressed data, stored as a Latin-1 string. The Buffer that zlib returns would keep a larger buffer
+   * in memory.
+   */
   readonly #packed: string;
   readonly #length: number;
   #unpacked: WeakRef<Buffer> | undefined;
@@ -23,11 +26,15 @@ export class PackedBytes {
     return this.#packed.length;
   }
 
-  /** Readers share the result until the next full garbage collection, so they must not change it. */
+  /**
+   * Decompresses the data. The result is cached until the next full garbage collection, so callers must not
+   * modify it.
+   */
   unpack(): Buffer {
     const known = this.#unpacked?.deref();
     if (known !== undefined) return known;
-    // With room to spare, zlib needs only one buffer. Its usual small chunks would fragment malloc's heap.
+    // If the chunk is larger than the output, zlib needs only one buffer. Its usual small chunks would
+    // fragment malloc's heap.
     const chunkSize = this.#length + chunkBytesMin;
     const bytes = inflateRawSync(Buffer.from(this.#packed, 'latin1'), { chunkSize });
     this.#unpacked = new WeakRef(bytes);
@@ -35,6 +42,10 @@ export class PackedBytes {
   }
 }
 
+/**
+ * Compresses records as JSON. The returned function restores them if the JSON contains `searchText`, and
+ * otherwise returns an empty list.
+ */
 export const packRecords: PackRecords = (records) => {
   const packed = new PackedBytes(JSON.stringify(records));
   return (searchText) => {

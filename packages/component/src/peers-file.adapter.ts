@@ -7,7 +7,10 @@ import { decodePeersFile } from './peers-file.js';
 /** The interval of reads if the folder cannot be watched. */
 const fallbackMs = 2_000;
 
-/** Returns the flags in a file of peers. Throws FlagError, with the path, if it cannot be used. */
+/**
+ * Reads --peers-file, a JSON file with the current values of the flags that list other components. Throws
+ * FlagError if the file is unreadable or invalid.
+ */
 export function readPeersFile(path: string, known: readonly string[]): Record<string, string> {
   try {
     return decodePeersFile(readFileSync(path), known);
@@ -18,8 +21,8 @@ export function readPeersFile(path: string, known: readonly string[]): Record<st
 }
 
 /**
- * Calls `reread` now, and whenever the file may have changed. A FlagError from it is logged. The folder is
- * watched, because the file is replaced by renaming another one.
+ * Calls `reread` now, and whenever the file may have changed. If the callback throws FlagError, the error is
+ * logged. The watch is on the directory, because the file is replaced by an atomic rename.
  */
 export function followPeersFile(path: string, log: Logger, reread: () => void): void {
   let lastProblem: string | undefined;

@@ -2,8 +2,9 @@ import { decodeDocument } from '@kubelab/world';
 import { FlagError } from './flags.js';
 
 /**
- * Returns the flags of a file `{ "format": 1, "flags": { "apiserver": "HOST:PORT,...", "has-standby": true } }`
- * as texts. Throws FlagError if the file has another form, or a flag that is not in `known`.
+ * Parses --peers-file, which updates the addresses of other components at run time. Returns the flags of a
+ * file such as `{ "format": 1, "flags": { "apiserver": "HOST:PORT,...", "has-standby": true } }` as strings.
+ * Throws FlagError if the file has another form, or a flag that is not in `known`.
  */
 export function decodePeersFile(data: Uint8Array | string, known: readonly string[]): Record<string, string> {
   const { flags } = decodeDocument('the file', data, 1);

@@ -3,8 +3,8 @@ import type { RunningComponent } from './contract.js';
 import { FlagError } from './flags.js';
 
 /**
- * Descriptors 0 to 2 are never closed. The next file to be opened would reuse the number and receive the
- * logs.
+ * `announceReady` never closes descriptors 0 to 2. Otherwise the next file to be opened would reuse the
+ * number and receive the logs.
  */
 const standardErrorFd = 2;
 /** Interval at which `ready()` is polled until it first returns true. */

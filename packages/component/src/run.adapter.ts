@@ -102,8 +102,8 @@ export interface ComponentDefinition<S extends Readonly<Record<string, FlagSpec>
 }
 
 /**
- * The main function of a component: flags, logs, certificates and signals. If the component cannot
- * start, it prints one clear line.
+ * The main function of every component. It parses flags, sets up logging and TLS, starts the component and
+ * handles signals. A startup failure is printed as a one-line error.
  */
 export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>(
   definition: ComponentDefinition<S>,
@@ -152,7 +152,10 @@ function versionOf(text: string): KubernetesVersion {
   return version;
 }
 
-/** With docker compose, an upgrade changes only the peers file. Docker starts the component again. */
+/**
+ * Stops the process if the peers file names another Kubernetes version. This is how upgrades work under
+ * Docker Compose, which then restarts the component.
+ */
 function stopForUpgrade({ log }: Telemetry, current: KubernetesVersion, wanted: KubernetesVersion): void {
   if (versionText(current) === versionText(wanted)) return;
   log.info({ version: versionText(wanted) }, 'the version of Kubernetes has changed');
@@ -181,7 +184,10 @@ function selectArgs(
   return selected;
 }
 
-/** Returns the destination of a log without a file. Undefined stands for JSON lines on standard output. */
+/**
+ * Returns the log destination to use without --log-file. Undefined selects the default, which is JSON lines
+ * on standard output.
+ */
 function standardOutput(world: World, isReady: () => boolean) {
   const { isTTY = false } = process.stdout;
   const format = process.env.KUBELAB_LOG_FORMAT || (isTTY ? 'text' : 'json');
@@ -227,7 +233,8 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   telemetry.messages.follow(chunkCollector(() => collectGarbage('minor')));
   const exporter = startSpanExporter(telemetry);
   const links = createLinks();
-  // Logs, spans and messages use the real clock, because people compare those of several components.
+  // Logs, spans and messages ignore injected clock skew, so that their timestamps are comparable across
+  // components.
   const faulty = faultyWorld(world);
   const componentWorld = { kubernetesVersion, ...readBehaviour(common), ...faulty.world };
   let health: HealthFiles | undefined;
@@ -264,8 +271,8 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
       links,
       debug: mergeServices(debug, selfControl),
     };
-    // Health files must exist before the component starts: members of a new store wait for each other, and
-    // Swarm's DNS resolves only healthy containers.
+    // Health files must exist before the component starts: members of a new etcd cluster wait for each other,
+    // and Swarm's DNS resolves only healthy containers.
     const directory = process.env.KUBELAB_HEALTH_DIRECTORY ?? '';
     if (directory !== '')
       health = keepHealthFiles({ directory, name: common.name, running: readiness, log: telemetry.log });
@@ -354,7 +361,7 @@ function logAndExit(telemetry: Telemetry, what: string, error: unknown): void {
   queueMicrotask(() => process.nextTick(() => process.exit(1)));
 }
 
-/** Starts the export of spans if OpenTelemetry's own variables are set. */
+/** Starts the export of spans if OpenTelemetry's standard environment variables are set. */
 function startSpanExporter({ tracer, log, metrics }: Telemetry): { stop(): Promise<void> } | undefined {
   const settings = exportSettings('traces', process.env, log);
   return settings && exportSpans({ ...settings, tracer, log, metrics });
@@ -380,9 +387,9 @@ function stopOnSignals(
 }
 
 /**
- * Ends this process when its supervisor is gone, so that no process is left behind. If stdin
- * is a pipe from the supervisor, checks start only when that pipe closes; until then they
- * would wake the process for nothing.
+ * Stops this process when its supervisor is gone, so that no process is left behind. If stdin is a pipe from
+ * the supervisor, checks start only when that pipe closes; until then they would wake the process for
+ * nothing.
  */
 function stopWithParent(): void {
   const parent = process.ppid;

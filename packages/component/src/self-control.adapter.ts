@@ -7,14 +7,17 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 import { createSerialQueue, isRecord, propertiesOf } from '@kubelab/world/helpers';
 import { type RunningComponent, requireOperator } from './contract.js';
 
-/** A stopped or paused component listens on its own port plus this offset for the request to continue. */
+/**
+ * A stopped or paused component listens for a start or resume request on its "hold port", which is its normal
+ * port plus this offset.
+ */
 export const holdPortOffset = 10_000;
 /**
  * A pause ends by itself after this time, in case no resume request arrives. For a
  * longer pause, repeat the request.
  */
 export const pauseMsMax = 600_000;
-/** Delay, so that the response is sent first. */
+/** How long an action is delayed, so that the RPC response is sent before the process stops. */
 const responseWaitMs = 50;
 const helperStartMs = 10_000;
 
@@ -33,18 +36,18 @@ export interface SelfControlOptions {
 }
 
 /**
- * Lets chaos-0 and the supervisor of containers stop and pause components, without Docker's socket or other
- * privileges. Only for members of kubelab:operators: `debug.process` { action, wholeNode? } -> {}.
+ * Lets the chaos engine and the container supervisor stop and pause components, without Docker's socket or
+ * other privileges. Only for members of kubelab:operators: `debug.process` { action, wholeNode? } -> {}.
  * - kill: sends itself SIGKILL. restart: SIGTERM. The container engine starts it again (docker: `restart:
  *   unless-stopped`).
  * - stop: ends the component's work and closes its port. The process waits on its port plus
  *   `holdPortOffset` for `debug.process` { action: 'start' }, then exits to be restarted. With
- *   wholeNode, a kubelet's pods end too. For the other requests that it accepts, see stop().
+ *   wholeNode, a kubelet's pods are killed too. For the other requests that it accepts, see stop().
  * - pause: a helper process (sleep-main.ts) stops it with SIGSTOP, and waits at the same
  *   address for { action: 'resume' }. With wholeNode, a kubelet's pods are frozen too.
  * - expire: ends the component's work, and runs it in a second process with the expired certificate next to
  *   its own (`NAME.expired.crt`). Nobody can connect to the second process, so this process waits at the same
- *   address for { action: 'renew' }. Then both end, to be restarted.
+ *   address for { action: 'renew' }. Both processes then exit, and the component is restarted.
  */
 export function selfControlService(options: SelfControlOptions): WireService {
   return {
@@ -94,7 +97,8 @@ async function performAction(
 }
 
 /**
- * Stops the component, and then takes the requests of overlapping faults without running it again.
+ * Stops the component, but keeps the process alive to serve these requests on the hold port, because faults
+ * can overlap:
  * - stop, pause: with wholeNode, they kill or freeze the pods. After `pause`, the component is like a process
  *   that was frozen before it opened its port, and reports { held: 'asleep', hasStopped: true }.
  * - freezePods, resumePods: affect only the pods.
@@ -153,7 +157,9 @@ async function pauseWithMachine(options: SelfControlOptions): Promise<void> {
   process.once('SIGCONT', () => void resume());
 }
 
-/** The kernel does not deliver these signals to process 1 of a container, even if it sends them itself. */
+/**
+ * The kernel does not deliver SIGKILL or SIGSTOP to process 1 of a container, even if it sends them itself.
+ */
 function requireInit(name: string, signal: string): void {
   if (process.pid === 1)
     throw new WireError(
@@ -182,7 +188,9 @@ function exitSoon({ context }: SelfControlOptions): void {
   setTimeout(() => process.exit(0), responseWaitMs);
 }
 
-/** The name of the expired certificate, or its key, next to a component's own. */
+/**
+ * Maps the path of a certificate or key to that of its expired counterpart: `a.crt` becomes `a.expired.crt`.
+ */
 export function expiredFile(path: string): string {
   return path.replace(/\.(crt|key)$/, '.expired.$1');
 }
@@ -257,8 +265,8 @@ async function stopComponent(options: SelfControlOptions, wholeNode = false): Pr
 }
 
 /**
- * Starts the helper, and resolves when it listens. Afterwards its stdin is closed, which makes it stop this
- * process; by then the response has been sent.
+ * Starts the pause helper (sleep-main.ts), and resolves when it listens. Once the RPC response has been sent,
+ * the helper's stdin is closed, which makes the helper send SIGSTOP to this process.
  */
 function startHelper(options: SelfControlOptions): Promise<void> {
   const { host, port } = holdAddress(options);

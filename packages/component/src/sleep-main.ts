@@ -6,8 +6,9 @@ import { parseFlags } from './flags.js';
 import { holdService, pauseMsMax } from './self-control.adapter.js';
 
 /*
- * Stops another process (SIGSTOP) until it is told to resume it, for ten minutes at most. A stopped process
- * cannot resume itself, so this helper does.
+ * The helper process of the pause fault, started by self-control.adapter.ts. It pauses a component with
+ * SIGSTOP, and sends SIGCONT on a resume request or after ten minutes. A separate process is needed because a
+ * paused process cannot resume itself.
  */
 
 const flags = parseFlags(
@@ -23,7 +24,7 @@ const flags = parseFlags(
   process.argv.slice(2),
 );
 
-/** Delay, so that the response is sent first. */
+/** Gives the helper time to respond to the resume request before it exits. */
 const resumeDelayMs = 100;
 const livenessPollMs = 1_000;
 
@@ -45,7 +46,7 @@ await serveWire(
 );
 process.stdout.write('listening\n');
 process.stdout.on('error', () => undefined);
-// The process closes this stdin after it has sent its response.
+// The target process closes the helper's stdin once it has responded to the pause request.
 process.stdin.on('end', () => signal('SIGSTOP')).resume();
 setTimeout(resumeAndExit, pauseMsMax);
 setInterval(() => signal(0), livenessPollMs);
@@ -57,10 +58,10 @@ function resumeAndExit(): void {
   process.exit(0);
 }
 
-/** Signals the process and its child. Ends this helper if the process no longer exists. */
+/** Signals the target process and its child. The helper exits if the target no longer exists. */
 function signal(signalName: NodeJS.Signals | 0): void {
   if (!trySignal(flags.pid, signalName)) process.exit(0);
-  // The child may have exited, and the process must still be continued later.
+  // Ignore a child that has exited, because the helper must still resume the target later.
   if (flags['program-pid'] > 0) trySignal(flags['program-pid'], signalName);
 }
 

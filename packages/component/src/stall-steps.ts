@@ -1,10 +1,13 @@
 import type { Telemetry } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 
-/** Clients wait for these components, so their stalls are dated more exactly. Each tick wakes the process. */
+/**
+ * Shorter tick intervals for components that block clients, so that their stalls are timed more precisely.
+ * Other components tick less often, because each tick wakes the process.
+ */
 const ticksMs: Readonly<Record<string, number>> = { apiserver: 500, 'etcd-raft': 1_000 };
 const tickDefaultMs = 2_000;
-/** A tick that is later than this shows a stall. */
+/** A timer tick that is delayed by more than this indicates a stall. */
 const lateMs = 400;
 /** Without a stall, a shortage of CPU time is recorded at most this often. */
 const shortageEveryMs = 10_000;
@@ -18,7 +21,10 @@ export type CpuTimes = () => {
   readonly throttledMs?: number;
 };
 
-/** Records when this process did not run, and whether it was paused or got no CPU time. */
+/**
+ * Detects from delayed timer ticks when this process was paused or starved of CPU time, and records each
+ * stall for incident reports.
+ */
 export function watchOwnStalls(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,
   { tracer, component, instance }: Telemetry,

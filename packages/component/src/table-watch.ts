@@ -25,8 +25,8 @@ export interface TableWatchOptions {
 
 /**
  * Notices when another program removes nftables tables, as `nft flush ruleset` and the restart of a firewall
- * do. The kernel reports it (netlink), so that nothing is polled. `nft monitor` runs only while there are
- * tables.
+ * do. `nft monitor` receives the removals over netlink, so no polling is needed. It runs only while at least
+ * one table is watched.
  */
 export class TableWatch {
   readonly #options: TableWatchOptions;
@@ -40,14 +40,14 @@ export class TableWatch {
     this.#options = options;
   }
 
-  /** Calls `onLost` when the table, which exists, has been removed by another program. */
+  /** Watches an existing table, and calls `onLost` if another program removes it. */
   follow(table: string, onLost: () => void): void {
     if (this.#stopped) return;
     this.#tables.set(table, onLost);
     this.#monitor ??= this.#startMonitor();
   }
 
-  /** To be called before the owner removes the table. */
+  /** Stops watching a table. Call this before you remove the table on purpose. */
   forget(table: string): void {
     this.#tables.delete(table);
     if (this.#tables.size === 0) void this.#stopMonitor();

@@ -2,7 +2,7 @@ import { atSampleTimes, sampleOf, type UsageValues } from '@kubelab/history/usag
 import type { Distribution, MetricValues, Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
-/** A sample is skipped if less than this has passed since the previous one, or since the start. */
+/** A sample is skipped if less than this time has passed since the previous one, or since the start. */
 const windowMinMs = 1_000;
 
 /** Reads the cumulative counters and histograms. A sample reports their change since the previous sample. */
@@ -27,7 +27,10 @@ function totalsOf(metrics: MetricValues) {
 
 type Totals = ReturnType<typeof totalsOf>;
 
-/** Adds the main values of this component's metrics to its journal, every 10 s. */
+/**
+ * Every 10 s, samples the component's main metrics (CPU, memory, rates and latencies) into its journal, which
+ * the history service collects.
+ */
 export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { cancel(): void } {
   const { metrics, journal, instance: name } = telemetry;
   let before = { atMs: clock.monotonicMs(), totals: totalsOf(metrics.read()) };
@@ -70,8 +73,8 @@ function changes(before: Totals, now: Totals, seconds: number): UsageValues {
 }
 
 /**
- * Describes the observations between two readings; undefined if there were none. The percentile is
- * interpolated within its bucket, like Prometheus' histogram_quantile().
+ * Returns the mean and 99th percentile between two readings of a histogram, or undefined if it has no new
+ * observations. The percentile is interpolated within its bucket, like Prometheus' histogram_quantile().
  */
 function latency(before: Distribution | undefined, now: Distribution | undefined) {
   const count = (now?.count ?? 0) - (before?.count ?? 0);

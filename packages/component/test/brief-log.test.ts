@@ -4,9 +4,10 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { briefLog } from '../src/brief-log.js';
 
-t.test('the brief log has errors, and the warnings of a start that is stuck', async (t) => {
+t.test('briefLog prints errors without repeats, and warnings only while startup is stuck', async (t) => {
   let [nowMs, isReady] = [0, false];
   const lines: string[] = [];
+  // Strips the timestamp and collapses the column padding.
   const print = (text: string) => void lines.push(text.slice(13).replace(/ +/g, ' '));
   const world = createRealWorld({ host: 'dns-0' });
   const clock = { ...world.clock, monotonicMs: () => nowMs };
@@ -20,6 +21,7 @@ t.test('the brief log has errors, and the warnings of a start that is stuck', as
   log.warn({}, 'no apiserver yet');
   log.error({ error: new Error('disk full') }, 'cannot write');
   log.error({}, 'cannot write');
+  // Startup counts as stuck after two minutes.
   nowMs = 121_000;
   log.warn({ tries: 9 }, 'no apiserver yet');
   log.info({}, 'serving');

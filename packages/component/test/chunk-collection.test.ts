@@ -3,7 +3,7 @@ import { collectGarbage } from '@kubelab/world/garbage-collector';
 import t from 'tap';
 import { chunkCollector } from '../src/chunk-collection.js';
 
-t.test('each MiB of large received messages leads to a collection', async (t) => {
+t.test('each MiB of large received messages triggers a garbage collection', async (t) => {
   let collections = 0;
   const follow = chunkCollector(() => {
     collections += 1;
@@ -18,7 +18,7 @@ t.test('each MiB of large received messages leads to a collection', async (t) =>
   t.equal(collections, 4);
 });
 
-t.test('a collection frees garbage, and leaves no V8 flag set', async (t) => {
+t.test('collectGarbage frees unreachable objects, and does not leave gc() exposed', async (t) => {
   const garbage = new WeakRef({});
   await new Promise((resolve) => setImmediate(resolve));
   collectGarbage('minor');

@@ -2,14 +2,14 @@ import t from 'tap';
 import { clientFlags, programOf, withKubeconfigDefaults } from '../src/client-flags.js';
 import { parseFlags } from '../src/flags.js';
 
-t.test('only a kubeconfig with a path makes the flags of a cluster optional', async (t) => {
+t.test('defaults for --name, --listen and the TLS flags are added only with a non-empty --kubeconfig', async (t) => {
   const withDefaults = (...args: string[]) => withKubeconfigDefaults(args, () => 'unique');
   t.match(withDefaults('--kubeconfig', 'a.conf').join(' '), /^--name=unique .*--cert-file= .*a\.conf$/);
   t.notMatch(withDefaults('--kubeconfig=a.conf', '--cert-file=own.crt').join(' '), /--listen/);
   for (const args of [[], ['--kubeconfig='], ['--kubeconfig', '']]) t.strictSame(withDefaults(...args), args);
 });
 
-t.test('the flags of a program are checked', async (t) => {
+t.test('--program requires an absolute --program-dir, and a JSON list of strings in --program-args', async (t) => {
   const parseProgram = (...args: string[]) =>
     programOf(parseFlags(clientFlags, ['--program=/bin/mine', ...args]));
   t.match(parseProgram('--program-dir=/d', '--program-args=["a b"]'), { path: '/bin/mine', args: ['a b'] });

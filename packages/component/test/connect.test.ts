@@ -55,7 +55,7 @@ async function acceptingServer(tls: TlsMaterial) {
   return { server, resumed, port: (server.address() as AddressInfo).port };
 }
 
-t.test('a further connection resumes the TLS session', async (t) => {
+t.test('a second connection resumes the TLS session', async (t) => {
   const { server, resumed, port } = await acceptingServer(await credentials('apiserver-0'));
   t.teardown(() => server.close());
   const tls = await credentials('scheduler-0');
@@ -71,12 +71,12 @@ t.test('a further connection resumes the TLS session', async (t) => {
     return connection.peer.commonName;
   };
   const first = await connectAndGetPeer(tls);
-  t.equal(await connectAndGetPeer(tls), first, 'the server keeps its identity');
+  t.equal(await connectAndGetPeer(tls), first, 'a resumed session reports the same peer name');
   await connectAndGetPeer({ ...tls });
-  t.strictSame(resumed, [false, true, false], 'other credentials do not get the session');
+  t.strictSame(resumed, [false, true, false], 'a different credentials object starts a new session');
 });
 
-t.test('failed attempts to connect say why', async (t) => {
+t.test('a failed connection attempt has the error code timeout, aborted, tls or refused', async (t) => {
   const tls = await credentials('scheduler-0');
   const accepted: Socket[] = [];
   const unresponsive = createServer((socket) => void accepted.push(socket)).listen(0, '127.0.0.1');

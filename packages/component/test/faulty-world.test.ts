@@ -17,7 +17,7 @@ async function inSimulation(body: (simulation: ReturnType<typeof createSimulatio
   return done;
 }
 
-t.test('a slow disk delays every sync, and none after the fault has ended', async (t) => {
+t.test('an fsync delay applies to every sync until the fault is removed', async (t) => {
   await inSimulation(async (simulation) => {
     const { world, faults } = faultyWorld(simulation.world('a'));
     const measureMs = async (work: () => Promise<unknown>) => {
@@ -67,7 +67,7 @@ t.test('on a full disk, writes fail while existing files can be read and removed
   });
 });
 
-t.test('a skewed clock shows another time of day, and measures the same intervals', async (t) => {
+t.test('clock skew shifts the wall clock but not the monotonic clock', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const base = simulation.world('a');
   const { world, faults } = faultyWorld(base);
@@ -78,7 +78,7 @@ t.test('a skewed clock shows another time of day, and measures the same interval
   t.equal(world.host, 'a');
 });
 
-t.test('messages of a component with a wrong clock are shown with the right time', async (t) => {
+t.test('clock skew does not affect the timestamps of recorded messages', async (t) => {
   await inSimulation(async (simulation) => {
     const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'a', organizations: [] } };
     const address = { host: 'a', port: 1 };

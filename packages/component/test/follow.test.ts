@@ -3,7 +3,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { type Feed, followFeed } from '../src/follow.js';
 
-t.test('a request for recent messages gets all of them, and then ends', async (t) => {
+t.test('without follow, a feed sends all existing records and then unsubscribes', async (t) => {
   const heads: unknown[] = [];
   const stream: Pick<WireStream, 'signal' | 'send' | 'writable'> = {
     signal: new AbortController().signal,
@@ -27,6 +27,6 @@ t.test('a request for recent messages gets all of them, and then ends', async (t
     heads.flat(),
     recent.map((at) => ({ at })),
   );
-  t.equal(heads.length, 3, 'in batches');
+  t.equal(heads.length, 3, '4,500 records are sent in batches of up to 2,000');
   t.equal(listeners, 0);
 });

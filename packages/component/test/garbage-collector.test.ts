@@ -1,4 +1,4 @@
-// Own process: it measures memory.
+// Own process: this test measures the V8 heap, so it must not share a process with other tests.
 import { cachedDataVersionTag, getHeapSpaceStatistics } from 'node:v8';
 import { collectGarbage, shrinkHeap } from '@kubelab/world/garbage-collector';
 import t from 'tap';
@@ -9,20 +9,20 @@ function gapBytes(): number {
   return old.space_size - old.space_used_size;
 }
 
-t.test('shrinking closes the gaps that collections leave, and keeps compiled code usable', async (t) => {
+t.test('shrinkHeap compacts a fragmented heap without invalidating V8\'s code cache', async (t) => {
   const tag = cachedDataVersionTag();
   const objects: unknown[] = Array.from({ length: 600_000 }, (_, at) => ({ at }));
   collectGarbage('major');
-  // V8 leaves pages as they are if most of their objects are alive.
+  // Free every fourth object to fragment the heap. V8 does not compact pages whose objects are mostly alive.
   for (let at = 0; at < objects.length; at += 4) objects[at] = undefined;
   collectGarbage('major');
   collectGarbage('major');
   const before = gapBytes();
-  // A pending collection does not keep the process alive.
+  // This timer keeps the process alive while the garbage collection is pending.
   const timer = setInterval(() => undefined, 1_000);
   await shrinkHeap().finally(() => clearInterval(timer));
   const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
-  t.ok(young !== undefined && young.physical_space_size < 4 * 2 ** 20, 'the young generation is returned');
+  t.ok(young !== undefined && young.physical_space_size < 4 * 2 ** 20, 'the young generation\'s memory is released');
   const after = gapBytes();
   t.ok(after < before / 2, `from ${before} to ${after} bytes, among ${objects.length} objects`);
   t.equal(cachedDataVersionTag(), tag);

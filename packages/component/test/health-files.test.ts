@@ -11,7 +11,10 @@ const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../../..');
 const world = createRealWorld({ host: 'test' });
 const { log } = silentTelemetry(world, 'test', 'test');
 
-/** Runs a container's health check. */
+/**
+ * Runs the container health check script for a test component named tiny-0. After a first success, the script
+ * keeps running and watches the health file for updates.
+ */
 function check(directory: string, state = 'ready') {
   return new Promise<{ code: number; stdout: string }>((done) => {
     const env = { ...process.env, KUBELAB_HEALTH_DIRECTORY: directory };
@@ -45,7 +48,7 @@ t.test('a component reports that it runs, and whether it is ready', async (t) =>
   t.strictSame([has('running'), has('ready')], [false, false], 'stop() removes both files');
 });
 
-t.test('the liveness check finds a component that hangs', async (t) => {
+t.test('the liveness check detects a component that hangs', async (t) => {
   const directory = t.testdir();
   const file = join(directory, 'tiny-0.ready');
   writeFileSync(file, '');
@@ -61,7 +64,7 @@ t.test('the liveness check finds a component that hangs', async (t) => {
   t.match(await check(directory), { code: 0 }, 'the component has recovered');
 });
 
-t.test('a check that a pause interrupted is repeated at once', async (t) => {
+t.test('the health check returns immediately if the previous check was interrupted by a pause', async (t) => {
   const directory = t.testdir();
   const file = join(directory, 'tiny-0.ready');
   writeFileSync(file, '');

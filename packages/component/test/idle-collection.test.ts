@@ -3,7 +3,10 @@ import { idleCollector } from '../src/idle-collection.adapter.js';
 
 const mebibyte = 2 ** 20;
 
-/** A process whose collections free all garbage. `live` is the memory that it still needs. */
+/**
+ * A fake process for `idleCollector`, in which a garbage collection frees all garbage. `live` is the memory
+ * that it still needs.
+ */
 function fakeProcess() {
   const memory = { live: 20 * mebibyte, garbage: 10 * mebibyte, buffers: 0, cpuMs: 0, collections: 0 };
   const check = idleCollector(
@@ -18,7 +21,10 @@ function fakeProcess() {
       cpuMs: memory.cpuMs,
     }),
   );
-  /** Returns the number of collections. `work` happens before each check. */
+  /**
+   * Runs `count` checks, each of which stands for 15 s, and returns how many garbage collections they
+   * triggered. `work` is the CPU time and garbage added before each check.
+   */
   const checks = async (count: number, work = { cpuMs: 0, garbage: 0 }) => {
     const before = memory.collections;
     for (let at = 0; at < count; at += 1) {
@@ -37,11 +43,11 @@ t.test('garbage is collected after a burst', async (t) => {
   t.equal(await checks(1), 1, 'the garbage from startup is collected');
   t.equal(await checks(5), 0, 'once');
   memory.garbage += mebibyte;
-  t.equal(await checks(10), 0, 'a little more is not worth a pause');
+  t.equal(await checks(10), 0, '1 MiB of growth triggers no collection');
   t.equal(await checks(10, { cpuMs: 10_000, garbage: 10 * mebibyte }), 0, 'a burst');
   t.equal(await checks(1), 1, 'one collection after the burst');
   memory.buffers += 10 * mebibyte;
-  t.equal(await checks(1), 1, 'many buffers do not wait for a minute');
+  t.equal(await checks(1), 1, 'large buffer growth triggers a collection at the next check');
 });
 
 t.test('the garbage of small, steady work is collected once a minute', async (t) => {

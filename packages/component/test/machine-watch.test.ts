@@ -7,10 +7,14 @@ import type { Connection } from '@kubelab/world';
 import t from 'tap';
 import { withMachineWatch } from '../src/machine-watch.adapter.js';
 
+/**
+ * The main process of a "machine", a Docker Compose container that stands for a host. It holds a FIFO open
+ * while it runs.
+ */
 const script = fileURLToPath(new URL('../../../../deploy/compose/machine.sh', import.meta.url));
 const identity = { commonName: 'node-1', organizations: [] };
 const noop = () => undefined;
-/** No packet arrives on it, as after Docker has removed the machine's interface. */
+/** A connection that receives no packets, as after Docker has removed the machine's interface. */
 const unresponsive: Connection = {
   peer: identity,
   remote: '',
@@ -39,6 +43,7 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
     machine.kill('SIGKILL');
     await once(machine, 'exit');
     while (codes.length === 0) await setTimeout(10);
+    // 1006 is the WebSocket code for an abnormal closure.
     t.strictSame(codes, [1006]);
     await t.rejects(connect(host), { code: 'refused', machine: 'machine-1' });
     rmSync(lock);

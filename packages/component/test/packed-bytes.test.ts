@@ -3,15 +3,15 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { PackedBytes, packRecords } from '../src/packed-bytes.js';
 
-t.test('packed bytes are smaller, and come back unchanged', async (t) => {
+t.test('PackedBytes compresses data and restores it unchanged', async (t) => {
   const bytes = Buffer.from(Array.from({ length: 100_000 }, (_, index) => index % 256));
   const packed = new PackedBytes(bytes);
   t.ok(packed.packedLength < bytes.length / 10);
   t.ok(packed.unpack().equals(bytes));
-  t.equal(packed.unpack(), packed.unpack(), 'readers share them');
+  t.equal(packed.unpack(), packed.unpack(), 'repeated calls return the same buffer');
 });
 
-t.test('a tracer that packs its spans still has exactly the latest 8,192', async (t) => {
+t.test('a tracer that compresses its spans still returns exactly the latest 8,192 spans', async (t) => {
   const { tracer } = silentTelemetry(createSimulation({ seed: 1 }).world('a'), 'test', 'a');
   const closed: string[] = [];
   tracer.onEnd((span) => closed.push(JSON.stringify(span)));

@@ -12,7 +12,7 @@ const specs = {
 } as const;
 const known = Object.keys(specs);
 
-t.test('the file replaces the command line, and a flag that it leaves out has its default', async (t) => {
+t.test('the peers file overrides the command line, and an updatable flag that it omits is reset', async (t) => {
   const args = ['--apiserver', 'a:1', '--has-standby', '--first', 'x'];
   t.match(parseFlags(specs, args), { 'has-standby': { current: true } });
   const flags = parseFlags(specs, args, { apiserver: 'b:2' });
@@ -21,7 +21,7 @@ t.test('the file replaces the command line, and a flag that it leaves out has it
     updateFlags(flags, parseFlags(specs, [], { apiserver: 'b:2', 'has-standby': 'true', first: 'y' })),
     ['has-standby'],
   );
-  t.equal(flags.first, 'x', 'other flags are only read at the start');
+  t.equal(flags.first, 'x', 'a flag that is not updatable keeps its startup value');
   t.throws(() => parseFlags(specs, [], {}), /--apiserver is required/);
 });
 

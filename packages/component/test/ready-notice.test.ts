@@ -12,7 +12,7 @@ t.test('standard output stays open after the readiness notification', async (t) 
   t.equal(stdout, 'leader\na line of the log\n');
 });
 
-t.test('a descriptor that is not open is an error of the command line', async (t) => {
+t.test('announceReady throws FlagError if the file descriptor is not open', async (t) => {
   const running = { role: () => '', ready: () => true };
   t.throws(
     () => announceReady(1_000_000, running),

@@ -1,3 +1,7 @@
+// Tests the debug RPCs with which a component stops, pauses or kills itself. They run against a minimal
+// component (tiny-main.ts) in a child process. While stopped or paused, the component takes requests on its
+// "hold port", at `holdPortOffset` above its normal port.
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
@@ -22,6 +26,7 @@ const tlsOf = (name: string) =>
     certFile: pkiPath(name, 'crt'),
     keyFile: pkiPath(name, 'key'),
   });
+/** The test component writes this file where a kubelet would kill its pods. */
 const machineFile = join(directory, 'machine');
 const waitTimeoutMs = 30_000;
 let port = 0;
@@ -130,7 +135,7 @@ t.test('only operators have access', async (t) => {
   t.ok(await tryGetStatus(port));
 });
 
-t.test('the clock of a running component can be skewed, and it reports that', async (t) => {
+t.test('the clock of a running component can be skewed, and debug.faults lists the active faults', async (t) => {
   const clockOffsetMs = async () => Number((await sendRequest(port, 'tiny.now')).nowMs) - world.clock.nowMs();
   t.ok(Math.abs(await clockOffsetMs()) < 5_000);
   await sendRequest(port, 'debug.clock.set', { skewMs: 3_600_000 });
@@ -211,7 +216,7 @@ t.test(
   },
 );
 
-t.test('expire: others refuse the certificate of the target until it is renewed', async (t) => {
+t.test('after the expire action, clients reject the component\'s certificate until it is renewed', async (t) => {
   await start();
   await t.rejects(sendRequest(port, 'debug.process', { action: 'expire' }), { code: 'failedPrecondition' });
   const name = expiredFile('tiny-0.crt').replace(/\.crt$/, '');

@@ -3,6 +3,10 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { watchOwnStalls } from '../src/stall-steps.js';
 
+/**
+ * Each case has the cause of a 5 s stall, the CPU times that the kernel reports afterwards, and the incident
+ * steps that the component must record.
+ */
 const cases = [
   ['a pause', { ranMs: 0, waitedMs: 100 }, ['component.stalled']],
   ['a wait for a processor', { ranMs: 100, waitedMs: 4_800 }, ['machine.overloaded']],
@@ -20,7 +24,7 @@ const cases = [
 ] as const;
 
 for (const [reason, after, kinds] of cases)
-  t.test(`a component that is late recognizes ${reason}`, async (t) => {
+  t.test(`a stall is classified correctly when its cause is ${reason}`, async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('dns-0');
     const destination = { write: () => undefined };

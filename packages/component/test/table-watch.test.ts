@@ -3,7 +3,7 @@ import { createRealWorld, type World } from '@kubelab/world';
 import t from 'tap';
 import { TableWatch } from '../src/table-watch.js';
 
-t.test('a table that is written while the tables are listed counts as present', async (t) => {
+t.test('an nftables table that is created while nft lists the tables is not reported as removed', async (t) => {
   const real = createRealWorld({ host: 'component-test' });
   const lost: string[] = [];
   const follow = (table: string) => watch.follow(table, () => lost.push(table));
@@ -13,6 +13,8 @@ t.test('a table that is written while the tables are listed counts as present', 
       ...real.processes,
       spawn: async () => ({ pid: 0, exited: new Promise(() => undefined), kill: () => undefined }),
       run: async () => {
+        // This fake `nft list tables` reports only "ip kept". The table "ip new" is added while the command
+        // runs.
         follow('ip new');
         const stdout = new TextEncoder().encode('table ip kept\n');
         return { exitCode: 0, signal: null, stdout, stderr: new Uint8Array(), timedOut: false };

@@ -4,7 +4,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { sampleUsage } from '../src/usage-samples.js';
 
-t.test('a component adds the rates and latencies of each ten seconds to its journal', async (t) => {
+t.test('sampleUsage records request rates and latencies in the journal every ten seconds', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('apiserver-0');
   const destination = { write: () => undefined };
@@ -25,6 +25,7 @@ t.test('a component adds the rates and latencies of each ten seconds to its jour
   await advance(25_000);
   sampling.cancel();
   const samples = (journal.read('usage', 0, 1e6)?.lines ?? []).map((line): UsageSample => JSON.parse(line));
+  // `figures` names the metrics. Their values begin in the fourth column of a row.
   const values = samples.map(({ figures, rows: [row = []] }) =>
     Object.fromEntries(figures.map((name, at) => [name, row[at + 3]])),
   );

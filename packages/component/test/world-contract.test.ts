@@ -1,4 +1,5 @@
-// The guarantees of packages/world/src/world.ts, checked in each world with the same code.
+// Contract tests for `World` (packages/world/src/world.ts), the interface to clock, timers, disk and network.
+// Each test runs against the real, the in-process and the simulated implementation.
 import { ensurePki, loadTls } from '@kubelab/pki';
 import {
   type Connection,
@@ -76,7 +77,7 @@ inEachWorld('messages arrive whole and in order, from a known peer', async (t, w
   client.connection.send(bytes('a', 'b'));
   client.connection.send(bytes('c'));
   server.connection.send(bytes('d'));
-  t.strictSame(server.messages, [], 'not in the turn in which they are sent');
+  t.strictSame(server.messages, [], 'messages are not delivered synchronously');
   await until(world, () => server.messages.length + client.messages.length === 3);
   t.strictSame([server.messages, client.messages], [['ab', 'c'], ['d']]);
   t.strictSame(server.connection.peer, { commonName: 'client', organizations: ['tests'] });

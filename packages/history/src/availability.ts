@@ -2,12 +2,12 @@
 
 export interface Interval {
   readonly fromMs: number;
-  /** Absent while it lasts. */
+  /** Absent while the interval is ongoing. */
   readonly toMs?: number | undefined;
 }
 
 /**
- * How a state is known.
+ * The kind of evidence from which an availability state was derived.
  * - `etcd-requests`: the apiservers' requests to etcd, while an API endpoint and an apiserver were running
  * - `connections`: new connections through a kube-proxy, the load balancer or the API endpoint
  * - `sockets`: the kernel's socket tables, which show data or retransmissions on open connections
@@ -18,7 +18,7 @@ export interface Interval {
 export type Method = 'etcd-requests' | 'connections' | 'sockets' | 'client' | 'endpoints' | 'components';
 
 export interface StateInterval extends Interval {
-  /** `up` needs an observed success. `down` means that at least some requests failed or had to fail. */
+  /** `up` needs an observed success. `down` means that at least some requests failed or would have failed. */
   readonly state: 'up' | 'down' | 'not-observed';
   /** Empty if the state is `not-observed`. */
   readonly evidence: readonly Method[];
@@ -35,7 +35,10 @@ export interface Timeline {
   readonly intervals: readonly StateInterval[];
 }
 
-/** Each list is sorted, and its intervals do not overlap. At all other times the API served. */
+/**
+ * The outages of the Kubernetes API. Each list is sorted, and its intervals do not overlap. At all other
+ * times the API was available.
+ */
 export interface ApiAvailability {
   /** No apiserver completed a write. */
   readonly noWrites: readonly Interval[];
@@ -49,19 +52,25 @@ export interface ApiAvailability {
 export interface ConnectionCount {
   /** The name of the Service port, if it has one. */
   readonly port?: string | undefined;
-  /** Only in `observations`, which count open sockets or a client's operations instead. */
+  /**
+   * Set only for entries of `ServiceAvailability.observations`, which count open sockets or a test client's
+   * operations instead of new connections.
+   */
   readonly method?: 'sockets' | 'client' | undefined;
   /** The times of the first and the last of these connections. */
   readonly fromMs: number;
   readonly toMs: number;
   readonly succeeded: number;
-  /** Connections that reached no pod. One that succeeds with a second pod has not failed. */
+  /**
+   * Connections that reached no pod. A connection that succeeds on retry with another pod does not count as
+   * failed.
+   */
   readonly failed: number;
   /** How many succeeded only because the proxy avoided a failing pod. Kubernetes would have failed them. */
   readonly retried?: number | undefined;
-  /** How many of the failed ones a NetworkPolicy has refused. */
+  /** How many of the failed connections a NetworkPolicy denied. */
   readonly denied?: number | undefined;
-  /** How many of the failed ones only stand for a client operation that was still pending. */
+  /** How many of the failures are client operations that were still pending. */
   readonly stalled?: number | undefined;
   /** When the first and the last of the failed connections were opened. Absent if none failed. */
   readonly failedFromMs?: number | undefined;
@@ -79,11 +88,14 @@ export interface Backends {
 export interface ServiceAvailability {
   /** `NAMESPACE/NAME` */
   readonly service: string;
-  /** Each change of the number of ready endpoints, sorted. The first is the last one before the period. */
+  /**
+   * Each change of the number of ready endpoints, sorted. The first entry is the last change before the
+   * queried period.
+   */
   readonly endpoints: readonly {
     readonly timeMs: number;
     readonly ready: number;
-    /** The Service was deleted. This ends an outage, and begins none. */
+    /** The Service was deleted. A deletion ends an ongoing outage, and does not count as a new outage. */
     readonly isDeleted?: true | undefined;
   }[];
   /** Sorted by `fromMs`. Entries of different kube-proxies overlap. */
@@ -105,11 +117,14 @@ export interface ServiceEffect {
   readonly noPod: readonly Interval[];
   /** Some or all connections failed. */
   readonly failing: readonly Interval[];
-  /** The time between the last successful readiness probe and an outage, which may have begun in it. */
+  /**
+   * The time between the last successful readiness probe and a detected outage. The outage may have begun at
+   * any point in this time.
+   */
   readonly possiblyDown?: readonly Interval[] | undefined;
   /**
-   * The connections that were counted in these intervals. The kernel handles others, so 0 does not mean that
-   * none failed.
+   * The failed connections that proxies counted in these intervals. Connections that the kernel forwards are
+   * not counted, so 0 does not mean that none failed.
    */
   readonly failed: number;
   readonly succeeded: number;
@@ -117,7 +132,7 @@ export interface ServiceEffect {
   readonly isRecoveryObserved?: boolean | undefined;
 }
 
-/** The part of the measurements that belongs to one incident. An outage belongs to one incident only. */
+/** The impact of one incident on the API and on Services. An outage belongs to one incident only. */
 export interface Effect extends ApiAvailability {
   /** The failure, as a sentence: `The etcd leader, etcd-raft-2, was killed.` */
   readonly failure: string;
@@ -136,6 +151,8 @@ export interface Effect extends ApiAvailability {
   readonly services: readonly ServiceEffect[];
   /** The states during the incident, whatever caused them. Absent in incidents of earlier versions. */
   readonly timelines?: readonly Timeline[] | undefined;
-  /** The first moment at which clients were served again. Absent until then, and if they noticed nothing. */
+  /**
+   * The first moment at which clients were served again. Absent until then, and if no client was affected.
+   */
   readonly servedMs?: number | undefined;
 }

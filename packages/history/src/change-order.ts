@@ -4,8 +4,9 @@ import type { Change } from './changes.js';
 const overlapMs = 15_000;
 
 /**
- * Sorts changes by revision where their times are close, and by time otherwise. Concurrent writes are not
- * stored in the order in which they were sent, and revisions repeat after the store was restored.
+ * Sorts recorded object writes by etcd revision if their times are close, and otherwise by time. Neither key
+ * is enough alone: concurrent writes can be stored out of time order, and revisions repeat after etcd is
+ * restored from a backup.
  */
 export function sortChanges<T extends Pick<Change, 'timeMs' | 'revision'>>(changes: readonly T[]): T[] {
   const sorted: T[] = [];

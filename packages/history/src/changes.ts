@@ -1,3 +1,6 @@
+// The request and response types of the history service (history-0) for past object changes, Events and
+// traces.
+
 import type { SpanRecord } from '@kubelab/telemetry';
 import type { Gap } from './status.js';
 
@@ -35,13 +38,13 @@ export interface Change extends ObjectLocation {
   readonly instance: string;
   /** The traceparent of the request. */
   readonly trace?: string | undefined;
-  /** The keys of a Secret or ConfigMap that got another value, which is not kept. */
+  /** The keys of a Secret or ConfigMap whose values changed. The values themselves are not recorded. */
   readonly changedKeys?: readonly string[] | undefined;
   /** A Deployment, StatefulSet or DaemonSet got a new template. */
   readonly isRollout?: true | undefined;
 }
 
-/** A line of the journal's lane `changes`. */
+/** A change together with its object, as an apiserver reports it in the `changes` queue of its journal. */
 export interface ChangeRecord extends Change {
   /** The record stands for this many consecutive heartbeats of a Node, and has no object. */
   readonly heartbeats?: number | undefined;
@@ -59,8 +62,9 @@ export interface PeriodQuery {
 }
 
 /**
- * The request of `history.changes`. All given fields must match. A change needs the permission `list` on its
- * resource in its namespace; if the request names the object, `get` is enough. Other changes are left out.
+ * The request of `history.changes`. All given fields must match. To see a change, the caller needs the `list`
+ * permission for that resource and namespace; if the request names the object, `get` is enough. Other changes
+ * are left out.
  */
 export interface ChangeQuery extends Partial<ObjectLocation>, PeriodQuery {
   readonly kind?: string | undefined;
@@ -69,7 +73,7 @@ export interface ChangeQuery extends Partial<ObjectLocation>, PeriodQuery {
   /** Leaves out the writes of components and of service accounts. */
   readonly byPeople?: boolean | undefined;
   readonly afterRevision?: number | undefined;
-  /** `position` of an earlier response: only changes that were stored after it. */
+  /** The `position` of an earlier response. Selects only changes that were stored after that response. */
   readonly after?: string | undefined;
   /** Default and maximum: 2,000. */
   readonly limit?: number | undefined;
@@ -88,8 +92,9 @@ export interface ChangeList {
 }
 
 /**
- * The response of `history.revisions { group, resource, namespace, name, limit? }`: the latest writes under
- * that name, also those of earlier objects. `limit` is at most 500, and the response is truncated at 4 MiB.
+ * The response of `history.revisions { group, resource, namespace, name, limit? }`: the latest writes to
+ * objects with that name, including objects that have since been deleted. `limit` is at most 500, and the
+ * response is truncated at 4 MiB.
  */
 export interface ObjectRevisions {
   /** Oldest first. */
@@ -99,7 +104,7 @@ export interface ObjectRevisions {
 
 /**
  * The response of `history.object { group, resource, namespace, name, revision }`: the latest write up to
- * that revision. All fields are absent if none is kept.
+ * that revision. All fields are absent if the history has no such write.
  */
 export interface ObjectAtRevision {
   readonly change?: Change | undefined;
@@ -111,7 +116,7 @@ export interface ObjectAtRevision {
 
 /**
  * The response of `history.differences { from, to }`, which also takes the fields of a ChangeQuery: the
- * objects that differ between two revisions. More than 10,000 are refused.
+ * objects that differ between two revisions. The request fails if more than 10,000 objects differ.
  */
 export interface DifferenceList {
   readonly differences: readonly (ObjectLocation & { readonly type: Change['type'] })[];
@@ -174,7 +179,7 @@ export interface TraceSummary {
   };
   /** The request that names the trace: its first write, or else its first read. */
   readonly request?: TraceRequest | undefined;
-  /** The first objects and users of all its requests, for the search: `Pod default/web`. */
+  /** The first few objects and users in the trace's requests, which a search can match: `Pod default/web`. */
   readonly mentions?: readonly string[] | undefined;
   /** The error of a span, or the reason of a Warning. */
   readonly error?: string | undefined;
@@ -205,7 +210,9 @@ export interface TraceList {
 export interface SpanList {
   /** Sorted by their start. */
   readonly spans: readonly SpanRecord[];
-  /** The response has reached 6 MiB, so the spans that were stored first are missing. */
+  /**
+   * True if the response was truncated at 6 MiB, in which case the spans that were stored first are missing.
+   */
   readonly isCut: boolean;
 }
 
@@ -216,7 +223,10 @@ export interface Edit {
   readonly before?: Readonly<Record<string, unknown>> | undefined;
   /** Absent for a deletion. */
   readonly after?: Readonly<Record<string, unknown>> | undefined;
-  /** For workloads and pods: the longest time since then for which all pods were up to date and ready. */
+  /**
+   * For workloads and pods: the longest period after this edit during which all pods were up to date and
+   * ready.
+   */
   readonly workedMs: number;
 }
 

@@ -1,8 +1,9 @@
 /**
- * The stream with which history-0 reads the logs of a kubelet's containers. Only operators may open it. Each
- * run of a container has a log with an id of its own. For each log:
+ * The streaming RPC with which the history service (history-0) reads the logs of a kubelet's containers. Only
+ * operators may open it. Each run of a container has a log with an id of its own. For each log:
  *
- * 1. The kubelet sends `ask`, and history-0 answers `resume` with the cursor that it has stored.
+ * 1. The kubelet sends `ask` to find out where to continue. history-0 responds with `resume` and the cursor
+ *    that it has stored.
  * 2. The kubelet sends `lines` from there on, with the lines as the payload (see linePrefix).
  * 3. After the last lines of a removed container it sends `end`. history-0 answers `stored`, and the kubelet
  *    deletes the log.
@@ -24,9 +25,9 @@ export interface ContainerOrigin {
 }
 
 export interface LogCursor {
-  /** A place in the log's files. Only the kubelet understands it. */
+  /** A position in the log's files. It is opaque to everyone but the kubelet. */
   readonly position: string;
-  /** Grows with each message of the log. */
+  /** A sequence number that increases with each message for this log. */
   readonly number: number;
 }
 
@@ -39,7 +40,7 @@ export interface LinesMessage {
   /** The earliest and the latest time of the lines. */
   readonly fromMs: number;
   readonly toMs: number;
-  /** The number of lines before these that the node deleted unread. */
+  /** The number of preceding lines that the node deleted before they were sent. */
   readonly dropped: number;
 }
 
@@ -58,7 +59,7 @@ export const linePrefixBytes = timeDigits + 1;
  *
  *     1798309670123oGET /healthz 200
  *
- * A capital letter marks a part of a line, which continues in the next line of its stream.
+ * A capital letter marks a partial line, which continues in the next line of its stream.
  */
 export function linePrefix(timeMs: number, stream: 'o' | 'e' | '-', isPart = false): string {
   const time = Math.min(Math.max(0, Math.floor(timeMs)), 10 ** timeDigits - 1);

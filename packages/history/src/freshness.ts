@@ -4,7 +4,7 @@ import type { Freshness } from './incidents.js';
 /** Data up to this age counts as current. */
 const currentMaxMs = 3_000;
 
-/** Returns a sentence for each reason why a response may lack something, or none if it is current. */
+/** Returns warnings for the user if a response of the history service (history-0) is stale or incomplete. */
 export function freshnessWarnings(freshness: Freshness | undefined): string[] {
   if (freshness === undefined) return [];
   const { asOfMs, ageMs, incomplete } = freshness;

@@ -6,8 +6,8 @@ import type { Incident } from './incidents.js';
 import { timelineRows } from './timeline.js';
 
 /**
- * Returns an HTML file that needs no cluster, no network and no scripts. It has the sentences and times of
- * the steps, and nothing else of the cluster: no objects, log lines or credentials.
+ * Renders an incident report as a standalone HTML file, which needs no cluster, network or scripts. The file
+ * contains the descriptions and times of the incident's steps, but no objects, log lines or credentials.
  */
 export function incidentFile(recorded: Incident, options: { readonly all: boolean }): string {
   const incident = redactIncident(recorded);
@@ -16,20 +16,26 @@ export function incidentFile(recorded: Incident, options: { readonly all: boolea
   return htmlFile({ title: `Incident ${incident.id}: ${incident.title}`, body, styles: '' });
 }
 
-/** Redacts every string. The tracer does not redact titles, remedies or steps from earlier releases. */
+/**
+ * Removes credentials from every string in the incident. Redaction at recording time does not cover titles,
+ * remedies or steps from earlier releases.
+ */
 export function redactIncident(recorded: Incident): Incident {
   return JSON.parse(JSON.stringify(recorded), (_key, value: unknown) =>
     typeof value === 'string' ? redactText(value) : value,
   );
 }
 
-/** Renders a redacted incident for an element of the class `story`. */
+/** Renders a redacted incident as markup. The parent element must have the CSS class `story`. */
 export function savedIncident(incident: Incident, options: { readonly all: boolean }): Markup[] {
   const links = { step: (number: number) => `#step-${number}`, beside: () => [] };
   return [headingMarkup(incident), incidentMarkup(incident, timelineRows(incident, options), links)];
 }
 
-/** `styles` is trusted CSS, in addition to that of incidents. */
+/**
+ * Wraps markup in a complete HTML document with the incident report's CSS. `styles` is additional CSS, which
+ * is not escaped and must be trusted.
+ */
 export function htmlFile({ title, body, styles }: { title: string; body: Markup; styles: string }): string {
   return [
     '<!doctype html>',

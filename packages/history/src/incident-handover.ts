@@ -2,9 +2,9 @@ import { outcomeText } from './incident-words.js';
 import type { Incident, IncidentList, IncidentStep } from './incidents.js';
 import { causesOf, componentOf, familyOf, stepsByNumber } from './timeline.js';
 
-/* The parts of an incident that the reports of kills and faults show. */
+/* Extracts the failover from an incident's timeline: when a component exited, which instance took over, and when the component was ready again. The reports after a kill or an injected fault show this. */
 
-/** Asks history-0: the method without `history.`, and the request. */
+/** Calls an RPC method of the history service. `method` is the name without the prefix `history.`. */
 export type QueryHistory = <Result>(method: string, request?: object) => Promise<Result>;
 
 /** Returns the latest incident in which the subject failed: `component/node-1` or `fault/f3`. */
@@ -65,7 +65,7 @@ export function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(ms < 100 ? 2 : 1)} s`;
 }
 
-/** Returns the line with which a report names its incident. */
+/** Returns a line with the incident's outcome and the command that shows its details. */
 export function referenceText(incident: Incident): string {
   const outcome = incident.recoveredMs === undefined ? incident.title : outcomeText(incident);
   return `incident ${incident.id}: ${outcome}; 'kubelab incidents ${incident.id}' shows each step`;

@@ -1,6 +1,7 @@
 /**
- * HTML as data. The saved file turns it into text, and the dashboard into elements. A string is always text,
- * so names and messages of users cannot become markup.
+ * An HTML tree for incident reports. `htmlOf` serializes it for a standalone file, and the dashboard renders
+ * it as DOM elements. Strings are always treated as text, so user-provided names and messages cannot inject
+ * HTML.
  */
 export type Markup = string | MarkupElement;
 
@@ -19,7 +20,7 @@ export function element(
   return { tag, attributes, children: children.filter((child) => child !== undefined) };
 }
 
-/** Joins a class with those whose condition holds. */
+/** Builds a `class` attribute from a base class and each conditional class whose value is true. */
 export function classes(always: string, conditional: Readonly<Record<string, boolean>>): string {
   return [always, ...Object.keys(conditional).filter((name) => conditional[name])].join(' ');
 }

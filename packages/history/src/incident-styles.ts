@@ -1,4 +1,7 @@
-/** The saved file has no other style sheet, so it defines the variables that the dashboard has anyway. */
+/**
+ * Base CSS for an incident report that is saved as a standalone HTML file. It defines the variables that the
+ * dashboard gets from tokens.css.
+ */
 export const fileStyles = `
 :root {
   color-scheme: light dark;
@@ -222,5 +225,8 @@ const sequenceStyles = `
 }
 `;
 
-/** The styles of incident-view.ts. They use the variables of the dashboard's tokens.css. */
+/**
+ * The CSS of the incident report that incident-view.ts renders. Its class names start with `story`. The rules
+ * use the variables of the dashboard's tokens.css.
+ */
 export const incidentStyles = summaryStyles + axisStyles + sequenceStyles;

@@ -7,7 +7,7 @@ export interface SummarySection {
   readonly paragraphs: readonly string[];
 }
 
-/** Returns the postmortem at the top of a report. Empty sections are left out. */
+/** Returns the summary sections at the top of an incident report. Empty sections are left out. */
 export function summaryOf(incident: Incident): SummarySection[] {
   const { effect, remedies = [] } = incident;
   const losses = lossTexts(incident).map((text) => `Incomplete: ${text}.`);
@@ -21,7 +21,10 @@ export function summaryOf(incident: Incident): SummarySection[] {
   return sections.filter(({ paragraphs }) => paragraphs.length > 0);
 }
 
-/** An application's incident is named after its symptom, so its cause is in the steps before that. */
+/**
+ * Returns the paragraphs of the Cause section. For an application incident, the reported failure is only the
+ * symptom (`app.failing`), so the cause is taken from the earlier steps.
+ */
 function causeTexts({ effect, steps }: Incident): string[] {
   const symptom = steps.find(({ kind }) => kind === 'app.failing');
   const before = steps.filter(({ number }) => number < (symptom?.number ?? 0));

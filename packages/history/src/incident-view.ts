@@ -22,7 +22,8 @@ export function headingMarkup({ id, title, state, startMs }: Incident): Markup {
 }
 
 /**
- * Returns the report below its heading, for the saved file and the dashboard. incident-styles.ts has its CSS.
+ * Renders the body of an incident report, for both the standalone HTML file and the dashboard.
+ * incident-styles.ts has its CSS.
  */
 export function incidentMarkup(
   incident: Incident,

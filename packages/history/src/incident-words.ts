@@ -2,7 +2,10 @@ import type { StepWait } from '@kubelab/telemetry';
 import type { Incident, IncidentStep, IncidentSummary } from './incidents.js';
 import { classifyWait, podOf, type Wait } from './timeline.js';
 
-/** The wording that the terminal, the saved file and the dashboard share. */
+/**
+ * This file formats the times and sentences of incident reports, for the terminal, the HTML file and the
+ * dashboard.
+ */
 
 const padded = (value: number, digits = 2) => String(value).padStart(digits, '0');
 
@@ -26,7 +29,10 @@ export function offsetText(ms: number): string {
   return `${sign}${hoursAndMinutes}:${padded(Math.floor(absoluteMs / 1_000) % 60)}.${padded(absoluteMs % 1_000, 3)}`;
 }
 
-/** Returns the local time with its zone, because reports are sent to others: `2026-03-01 14:05:09 UTC+1`. */
+/**
+ * Returns the local time with its zone, because reports are shared across time zones: `2026-03-01 14:05:09
+ * UTC+1`.
+ */
 export function dateText(ms: number): string {
   const date = new Date(ms);
   const day = [date.getFullYear(), padded(date.getMonth() + 1), padded(date.getDate())].join('-');
@@ -56,7 +62,10 @@ function unconfirmedServices({ effect }: IncidentSummary): string[] {
   );
 }
 
-/** Returns the label of the moment `recoveredMs`. */
+/**
+ * Returns "Recovered", or "Presumed recovered" if no successful connection has confirmed a Service's
+ * recovery.
+ */
 export function recoveryLabel(incident: IncidentSummary): string {
   return unconfirmedServices(incident).length > 0 ? 'Presumed recovered' : 'Recovered';
 }
@@ -66,7 +75,7 @@ export function hasRelapsed({ effect, recoveredMs }: IncidentSummary): boolean {
   return recoveredMs !== undefined && (effect?.noWrites ?? []).some(({ fromMs }) => fromMs > recoveredMs);
 }
 
-/** Returns the sentence that names another incident of the same time. */
+/** Returns the sentence that describes an overlapping incident. */
 export function overlapText(
   { startMs }: Incident,
   other: NonNullable<Incident['overlapping']>[number],
@@ -99,7 +108,9 @@ export function inferenceText({ inferred, rule }: IncidentStep['causes'][number]
   return rule === undefined ? ' (inferred)' : ` (inferred: ${rule})`;
 }
 
-/** Precedes the name of the setting: `Waited 5.0 s:`. */
+/**
+ * Describes a wait that a timeout setting caused. The text goes before the setting's name: `Waited 5.0 s:`.
+ */
 export function waitText(wait: Wait): string {
   const span = spanText(wait.toMs - wait.fromMs);
   const texts = {
@@ -111,12 +122,15 @@ export function waitText(wait: Wait): string {
   return texts[classifyWait(wait)];
 }
 
-/** Follows the name of the setting: `is 5 s here; default in Kubernetes: 300 s`. */
+/**
+ * Compares a setting's value with Kubernetes. The text goes after the setting's name: `is 5 s here; default
+ * in Kubernetes: 300 s`.
+ */
 export function settingText({ value, kubernetes }: StepWait): string {
   return `is ${value} here; ${/^\d/.test(kubernetes) ? 'default ' : ''}in Kubernetes: ${kubernetes}`;
 }
 
-/** Describes the steps that are folded into a row. */
+/** Describes the similar steps that are collapsed into one timeline row. */
 export function foldedText(folded: readonly IncidentStep[], startMs: number): string {
   const times = folded.map(({ timeMs }) => timeMs - startMs);
   const [first, last] = [offsetText(Math.min(...times)), offsetText(Math.max(...times))];

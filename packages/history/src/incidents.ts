@@ -1,10 +1,13 @@
+// Incidents as the history service (history-0) reports them. An incident is a failure together with a
+// timeline of steps, which show how the components reacted.
+
 import type { StepKind, StepWait } from '@kubelab/telemetry';
 import type { Effect, Interval } from './availability.js';
 import type { Gap } from './status.js';
 
 /**
  * - `ongoing`: the cluster has not recovered from the failure yet
- * - `recovered`: others have taken over, but something is still down, or the fault is still active
+ * - `recovered`: other instances have taken over, but something is still down, or the fault is still active
  * - `resolved`: everything is repaired
  * - `unknown`: its first steps were deleted before it was resolved, or it was withdrawn
  */
@@ -18,8 +21,8 @@ export interface IncidentSummary {
   readonly state: IncidentState;
   readonly startMs: number;
   /**
-   * When clients were served again. If they noticed nothing: when the failover was complete.
-   * Absent until then, and if no instance had to take over.
+   * When clients were served again. If no client was affected, this is when the failover was complete. Absent
+   * until then, and if no instance had to take over.
    */
   readonly recoveredMs?: number | undefined;
   /** The time of its latest step. */
@@ -29,11 +32,16 @@ export interface IncidentSummary {
   /** The things that failed: `component/node-1`, `pod/default/web-1`, and the fault as `fault/ID`. */
   readonly subjects: readonly string[];
   readonly stepCount: number;
-  /** Absent in incidents that an earlier version stored, as are the following fields. */
+  /**
+   * The impact on the API and on Services. This field and the following fields are absent in incidents that
+   * an earlier kubelab version stored.
+   */
   readonly effect?: Effect | undefined;
-  /** Tasks for a person, each as a sentence with its command. Empty if nothing waits for a person. */
+  /** The manual actions that are needed, each as a sentence with its command. */
   readonly remedies?: readonly string[] | undefined;
-  /** Sentences about delays that no timer explains: a lost majority, a wait for a person, a busy machine. */
+  /**
+   * Sentences about delays that no timer explains: a lost quorum, a wait for manual action, a busy machine.
+   */
   readonly notes?: readonly string[] | undefined;
   /** history-0 cannot store new steps, so whatever is listed as open may have been repaired. */
   readonly isStale?: true | undefined;
@@ -41,9 +49,11 @@ export interface IncidentSummary {
   readonly down?: readonly string[] | undefined;
   /** When everything was repaired. Absent while something is open. */
   readonly repairedMs?: number | undefined;
-  /** Its trigger: an identified failure, a busy machine, or a symptom whose cause is unknown. */
+  /** The incident's trigger: an identified failure, a busy machine, or a symptom whose cause is unknown. */
   readonly origin?: 'failure' | 'overload' | 'unknown' | undefined;
-  /** It began before history-0's data directory was created, so steps and outages may be missing. */
+  /**
+   * The incident began before history-0's data directory was created, so steps and outages may be missing.
+   */
   readonly isPartial?: true | undefined;
   /** Later evidence showed that this was not an incident. It is not listed, but its ID still works. */
   readonly isWithdrawn?: true | undefined;
@@ -97,7 +107,7 @@ export interface IncidentStep {
   }[];
   /** The step or its time was concluded from other observations. */
   readonly inferred: boolean;
-  /** The setting that explains the time since its cause. */
+  /** The timeout setting that explains the delay between the step's cause and the step. */
   readonly wait?: StepWait | undefined;
   /** Only for sampled traces. */
   readonly traceId?: string | undefined;

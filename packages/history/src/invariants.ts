@@ -33,7 +33,10 @@ const invariants: Readonly<Record<string, (report: Report) => boolean>> = {
     ),
 };
 
-/** Returns the invariants that a newly assembled incident breaks. Each is a bug in history-0. */
+/**
+ * Returns the invariants that a newly assembled incident report violates. Any violation is a bug in the
+ * history service.
+ */
 export function brokenInvariants(report: Report): string[] {
   return Object.entries(invariants).flatMap(([name, holds]) => (holds(report) ? [] : name));
 }

@@ -1,7 +1,8 @@
 /**
- * The request of `history.objects`, which lists objects while no apiserver responds. It needs the permission
- * `list`. Only an apiserver can check permissions, so without one, readers outside `system:masters` get
- * `unavailable`. A response of more than 6 MiB is rejected with `resourceExhausted`.
+ * The request of `history.objects`, with which the history service (history-0) lists the last known state of
+ * objects during an apiserver outage. The caller needs the permission `list`. Only an apiserver can check
+ * permissions, so while all apiservers are down, callers outside `system:masters` get `unavailable`. A
+ * response of more than 6 MiB is rejected with `resourceExhausted`.
  */
 export interface LastKnownQuery {
   /** '' for the core group. */

@@ -1,4 +1,4 @@
-/** A limit that users choose: its default, and the range of its values. */
+/** A configurable retention limit of the history service, with its default and its allowed range. */
 export interface Limit {
   /** The default value. */
   readonly usual: number;
@@ -6,7 +6,7 @@ export interface Limit {
   readonly max: number;
 }
 
-/** The size of history-0's folder. */
+/** The maximum size of the history service's data directory. */
 export const historyMiB: Limit = { usual: 1_024, min: 16, max: 1_048_576 };
 
 /** The age at which records are removed. */

@@ -1,3 +1,6 @@
+// Helpers for showing gaps in log output. A gap reports log lines that were dropped before the history
+// service could store them.
+
 import type { LogLine } from './logs.js';
 import type { Gap } from './status.js';
 
@@ -10,7 +13,7 @@ export function gapText({ count, source }: Gap): string {
   return `${count.toLocaleString('en')} ${count === 1 ? 'line' : 'lines'} of ${source} ${count === 1 ? 'was' : 'were'} lost`;
 }
 
-/** Puts each gap before the first line that is not older. Both lists are oldest first. */
+/** Merges log lines and gaps in time order. Both inputs must be sorted oldest first. */
 export function withGaps(lines: readonly LogLine[], gaps: readonly Gap[]): LogEntry[] {
   const entries: LogEntry[] = [];
   let next = 0;

@@ -1,3 +1,6 @@
+// The request and response types of `history.logs`, which searches the logs that the history service has
+// stored.
+
 import type { Gap } from './status.js';
 
 /** A line that a container or a component has written. */
@@ -7,25 +10,25 @@ export interface LogLine {
   readonly text: string;
   /** For a component: its instance, such as `scheduler-0`. */
   readonly component?: string | undefined;
-  /** For a container. */
+  /** This field, `pod`, `container`, `node` and `stream` describe a container's line. */
   readonly namespace?: string | undefined;
   readonly pod?: string | undefined;
   readonly container?: string | undefined;
   readonly node?: string | undefined;
   readonly stream?: 'stdout' | 'stderr' | undefined;
-  /** The line continues in the next one of this container and stream. */
+  /** The line continues in the next entry for the same container and stream. */
   readonly partial?: true;
-  /** The trace that the line names. */
+  /** The trace ID that appears in the line. */
   readonly traceId?: string | undefined;
 }
 
 /**
- * Selects lines. All given fields must match. A pod field excludes the lines of components, and vice versa.
- * Lines that the reader may not see are left out; if a namespace or a component is named that the reader may
- * not see, the response is `permissionDenied`.
+ * Selects lines. All given fields must match. A pod filter such as `namespace` excludes component logs, and
+ * `component` excludes pod logs. Lines that the reader may not see are left out; if a namespace or a
+ * component is named that the reader may not see, the response is `permissionDenied`.
  */
 export interface LogFilter {
-  /** Only lines of all pods, or only those of all components. */
+  /** Restricts the result to pod logs or to component logs. */
   readonly of?: 'pods' | 'components' | undefined;
   /** An instance (`scheduler-0`, `node-1`) or a kind (`scheduler`, `kubelet`). */
   readonly component?: string | undefined;
@@ -51,7 +54,8 @@ export interface LogQuery extends LogFilter {
   /** Also count all matching lines, in this many equal periods (at most 240). Needs `sinceMs`. */
   readonly buckets?: number | undefined;
   /**
-   * The `position` of an earlier response. Selects lines stored after it; beyond the limit, the oldest win.
+   * The `position` of an earlier response. Selects lines stored after it. If more than `limit` lines match,
+   * the oldest are returned.
    */
   readonly after?: string | undefined;
   /** The `older` cursor of an earlier response. Selects the page of lines before that response. */
@@ -61,9 +65,9 @@ export interface LogQuery extends LogFilter {
 export interface LogResponse {
   /** The newest matching lines, oldest first. */
   readonly lines: readonly LogLine[];
-  /** Present if there are older matching lines. */
+  /** A cursor to pass as `before`. Present only if there are older matching lines. */
   readonly older?: string | undefined;
-  /** To follow the log, ask again with this as `after`. */
+  /** To follow the log, repeat the query with this value as `after`. */
   readonly position: string;
   readonly histogram?:
     | { readonly fromMs: number; readonly bucketMs: number; readonly counts: readonly number[] }

@@ -1,8 +1,9 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 
 /**
- * The response to `history.messages { from?, to?, kind? }`: stored elections, and the last messages of lost
- * connections. The filters are those of `kubelab trace`. Only operators may call it.
+ * The response to `history.messages { from?, to?, kind? }`: the messages between components that the history
+ * service has stored. These are election messages, and the last messages before a connection was lost. The
+ * filters are those of `kubelab trace`. Only operators may call it.
  */
 export interface StoredMessages {
   /** A message appears twice if both its sender and its receiver saved it. */

@@ -21,7 +21,10 @@ export interface PodFlow {
   readonly retransmits: number;
 }
 
-/** Joins the reports of both ends of each flow. Often only the end that sends notices a stall. */
+/**
+ * Converts the socket samples of pods into client-to-server flows. If both pods report a flow, the report
+ * with more stalled connections is used, because often only the sender detects a stall.
+ */
 export function podFlows(pods: readonly ObservedPod[]): PodFlow[] {
   const byId = new Map<string, PodFlow>();
   for (const flow of pods.flatMap((pod) => pod.flows.map((socketFlow) => flowOf(pod, socketFlow)))) {

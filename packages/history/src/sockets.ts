@@ -1,10 +1,10 @@
 /**
- * The sockets of pods, as their kubelets read them from the kernel. Nothing connects to a pod for this, and
- * no payload is read. A connection that opens and closes between two samples is not seen.
+ * The interval at which kubelets sample their pods' sockets from the kernel. Sampling opens no connections
+ * and reads no payloads. A connection that opens and closes between two samples is not seen.
  */
 
 export const socketSampleMs = 2_000;
-/** An older sample is no evidence of the present state. */
+/** A sample that is older than this counts as stale. */
 export const socketSampleAgeMaxMs = 7_000;
 
 export interface ListeningSocket {
@@ -27,7 +27,10 @@ export interface SocketFlow {
   readonly stalled: number;
   /** When the oldest of these stalls began. */
   readonly stalledSinceMs?: number | undefined;
-  /** Since the previous sample. Only bytes that the peer has acknowledged count as sent. */
+  /**
+   * This counter and the next two cover the time since the previous sample. Only bytes that the peer has
+   * acknowledged count as sent.
+   */
   readonly sentBytes: number;
   readonly receivedBytes: number;
   readonly retransmits: number;
@@ -44,17 +47,20 @@ export interface PodSockets {
   /** UDP entries may be 15 s old. */
   readonly listening: readonly ListeningSocket[];
   readonly flows: readonly SocketFlow[];
-  /** The kernel does not report UDP sockets. */
+  /** Set if this kernel does not report UDP sockets. */
   readonly lacksUdp?: true | undefined;
-  /** A list has reached its limit, so a missing entry proves nothing. */
+  /** Set if `listening` or `flows` reached its size limit, so entries may be missing. */
   readonly isTruncated?: true | undefined;
 }
 
-/** A line of the journal's lane `sockets`. It omits the pods whose sockets could not be read. */
+/**
+ * One sample of a node's pods, as the kubelet reports it to the history service. It omits the pods whose
+ * sockets could not be read.
+ */
 export interface SocketSample {
   readonly node: string;
   readonly timeMs: number;
-  /** The time since the previous sample. It is 0 in the first one, which counts no bytes. */
+  /** The time since the previous sample. It is 0 in the first sample, which counts no bytes. */
   readonly periodMs: number;
   readonly pods: readonly PodSockets[];
 }

@@ -1,26 +1,27 @@
 /**
- * history-0 answers unary methods `history.NAME` on its wire port. The request is the head, and the response
- * is JSON in the payload. The dashboard posts the same requests to `/dashboard/past/NAME`. Times are
- * milliseconds since the epoch.
+ * The history service (history-0) serves unary RPC methods named `history.NAME`. The request is in the
+ * message header, and the response is JSON in the payload. The dashboard posts the same requests to
+ * `/dashboard/past/NAME`. Times are milliseconds since the epoch.
  */
 
 /** Records that a component had to drop, because history-0 did not read them in time. */
 export interface Gap {
   /** A component, or a container as `NAMESPACE/POD/CONTAINER`. */
   readonly source: string;
-  /** `steps`, `logs`, `changes`, `spans`, `usage` or `decisions` */
+  /** The type of the dropped records: `steps`, `logs`, `changes`, `spans`, `usage` or `decisions` */
   readonly lane: string;
   readonly count: number;
   /** The time of the first record after the gap. */
   readonly timeMs: number;
 }
 
+/** The disk usage of one part of the history. Each part stores one type of record in a separate directory. */
 export interface PartStatus {
-  /** The name of its folder. */
+  /** The name of the part's directory. */
   readonly name: string;
   readonly bytes: number;
   readonly bytesMax: number;
-  /** Absent: the part is empty. */
+  /** The time of the oldest record. Absent if the part is empty. */
   readonly oldestMs?: number | undefined;
 }
 
@@ -30,8 +31,8 @@ export interface HistoryStatus {
   readonly parts: readonly PartStatus[];
   /** The latest gaps, oldest first. */
   readonly gaps: readonly Gap[];
-  /** Components that history-0 does not reach at the moment. */
+  /** Components that history-0 currently cannot reach. */
   readonly unreached: readonly string[];
-  /** Why nothing is stored at the moment, for example a full disk. */
+  /** Why history-0 currently cannot store records, for example a full disk. */
   readonly problem?: string | undefined;
 }

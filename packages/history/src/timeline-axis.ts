@@ -6,14 +6,20 @@ import { classifyWait, familyOf, isFailure, type TimelineRow, type Wait } from '
 import { type TimeScale, timeScale } from './timeline-scale.js';
 import type { TimelineLinks } from './timeline-sequence.js';
 
-/** Minimum width of a bar, as a share of the axis, to show its duration, or also Kubernetes' default. */
+/**
+ * The minimum width of a bar, as a fraction of the axis, that fits its label: the duration alone, or `both`
+ * the duration and Kubernetes' default.
+ */
 const barWidthMin = { duration: 0.07, both: 0.22 };
 
 const percent = (share: number) => `${(share * 100).toFixed(2)}%`;
 const withoutParenthetical = (text: string) => text.replace(/ \(.*\)$/, '');
 const rangeStyle = (from: number, to: number) => `left:${percent(from)};width:${percent(to - from)}`;
 
-/** Draws the incident from left to right: what clients got, each setting that caused a wait, each actor. */
+/**
+ * Renders the horizontal time chart of an incident report. It has tracks for the availability of the API and
+ * of Services, for each timeout setting that caused a wait, and for each kind of component that acted.
+ */
 export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], links: TimelineLinks): Markup {
   const waits = rows.flatMap(({ wait }) =>
     wait === undefined || classifyWait(wait) === 'longer' ? [] : wait,
@@ -174,7 +180,10 @@ interface BandSegment {
   readonly tone: string;
 }
 
-/** Later gaps are drawn on top. A gap that is partly covered has only a tooltip. */
+/**
+ * Renders one availability band. Later segments are drawn on top, and a partly covered segment has a tooltip
+ * but no label.
+ */
 function bandOf(
   { name, title }: Record<'name' | 'title', string>,
   gaps: readonly BandSegment[],
@@ -212,7 +221,10 @@ function track(label: Markup, shapes: readonly Markup[], family?: string): Marku
   );
 }
 
-/** Waits that overlap, as those of several pods do, have one bar. The main chain's wait is preferred. */
+/**
+ * Renders a bar for each wait. Overlapping waits, such as those of several pods, share one bar, which shows
+ * the wait on the main causal chain if there is one.
+ */
 function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLinks): Markup[] {
   const drawn: Wait[] = [];
   // The label of a narrow bar is drawn beside it, and must not cover another bar.
@@ -242,7 +254,10 @@ function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLin
     });
 }
 
-/** Shades the failure until its repair. */
+/**
+ * Renders the chart's background: the shaded period from failure to repair, the compressed periods, the ticks
+ * and the recovery marker.
+ */
 function background(incident: Incident, scale: TimeScale): Markup {
   const { startMs, recoveredMs, state, effect, repairedMs } = incident;
   const end = recoveredMs === undefined ? Number(state === 'ongoing') : scale.at(recoveredMs);

@@ -4,9 +4,13 @@ import { familyOf } from './timeline.js';
 const lanesWidth = 330;
 const laneWidthMin = 24;
 const laneWidthMax = 56;
-/** A line that passes other steps of its lane runs this far beside them. */
+/** Horizontal offsets in pixels, for arrows that must bypass other steps in the same lane. */
 const sideTracks = [8, -8, 12, -12];
 
+/**
+ * A vertical piece of an arrow. `isMain` marks the main causal chain, and `inferred` marks a cause that was
+ * not recorded directly.
+ */
 export interface Stroke {
   readonly x: number;
   readonly isMain: boolean;
@@ -46,7 +50,10 @@ interface Track {
   readonly effects: readonly ArrowTarget[];
 }
 
-/** Lays out a sequence diagram, in pixels. Kinds of components are in the order in which they first act. */
+/**
+ * Lays out the sequence diagram of an incident report, in pixels. Each component instance gets a lane
+ * (column). Lanes are grouped by component kind, in order of first appearance.
+ */
 export function lanesOf(steps: readonly IncidentStep[]): Lanes {
   const instances = [...new Set(steps.map(({ instance }) => instance))];
   const families = instances.map(familyOf);
@@ -100,7 +107,10 @@ function strokeBelow({ x, effects }: Track, row: number): Stroke {
   return { x, isMain: main.length > 0, inferred: drawn.every(({ inferred }) => inferred) };
 }
 
-/** With many pods, a lane has more lines than tracks. Equal lines are drawn once. */
+/**
+ * Removes duplicate strokes. They occur with many pods, when a lane has more arrows than there are side
+ * offsets.
+ */
 function distinct(strokes: readonly Stroke[]): Stroke[] {
   return [
     ...new Map(strokes.map((stroke) => [`${stroke.x} ${stroke.isMain} ${stroke.inferred}`, stroke])).values(),

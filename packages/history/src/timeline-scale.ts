@@ -2,14 +2,17 @@ import { spanText } from './incident-words.js';
 import type { Incident } from './incidents.js';
 import type { Wait } from './timeline.js';
 
-/** A pause before the recovery is cut if it is longer than this and no setting explains it. */
+/**
+ * A pause between two steps can be "cut", which means drawn compressed. Before the recovery, that happens
+ * only if the pause is longer than this and no timeout setting explains it.
+ */
 const pauseUncutMaxMs = 30_000;
 /** The width of a cut, relative to the uncut time before the recovery. */
 const cutShare = 0.1;
-/** Labels of ticks need this much of the axis. */
+/** The minimum distance between tick labels, as a fraction of the axis. */
 const tickDistanceMin = 0.085;
 
-/** Positions are between 0 and 1. */
+/** Maps times to positions from 0 to 1 on the time axis of an incident report. */
 export interface TimeScale {
   at(timeMs: number): number;
   readonly ticks: readonly { readonly at: number; readonly text: string }[];
@@ -23,8 +26,8 @@ interface Pause {
 }
 
 /**
- * Returns a linear scale with cuts. Up to the recovery it keeps the true proportions, so that one sees where
- * the time went. A repair that comes an hour later does not squeeze that part.
+ * Returns a scale that is linear except for compressed pauses. The time up to the recovery keeps its true
+ * proportions, even if the repair follows an hour later.
  */
 export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale {
   const { startMs, recoveredMs = Number.POSITIVE_INFINITY } = incident;

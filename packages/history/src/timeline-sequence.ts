@@ -16,11 +16,11 @@ import { type LaneRow, lanesOf, type Stroke } from './timeline-lanes.js';
 /** The distance of a step's dot from the top of its row. */
 const dotY = 17;
 const cornerRadius = 7;
-/** A pause of this length gets a row of its own. */
+/** A pause of at least this length between two steps is shown as a divider row. */
 const pauseShownMs = 1_000;
 
 export interface TimelineLinks {
-  /** Returns the address of another incident. A saved file has none. */
+  /** Returns the URL of another incident. Omitted for a standalone HTML file. */
   readonly incident?: (id: number) => string;
   /** Returns the URL of a step of this report. */
   step(number: number): string;
@@ -30,7 +30,10 @@ export interface TimelineLinks {
   readonly chosen?: number | undefined;
 }
 
-/** Draws the steps from top to bottom: a lane for each component, an arrow for each cause, a sentence. */
+/**
+ * Renders an incident's steps as a sequence diagram, with a lane for each component, an arrow from each cause
+ * to its effect, and a description of each step.
+ */
 export function sequenceMarkup(
   incident: Incident,
   rows: readonly TimelineRow[],

@@ -1,3 +1,6 @@
+// Turns an incident's steps into the rows of its timeline. The "main chain" is the chain of causes from the
+// failure to the recovery. Similar steps for many pods are "folded", which means collapsed into one row.
+
 import type { StepWait } from '@kubelab/telemetry';
 import type { Incident, IncidentStep } from './incidents.js';
 
@@ -6,7 +9,7 @@ const unfoldedMax = 4;
 const mainRowsMax = 16;
 /** Repetitions that are further apart are not folded together. */
 const groupGapMs = 30_000;
-/** Logs and curves are shown for this long before and after an incident. */
+/** Logs and metric charts are shown for this long before and after an incident. */
 const marginMs = 5_000;
 /** A pod's log is shown from this long before a failure, because its last lines may be old. */
 export const podLogMs = 600_000;
@@ -60,7 +63,10 @@ export function withoutRuleNames(step: IncidentStep): IncidentStep {
   return { ...step, causes: step.causes.map(({ rule: _rule, ...cause }) => cause) };
 }
 
-/** Returns the failures and the main chain, without its middle if it is long. A timer is explained once. */
+/**
+ * Returns the rows of a short report: the failures and the main chain. The middle of a long chain is omitted,
+ * and only the first row for each timeout setting keeps its `wait`.
+ */
 export function mainRows(incident: Incident): TimelineRow[] {
   const rows = timelineRows(incident, { all: false }).filter(({ step }) => step.isMain || isFailure(step));
   const candidates = rows.length > mainRowsMax ? rows.filter(({ step }) => step.isMain) : rows;
@@ -172,7 +178,7 @@ export function familyOf(instance: string): string {
   return family === 'node' ? 'kubelet' : family;
 }
 
-/** Widens a period by `marginMs` and to whole seconds, for showing its logs and curves. */
+/** Widens a period by `marginMs` and to whole seconds, for showing its logs and metric charts. */
 export function paddedPeriod(period: { readonly startMs: number; readonly lastMs: number }): {
   readonly sinceMs: number;
   readonly untilMs: number;

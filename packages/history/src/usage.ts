@@ -1,3 +1,6 @@
+// Types and helpers for resource usage samples (CPU, memory, rates and latencies), which components report
+// and the history service stores.
+
 /** Sources take their samples at multiples of this time, so the samples of all sources line up. */
 export const sampleStepMs = 10_000;
 /** A response has at most this many points in a curve, and this many series. */
@@ -71,8 +74,8 @@ export const podGroupings = ['pod', 'workload', 'namespace'] as const;
 export type PodGrouping = (typeof podGroupings)[number];
 
 /**
- * The request of `history.usage`. Nodes and pods need the permission to `list` them in metrics.k8s.io, or to
- * `get` the one that `name` selects. Components are for operators.
+ * The request of `history.usage`. For nodes and pods, the caller needs the `list` permission in
+ * metrics.k8s.io, or `get` if `name` is set. Only operators may query components.
  */
 export interface UsageQuery {
   readonly scope: UsageScope;
@@ -82,7 +85,7 @@ export interface UsageQuery {
   readonly untilMs?: number | undefined;
   /** A node, a pod, or a component. `etcd-raft` selects all components that are called `etcd-raft-NUMBER`. */
   readonly name?: string | undefined;
-  /** This field and the next three apply to pods. */
+  /** `namespace`, `workload`, `node` and `by` apply only to the scope `pods`. */
   readonly namespace?: string | undefined;
   /** `Deployment/web`. A pod without a controller is its own workload, `Pod/NAME`. */
   readonly workload?: string | undefined;
@@ -116,7 +119,8 @@ export interface UsageResponse {
 }
 
 /**
- * A line of the journal's lane `usage`. It has the form of a table, to avoid repeating the names of metrics.
+ * One sample, as a component reports it to the history service. It has the form of a table, to avoid
+ * repeating the names of metrics.
  */
 export interface UsageSample {
   readonly scope: UsageScope;
@@ -171,7 +175,7 @@ export function sampleOf(
 }
 
 export interface SampleClock {
-  /** The true time, which a fault of the component's clock does not change. */
+  /** Returns the real time, without any injected clock skew. */
   readonly nowMs: () => number;
   readonly timers: { readonly setTimeout: (action: () => void, ms: number) => { cancel(): void } };
 }

@@ -1,3 +1,5 @@
+// Builds sample incidents for the tests of incident reports.
+
 import type { Incident, IncidentStep } from '../src/incidents.js';
 
 export const startMs = Date.UTC(2026, 2, 1, 14, 5, 9);
@@ -9,7 +11,7 @@ type StepInput = Pick<IncidentStep, 'instance' | 'kind' | 'subject' | 'text'> &
     readonly after?: readonly StepInput[];
   };
 
-/** Numbers hand-made steps in the order of their times. */
+/** Builds an incident from the given steps, which are sorted by time and numbered. */
 export function incidentOf(inputs: readonly StepInput[], fields: Partial<Incident> = {}): Incident {
   const sorted = inputs.toSorted((a, b) => a.atMs - b.atMs);
   const steps = sorted.map(({ atMs, after = [], ...step }, index) => ({
@@ -25,7 +27,10 @@ export function incidentOf(inputs: readonly StepInput[], fields: Partial<Inciden
   return { ...summary, state: 'resolved', stepCount: steps.length, steps, omitted: 0, gaps: [], ...fields };
 }
 
-/** A node with pods is lost. The cluster recovers after 10.4 s, and the node returns after an hour. */
+/**
+ * Builds an incident in which node-1 goes down and its pods are replaced. The cluster recovers after 10.4 s,
+ * and the node returns after an hour.
+ */
 export function lostNode(pods: number): Incident {
   const steps: StepInput[] = [];
   const add = (step: StepInput) => steps[steps.push(step) - 1] ?? step;

@@ -1,3 +1,6 @@
+// Tests the timeline of incident reports. In the `lostNode` fixture, a node fails, each of its pods is
+// replaced in four steps, the cluster recovers after 10.4 s, and the node returns after an hour.
+
 import t from 'tap';
 import { incidentFile } from '../src/incident-file.js';
 import { offsetText, spanText, waitText } from '../src/incident-words.js';
@@ -6,14 +9,14 @@ import { lanesOf } from '../src/timeline-lanes.js';
 import { timeScale } from '../src/timeline-scale.js';
 import { incidentOf, lostNode, startMs } from './incidents.js';
 
-t.test('times from milliseconds to hours are readable', async (t) => {
+t.test('offsets and durations are formatted from milliseconds up to hours', async (t) => {
   const offsets = ['+0.012 s', '+59.999 s', '+1:00.000', '+1:02:03.120', '-0.003 s'];
   t.strictSame([12.4, 59_999, 59_999.7, 3_723_120, -3].map(offsetText), offsets);
   const spans = ['12 ms', '1.0 s', '1 min 0 s', '2 min 0 s', '2 h 5 min'];
   t.strictSame([12.4, 999.6, 59_990, 119_700, 7_500_000].map(spanText), spans);
 });
 
-t.test('an ordinary report is shown whole; repetitions for many pods are folded', async (t) => {
+t.test('a small incident shows every step, and steps that repeat for many pods are collapsed', async (t) => {
   t.equal(timelineRows(lostNode(3), { all: false }).length, lostNode(3).steps.length);
   const incident = lostNode(100);
   const rows = timelineRows(incident, { all: false });
@@ -21,7 +24,7 @@ t.test('an ordinary report is shown whole; repetitions for many pods are folded'
     rows.map(({ folded }) => folded.length),
     [0, 0, 99, 99, 99, 99, 0],
   );
-  t.equal(rows.filter(({ step }) => step.isMain).length, 6, 'the main chain stays');
+  t.equal(rows.filter(({ step }) => step.isMain).length, 6, 'steps on the main causal chain are not collapsed');
   t.equal(timelineRows(incident, { all: true }).length, 403);
   const unmarked = { ...incident, steps: incident.steps.map((step) => ({ ...step, isMain: false })) };
   const shown = timelineRows(unmarked, { all: false }).map(({ step }) => step);
@@ -33,14 +36,14 @@ t.test('an ordinary report is shown whole; repetitions for many pods are folded'
   );
 });
 
-t.test('only the waits of the main chain count, up to the recovery', async (t) => {
+t.test('the total timer wait includes only the main causal chain, up to the recovery', async (t) => {
   const rows = timelineRows(lostNode(3), { all: true });
   t.equal(waitedMs(rows, startMs + 10_400), 10_000);
   t.equal(waitedMs(rows, startMs + 7_000), 7_000);
   t.equal(waitedMs(rows, startMs + 7_000, startMs + 4_000), 3_000, 'a timer may begin before the incident');
 });
 
-t.test('the time axis is true to scale until the recovery, and cuts the hour after it', async (t) => {
+t.test('the time axis is true to scale until the recovery, and compresses the following hour', async (t) => {
   const incident = lostNode(3);
   const { at, ticks, cuts } = timeScale(incident, []);
   t.equal(at(startMs + 5_000).toFixed(4), (at(startMs + 10_000) / 2).toFixed(4));
@@ -54,7 +57,7 @@ t.test('the time axis is true to scale until the recovery, and cuts the hour aft
   t.equal(moment.at(startMs), 0, 'a report without a duration');
 });
 
-t.test('an arrow runs from its cause to its effect, beside the steps between them', async (t) => {
+t.test('an arrow runs from its cause to its effect, and bypasses the steps in between', async (t) => {
   const { steps } = lostNode(2);
   const { lanes, rows } = lanesOf(steps);
   t.strictSame(
@@ -71,7 +74,7 @@ t.test('an arrow runs from its cause to its effect, beside the steps between the
     }
 });
 
-t.test('the saved file has the whole report, and needs nothing else', async (t) => {
+t.test('the HTML file contains the whole report and loads no external resources', async (t) => {
   const gaps = [{ source: 'node-2', lane: 'steps', count: 3, timeMs: startMs + 20 }];
   const file = incidentFile({ ...lostNode(8), open: ['node-1 is down'], gaps, omitted: 12 }, { all: false });
   const text = file.replace(/<style>.*<\/style>/s, '').replace(/<[^>]*>/g, '');
@@ -92,7 +95,7 @@ t.test('the saved file has the whole report, and needs nothing else', async (t) 
   for (const [, target] of file.matchAll(/href="([^"]*)"/g)) t.match(file, `id="${target?.slice(1)}"`);
 });
 
-t.test("users' text stays text in the file", async (t) => {
+t.test("user-provided text is escaped in the HTML file", async (t) => {
   const text = `"></title><script>alert('x')</script>&`;
   const wait = { setting: text, value: text, kubernetes: text };
   const step = { atMs: 0, kind: 'container.crashed', instance: text, subject: text, text, wait } as const;
@@ -109,7 +112,7 @@ t.test('the saved file masks credentials in steps that were recorded unredacted'
   t.match(file, 'server --password (not kept)');
 });
 
-t.test('a wait is a timer only if it fits its setting', async (t) => {
+t.test('a wait is attributed to a timer unless it is much longer than the configured timeout', async (t) => {
   const setting = {
     setting: '--election-timeout',
     value: '1 s to 2 s',

@@ -1,7 +1,10 @@
 import { AT, errno, MS, O, openFlags, PR, SIG } from './linux.js';
 import type { Plan, Value, Variable } from './plan.js';
 
-/** Sequences of system calls that several plans need. Descriptors are closed by execve. */
+/**
+ * The helpers in this file append common system call sequences to a `Plan`, the program that the launcher
+ * executable runs later. Descriptors are opened with O_CLOEXEC.
+ */
 
 export function open(plan: Plan, path: string, flags: number): Variable {
   return plan.call(`open ${path}`, 'openat', AT.FDCWD, path, flags | O.CLOEXEC, 0o600);
@@ -13,7 +16,7 @@ export function writeFile(plan: Plan, path: string, text: string, flags = 0): vo
   plan.attempt('close', file);
 }
 
-/** Creates an empty folder or file, unless something has that name. */
+/** Creates an empty folder or file, unless the path already exists. */
 export function create(plan: Plan, path: string, type: 'folder' | 'file'): void {
   const created =
     type === 'file'
@@ -23,7 +26,7 @@ export function create(plan: Plan, path: string, type: 'folder' | 'file'): void 
   plan.check(`${type === 'file' ? 'create' : 'mkdir'} ${path}`, created);
 }
 
-/** Runs the steps of `folder` if the path is a folder, and those of `otherwise` if not. */
+/** Branches on whether the path is a directory when the plan runs. */
 export function whenFolder(plan: Plan, path: Value, folder: () => void, otherwise: () => void): void {
   const opened = plan.attempt('openat', AT.FDCWD, path, O.PATH | openFlags[plan.architecture].DIRECTORY);
   plan.attempt('close', opened);
@@ -83,7 +86,7 @@ export function restrictMount(plan: Plan, path: string, flags: number): void {
   );
 }
 
-/** Tries to make a mount and all below it read-only. */
+/** Tries to make a mount and all its submounts read-only. */
 export const makeAllReadOnly = (plan: Plan, path: string): Variable =>
   plan.attempt('mount_setattr', AT.FDCWD, path, AT.RECURSIVE, plan.words(MS.RDONLY, 0, 0, 0), 32);
 
@@ -117,8 +120,8 @@ export function pivotRoot(plan: Plan): void {
 }
 
 /**
- * Writes the process's /proc/PID/stat and the machine's boot id to a file. With these, a kubelet that did not
- * start the process can distinguish it from later ones with the same pid.
+ * Writes the process's /proc/PID/stat and the machine's boot id to a file. A restarted kubelet uses this file
+ * to distinguish the process from a later process with the same pid.
  */
 export function recordProcess(plan: Plan, pid: Variable, path: string): void {
   const bytesMax = 2_048;

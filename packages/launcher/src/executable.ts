@@ -1,9 +1,12 @@
+// Builds the launcher: a tiny static Linux executable that runs a list of system calls from a file (see
+// plan.ts). The kubelet uses it to start containers.
+
 /** The architectures for which there is a launcher, by OCI's names. */
 export type Architecture = 'amd64' | 'arm64';
 
 export const isArchitecture = (name: string): name is Architecture => name === 'amd64' || name === 'arm64';
 
-/** The section .text of ../assembler/ARCHITECTURE.s. */
+/** The launcher's machine code in hex: the assembled .text section of ../assembler/ARCHITECTURE.s. */
 export const machineCode: Readonly<Record<Architecture, string>> = {
   amd64: [
     '488b7c241031f6b8020000000f054989c04889c7ba02000000b8080000000f05bf000000104889c6ba0300000041ba12',

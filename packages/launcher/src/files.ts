@@ -1,4 +1,7 @@
-/** The files in a monitor's working directory through which it talks with the runtime and the kubelet. */
+/**
+ * The files through which a container's monitor (the equivalent of containerd's shim) communicates with the
+ * OCI runtime and the kubelet. They are in the monitor's working directory.
+ */
 export const monitorFiles = {
   /** The runtime writes the pid of the process that it started. */
   pid: 'pid',

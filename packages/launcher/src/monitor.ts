@@ -8,8 +8,9 @@ import { listenForTerminal, relayTerminal } from './terminal.js';
 
 export interface MonitorOptions {
   readonly architecture: Architecture;
-  /** The working directory, which gets the monitorFiles. */
+  /** The monitor's working directory, in which the `monitorFiles` are created. */
   readonly directory: string;
+  /** The mounts that the monitor prepares before it starts the runtime. */
   readonly stage: Stage;
   /** The folders of cgroups that the runtime joins before it starts. */
   readonly cgroups: readonly string[];
@@ -25,9 +26,10 @@ const signalSet = (...signals: readonly number[]) =>
   signals.reduce((set, signal) => set + 2 ** (signal - 1), 0);
 
 /**
- * Returns the plan of a monitor, which has the job of containerd's shim: it mounts the stage, lets a runtime
- * start a process, adopts that process and exits with its exit code, or with 128 plus its signal. SIGTERM
- * makes the monitor kill the process and its group. If the process does not start, the exit code is 128.
+ * Returns the launcher plan (a list of system calls) for a container's monitor, the equivalent of
+ * containerd's shim. The monitor prepares the mounts, runs an OCI runtime to start a process, adopts that
+ * process and exits with its exit code, or with 128 plus its signal. SIGTERM makes the monitor kill the
+ * process and its group. If the process does not start, the exit code is 128.
  */
 export function monitorPlan(options: MonitorOptions): Uint8Array {
   const { directory, command, notifies } = options;
@@ -42,9 +44,10 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
   // Resets the signals that a shell sets to "ignore" for background commands.
   for (const signal of [SIG.HUP, SIG.INT, SIG.QUIT, SIG.PIPE, SIG.TERM])
     plan.attempt('rt_sigaction', signal, plan.words(0, 0, 0, 0), 0, 8);
-  // Containers must not have the keys of the user's session. Not every kernel has keyrings.
+  // Join a new session keyring, so that containers cannot access the user's keys. Errors are ignored, because
+  // not every kernel has keyrings.
   if (notifies) plan.attempt('keyctl', joinKeyring, 0);
-  // The stage may make cgroups read-only, so they are opened first.
+  // Open the cgroup files first, because `prepareStage` may remount the cgroups read-only.
   const cgroupFiles = options.cgroups.map((folder) => {
     const what = `cannot join the control group ${folder}`;
     return {
@@ -96,7 +99,7 @@ function readPid(plan: Plan): Variable {
   plan.loop((leave) => {
     plan.when(plan.call('read the pid', 'read', file, character.address, 1), 'zero', leave);
     const digit = plan.compute('add', character, -48);
-    plan.when(digit, 'failed', leave); // A line break.
+    plan.when(digit, 'failed', leave); // A negative value means a line break, which ends the number.
     plan.set(pid, plan.compute('add', plan.compute('multiply', pid, 10), digit));
   });
   plan.attempt('close', file);

@@ -37,13 +37,13 @@ const firstSourceDescriptor = 100;
 
 /**
  * Sets up a bundle's mounts, and makes its root filesystem the root of this process. The mount namespace must
- * be new. `setFileOwner` runs after the machine's files were opened, and before the first file is created.
+ * be new. `setFileOwner` runs after the host's files are opened, and before the first file is created.
  *
- * Other containers of the pod may replace folders in its volumes by links at any time. So the kernel resolves
- * each destination with the container as the root directory, and /proc, whose links could lead out of it, is
- * mounted when nothing is left to create. The sources of bind mounts lie outside that root, so they are
- * opened first. The working directory is the machine's /proc/self/fd, which makes a descriptor's number a
- * relative path to the source.
+ * Other containers of the pod may replace directories in shared volumes with symlinks at any time. So the
+ * kernel resolves each destination with the container as the root directory, and /proc is mounted only after
+ * all paths are created, because its symlinks could escape that root. The sources of bind mounts lie outside
+ * that root, so they are opened first. The working directory is the host's /proc/self/fd, which makes a
+ * descriptor's number a relative path to the source.
  */
 export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): void {
   const { root, linux } = spec;
@@ -95,8 +95,8 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
   plan.call('chroot', 'chroot', '.');
   plan.call('chdir', 'fchdir', containerRoot);
   pivotRoot(plan);
-  // If these stayed open, the working directory or the program's path could reach the host through
-  // /proc/self/fd (CVE-2024-21626).
+  // If these descriptors stayed open, the working directory or the program's path could reach the host
+  // through /proc/self/fd (CVE-2024-21626).
   for (const descriptor of [
     hostRoot,
     containerRoot,

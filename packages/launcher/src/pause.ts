@@ -21,9 +21,15 @@ export interface PauseOptions {
   readonly architecture: Architecture;
   /** The name of this plan's file in the working directory. */
   readonly planFile: string;
-  /** The file in which the process records itself, like a monitor's `record`. */
+  /**
+   * The file to which the pause process writes its /proc/PID/stat and the boot ID, so that a restarted
+   * kubelet can identify it.
+   */
   readonly record: string;
-  /** An empty folder. It gets the pod's shared memory, in the mount namespace of the pause process. */
+  /**
+   * An empty directory on which the pod's /dev/shm tmpfs is mounted, in the mount namespace of the pause
+   * process.
+   */
   readonly shm: { readonly path: string; readonly sizeBytes: number };
   /** The namespaces that the pod gets in addition to its mount namespace. */
   readonly namespaces: Readonly<Record<'network' | 'uts' | 'ipc' | 'pid', boolean>>;
@@ -39,8 +45,9 @@ export interface PauseOptions {
 export const userNamespaceDescriptor = 10;
 
 /**
- * Returns the plan of the process that holds a pod's namespaces. It writes `ready` to descriptor 3 when they
- * exist, and errors to descriptor 2. The pod's pid namespace, if any, is this process's `pid_for_children`.
+ * Returns the launcher plan (a list of system calls) for the pause process, which holds a pod's namespaces.
+ * The process writes `ready` to descriptor 3 when they exist, and errors to descriptor 2. The pod's pid
+ * namespace, if any, is this process's `pid_for_children`.
  */
 export function pausePlan(options: PauseOptions): Uint8Array {
   const { shm, namespaces, users, hostname } = options;
@@ -82,7 +89,7 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   if (namespaces.pid) startProcessOne(plan, shm.path);
   plan.print(3, 'ready\n');
   plan.attempt('close', 3);
-  // The pod is broken without its process 1, so this process exits with it.
+  // A PID namespace is unusable once its PID 1 exits, so the pause process then exits too.
   if (namespaces.pid) plan.attempt('wait4', -1);
   else sleep(plan);
   plan.exit(0);
@@ -119,7 +126,7 @@ function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>
 
 /**
  * Starts process 1 of a shared pid namespace, which only reaps orphans. Containers can see and trace it, so
- * it keeps neither files of the machine nor privileges.
+ * it drops all privileges and all access to host files.
  */
 function startProcessOne(plan: Plan, emptyFolder: string): void {
   const [ignore, nobody] = [1, 65_535];

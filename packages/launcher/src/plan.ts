@@ -13,7 +13,7 @@ export interface Variable {
   readonly address: number;
 }
 
-/** A string stands for its address, with a zero byte at its end. */
+/** An operand of a step. A string is passed as a pointer to a NUL-terminated copy. */
 export type Value = number | string | Variable;
 
 /** The sign of a value. System calls return the negated errno when they fail. */
@@ -34,22 +34,29 @@ interface Step {
   readonly operation: number;
   /** The addresses of six operands and of the result. */
   readonly addresses: readonly number[];
-  /** The next step after a negative, zero or positive result. Absent: the step that follows. */
+  /**
+   * The next step after a negative, zero or positive result. If empty, execution continues with the following
+   * step.
+   */
   readonly next: readonly Label[];
 }
 
 /**
- * Builds a list of system calls for the launcher (../README.md). The methods only append steps, so a callback
- * runs once, while the plan is built. For example, this plan prints its own pid:
+ * Builds a list of system calls for the launcher, a tiny executable that runs them later (../README.md). The
+ * methods only append steps, so a callback runs once, while the plan is built. For example, this plan prints
+ * its own pid:
  *
  *     plan.writeNumber(1, plan.attempt('getpid'));
  *     plan.exit(0);
  */
 export class Plan {
   readonly architecture: Architecture;
-  /** The descriptor that gets the message of a failure. At first it is 2. */
+  /** The file descriptor to which error messages are written. Initially stderr. */
   readonly errorOutput: Variable;
-  /** The exit code after a failure. At first it is 128, containerd's for a container that did not start. */
+  /**
+   * The exit code after a failure. Initially 128, which containerd reports for a container that did not
+   * start.
+   */
   readonly failureCode: Variable;
   readonly #data: Uint8Array[] = [];
   /** The first eight bytes hold the address of the first step. */
@@ -93,7 +100,7 @@ export class Plan {
     return this.#step(number, args, this.variable());
   }
 
-  /** Makes a system call. If it fails, the process prints `WHAT: REASON` and exits. */
+  /** Makes a system call. If it fails, the process prints `what` and the reason, and exits. */
   call(what: string, name: string, ...args: readonly Value[]): Variable {
     return this.check(what, this.attempt(name, ...args));
   }
@@ -118,7 +125,7 @@ export class Plan {
     this.attempt('exit_group', code);
   }
 
-  /** Division is unsigned. */
+  /** Appends an arithmetic step, and returns its result. Division is unsigned. */
   compute(operation: keyof typeof operations, left: Value, right: Value): Variable {
     return this.#step(operations[operation], [left, right], this.variable());
   }

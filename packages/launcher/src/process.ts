@@ -15,8 +15,9 @@ const seccompFlags: Readonly<Record<string, number>> = {
 };
 
 /**
- * Turns a process that is in the container into the container's `process`, in runc's order. It writes one
- * byte to `ready` when only execve is left. Later errors go to the process's own stderr.
+ * Appends the last steps of a container's start, in runc's order: they apply the OCI `process` settings
+ * (user, capabilities and seccomp) and execute the program. Just before execve, the plan writes one byte to
+ * `ready`. Later errors go to the process's own stderr.
  */
 export function becomeProcess(
   plan: Plan,
@@ -32,8 +33,8 @@ export function becomeProcess(
     const dropped = plan.attempt('prctl', PR.CAPBSET_DROP, number);
     if (number < commonCapabilities) plan.check('drop capabilities', dropped);
   }
-  // Without no_new_privs, only a privileged process may set a filter. With it, the filter comes last, so
-  // that a profile need not allow the calls before it.
+  // Without no_new_privs, the seccomp filter must be set while the process is still privileged. With
+  // no_new_privs, the filter is set last, so that the profile need not allow the setup calls.
   if (seccomp !== undefined && !noNewPrivileges) setSeccompFilter(plan, seccomp);
   plan.call('keep capabilities', 'prctl', PR.SET_KEEPCAPS, 1);
   const groups = plan.memory(new Uint8Array(Uint32Array.from(user.additionalGids).buffer));

@@ -9,9 +9,10 @@ import { type IdMapping, type Namespace, type Process, type Spec, UnsupportedFea
 import { connectToMonitor, openTerminal } from './terminal.js';
 
 /**
- * The built-in OCI runtime. Its plans run in a monitor's folder and behave like `runc run --detach` and
- * `runc exec --detach`, with the monitorFiles as pid file, log and console socket. They have no state, and
- * leave cgroups to the monitor. Both functions throw InvalidBundleError or UnsupportedFeatureError.
+ * The built-in OCI runtime. `runPlan` and `execPlan` build launcher plans (lists of system calls), which run
+ * in the directory of the container's monitor process. They behave like `runc run --detach` and `runc exec
+ * --detach`, with the monitorFiles as pid file, log and console socket. The plans keep no state, and leave
+ * cgroups to the monitor. Both functions throw InvalidBundleError or UnsupportedFeatureError.
  */
 
 export interface RuntimeOptions {
@@ -62,7 +63,10 @@ export function execPlan(
   return startProcess(spec, process, namespaces, options, undefined);
 }
 
-/** `makeContainer` is undefined if the container exists. */
+/**
+ * Builds the plan for both run and exec. `makeContainer` sets up a new container's namespaces and mounts, and
+ * is undefined for exec.
+ */
 function startProcess(
   { linux }: Spec,
   process: Process,
@@ -126,7 +130,10 @@ function chownPipes(plan: Plan, owner: number): void {
     );
 }
 
-/** This comes after the mounts, so a container in a user namespace cannot change or remove them. */
+/**
+ * Joins or creates the container's user namespace. Call this after setting up the mounts, so that the
+ * container cannot change or remove them.
+ */
 function enterUserNamespace(plan: Plan, file: Variable | undefined, linux: Spec['linux']): void {
   if (file !== undefined) {
     plan.call('enter the user namespace', 'setns', file, NEW.user);

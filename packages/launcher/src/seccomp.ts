@@ -1,3 +1,5 @@
+// Compiles an OCI seccomp profile to a classic BPF program.
+
 import {
   type ArgumentRule,
   InvalidBundleError,
@@ -40,8 +42,9 @@ function resultOf(action: string, errno = errnoNotPermitted): number {
 const returnWith = (result: number): Instruction[] => [[code.return, 0, 0, result]];
 
 /**
- * Compares an argument, of which BPF sees one half at a time. On a match, execution continues after the
- * returned instructions. On a mismatch, it also jumps over the next `skipped` ones.
+ * Emits the comparison of a 64-bit argument, which BPF loads as two 32-bit halves. On a match, execution
+ * continues after the returned instructions. On a mismatch, it also jumps over the next `skipped`
+ * instructions.
  */
 function compare({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: number): Instruction[] {
   const [low, high] = [offsets.arguments + 8 * index, offsets.arguments + 8 * index + 4];
@@ -122,7 +125,10 @@ function conditional(args: readonly ArgumentRule[], result: number): Instruction
   return program;
 }
 
-/** Two conditions on one argument are alternatives, as with runc. */
+/**
+ * Splits a rule's conditions into alternatives. Conditions are normally ANDed, but as in runc they are ORed
+ * if two of them test the same argument.
+ */
 function alternatives(args: readonly ArgumentRule[]): (readonly ArgumentRule[])[] {
   const isRepeated = new Set(args.map(({ index }) => index)).size < args.length;
   return isRepeated ? args.map((argument) => [argument]) : [args];
@@ -184,9 +190,10 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
 }
 
 /**
- * Compiles a profile to the program that seccomp(2) takes, for the machine's own system calls and those of
- * the other architectures that the profile names, or for all of `known` if it names none. Programs of other
- * architectures get ENOSYS. Pure. Throws InvalidBundleError or UnsupportedFeatureError.
+ * Compiles a profile to the program that seccomp(2) takes. The filter covers the native architecture, which
+ * is first in `known`, and the other architectures that the profile lists. If the profile lists none, it
+ * covers all of `known`. Programs of other architectures get ENOSYS. Pure. Throws InvalidBundleError or
+ * UnsupportedFeatureError.
  */
 export function compileProfile(profile: SeccompProfile, known: readonly SyscallTable[]): Uint8Array {
   const { architectures: named = [] } = profile;

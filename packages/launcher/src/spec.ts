@@ -61,7 +61,7 @@ export interface IdMapping {
   readonly size: number;
 }
 
-/** The part `linux.seccomp`, which is also the format of Kubernetes' localhost profiles. */
+/** The `linux.seccomp` section, which is also the format of Kubernetes' localhost profiles. */
 export interface SeccompProfile {
   readonly defaultAction: string;
   readonly defaultErrnoRet?: number;
@@ -74,7 +74,7 @@ export interface SyscallRule {
   readonly names: readonly string[];
   readonly action: string;
   readonly errnoRet?: number;
-  /** All must hold. */
+  /** Conditions on the system call's arguments, all of which must match. */
   readonly args?: readonly ArgumentRule[];
 }
 
@@ -86,7 +86,7 @@ export interface ArgumentRule {
   readonly op: string;
 }
 
-/** A bundle that no runtime can run, for example because a text contains a zero byte. */
+/** A bundle that no runtime can run, for example because a string contains a NUL byte. */
 export class InvalidBundleError extends Error {
   override readonly name = 'InvalidBundleError';
 }

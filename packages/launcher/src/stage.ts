@@ -13,9 +13,10 @@ import { AT, MS, NEW, O, openFlags } from './linux.js';
 import { Plan, type Variable } from './plan.js';
 
 /**
- * The files and mounts that a bundle refers to, most importantly its root filesystem. They are created before
- * the runtime starts, in a mount namespace that lasts as long as the monitor and the container. Paths are
- * relative to the monitor's folder.
+ * The files and mounts that an OCI bundle refers to, most importantly its root filesystem. The container's
+ * monitor (the equivalent of containerd's shim) creates them before it starts the OCI runtime. They are in a
+ * mount namespace that lasts as long as the monitor and the container. Paths are relative to the monitor's
+ * folder.
  */
 export interface Stage {
   readonly steps: readonly StageStep[];
@@ -23,6 +24,7 @@ export interface Stage {
   readonly users?: { readonly namespace: string; readonly firstId: number } | undefined;
 }
 
+/** One directory, symlink or mount to set up. `at` is the destination path. */
 export type StageStep =
   | { readonly type: 'folder'; readonly at: string; readonly mode?: number | undefined }
   | { readonly type: 'link'; readonly at: string; readonly target: string }
@@ -44,7 +46,7 @@ export type StageStep =
       readonly type: 'overlay';
       readonly at: string;
       readonly lower: string;
-      /** Relative paths without commas, like `work`. */
+      /** `upper` and `work` must be relative paths without commas. */
       readonly upper: string;
       readonly work: string;
       /** Further options, each with a comma before it. */
@@ -55,6 +57,7 @@ export type StageStep =
     }
   | { readonly type: 'readOnly' | 'noDevices' | 'hideFolder'; readonly at: string };
 
+// OPEN_TREE_CLONE, MOVE_MOUNT_F_EMPTY_PATH and MOUNT_ATTR_IDMAP of `linux/mount.h`.
 const [openTreeClone, emptySource, idMap] = [1, 4, 0x100000];
 /** A fixed descriptor number, so that a /proc/self/fd path can be written into the plan. */
 const pinnedDescriptor = 100;
@@ -103,7 +106,7 @@ export function prepareStage(plan: Plan, { steps, users }: Stage, directory: str
         break;
       }
       case 'readOnly':
-        // Before Linux 5.12, mounts below the path stay as they are.
+        // Before Linux 5.12, mount_setattr is unavailable, so submounts stay writable.
         plan.when(makeAllReadOnly(plan, at), 'failed', () => restrictMount(plan, at, MS.RDONLY));
         break;
       case 'noDevices':

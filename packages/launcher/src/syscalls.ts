@@ -1,12 +1,14 @@
+// System call numbers by name, for building launcher plans and seccomp filters.
+
 import type { Architecture } from './executable.js';
 
-/** The latest calls have the same numbers everywhere. */
+/** The newest system calls, which have the same numbers on all architectures. */
 const recent = `cachestat fchmodat2 map_shadow_stack futex_wake futex_wait futex_requeue statmount listmount
 lsm_get_self_attr lsm_set_self_attr lsm_list_modules mseal setxattrat getxattrat listxattrat removexattrat`;
 
 /**
- * The system calls of Linux 6.13 by architecture, in the order of their numbers (`asm/unistd.h`).
- * A number in the list is that of the next name.
+ * The system calls of Linux 6.13 by architecture, in the order of their numbers (`asm/unistd.h`). Numbering
+ * starts at 0. Where it has a gap, the list gives the number of the next call explicitly.
  */
 const x64 = `
 read write open close stat fstat lstat poll lseek mmap mprotect munmap brk rt_sigaction rt_sigprocmask
@@ -143,7 +145,7 @@ function parse(list: string): ReadonlyMap<string, number> {
 }
 
 export interface SyscallTable {
-  /** The name in profiles. */
+  /** The architecture's name in seccomp profiles. */
   readonly name: string;
   /** AUDIT_ARCH_* of the kernel's `linux/audit.h`. */
   readonly audit: number;

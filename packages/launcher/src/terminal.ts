@@ -4,8 +4,9 @@ import { AT, O } from './linux.js';
 import type { Plan, Value, Variable } from './plan.js';
 
 /**
- * Both ends of OCI's console socket: a runtime opens a terminal inside the container, and sends its master
- * to the monitor, which copies between it and its own standard streams.
+ * This file builds the launcher steps for both ends of OCI's console socket. The runtime opens a terminal
+ * inside the container, and sends its master to the container's monitor process. The monitor copies data
+ * between the master and the monitor's standard streams.
  */
 
 const TIOC = { SCTTY: 0x540e, SWINSZ: 0x5414, GPTPEER: 0x5441, SPTLCK: 0x40045431 };
@@ -38,7 +39,10 @@ export function connectToMonitor(plan: Plan): Variable {
   return socket;
 }
 
-/** Gives this process, which leads a session, a new terminal of the container as its standard streams. */
+/**
+ * Opens a pseudo-terminal in the container, sends its master over `socket`, and uses the slave as stdin,
+ * stdout and stderr. The process must be a session leader.
+ */
 export function openTerminal(plan: Plan, socket: Variable, owner: number): void {
   const flags = O.RDWR | O.NOCTTY | O.CLOEXEC;
   const master = open(plan, '/dev/ptmx', flags);
@@ -53,8 +57,8 @@ export function openTerminal(plan: Plan, socket: Variable, owner: number): void 
 }
 
 /**
- * Takes the terminal that the runtime has sent, and starts three processes that pass on input, sizes and
- * output. The returned function waits until the output that the terminal holds has been passed on.
+ * Takes the terminal that the runtime has sent, and starts three processes that relay input, window size
+ * changes and output. The returned function waits until the remaining output is drained.
  */
 export function relayTerminal(plan: Plan, listener: Variable): () => void {
   const [setFlags, namedPipe, readable] = [4, 0o10600, 2 ** 32];
@@ -93,7 +97,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
     });
   inChild(() => {
     plan.loop((leave) => copy(0, master, leave));
-    plan.print(master, '\x04'); // A terminal shows the end of its input as Ctrl-D.
+    plan.print(master, '\x04'); // Ctrl-D signals the end of input.
   });
   inChild(() =>
     plan.loop(() => {

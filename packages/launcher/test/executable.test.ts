@@ -12,7 +12,10 @@ const machines = [
   { architecture: 'arm64', gnu: 'aarch64', node: 'arm64' },
 ] as const;
 
-/** Uses each operation and each kind of branch, and ends with an error that has no text. */
+/**
+ * Builds a plan (the launcher's program) that uses every arithmetic operation and branch condition. It prints
+ * "y" or "-" for each branch, and finally fails with an errno for which the launcher has no message.
+ */
 function samplePlan(architecture: Architecture): Uint8Array {
   const plan = new Plan(architecture);
   const show = (number: Parameters<Plan['writeNumber']>[1]) => {

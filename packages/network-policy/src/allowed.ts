@@ -1,7 +1,10 @@
 import type { Connection, Decision, Direction, Party, Verdict } from './contract.js';
 import { addressesOf, hasOwnNetwork, includesPort, type PolicyIndex } from './policy-index.js';
 
-/** Decides whether a connection may be opened. Reply packets of an allowed connection always pass. */
+/**
+ * Decides whether the NetworkPolicies allow a connection to be opened. Reply packets of an allowed connection
+ * always pass.
+ */
 export function allowed(index: PolicyIndex, connection: Connection): Verdict {
   const { from, to } = connection;
   const egress = decide(index, connection, 'egress');
@@ -14,7 +17,10 @@ export function allowed(index: PolicyIndex, connection: Connection): Verdict {
   return { allowed: always !== undefined || (egress.allowed && ingress.allowed), always, egress, ingress };
 }
 
-/** The policies of the source decide about `egress`, and those of the target about `ingress`. */
+/**
+ * Evaluates one direction: the source pod's policies for `egress`, or the target pod's policies for
+ * `ingress`.
+ */
 function decide(index: PolicyIndex, connection: Connection, direction: Direction): Decision {
   const { from, to } = connection;
   const [subject, other] = direction === 'egress' ? [from, to] : [to, from];
@@ -40,7 +46,10 @@ function isSamePod(from: Party, to: Party): boolean {
   return sender.namespace === receiver.namespace && sender.name === receiver.name;
 }
 
-/** Whether `party` is the node on which the pod `other` runs: the kubelet's probes come from there. */
+/**
+ * Whether `party` is the node on which the pod `other` runs. Such traffic is always allowed, so that the
+ * kubelet's probes work.
+ */
 function isNodeOf(party: Party, other: Party): boolean {
   if (!('pod' in other) || !hasOwnNetwork(other.pod)) return false;
   const { hostIP, hostIPs = [] } = other.pod.status ?? {};

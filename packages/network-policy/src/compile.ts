@@ -14,7 +14,7 @@ import type { Direction, Protocol } from './contract.js';
 export type Peer =
   | {
       readonly kind: 'pods';
-      /** Undefined: only the policy's own namespace. */
+      /** The namespace selector. If undefined, only the policy's namespace matches. */
       readonly namespaces: readonly Requirement[] | undefined;
       readonly pods: readonly Requirement[];
     }
@@ -26,9 +26,9 @@ export type Ports =
   | { readonly protocol: Protocol; readonly name: string };
 
 export interface Rule {
-  /** Undefined: everybody, also outside the cluster. */
+  /** If undefined, the rule matches all peers, including those outside the cluster. */
   readonly peers: readonly Peer[] | undefined;
-  /** Undefined: every port of every protocol. */
+  /** If undefined, the rule matches every port of every protocol. */
   readonly ports: readonly Ports[] | undefined;
 }
 
@@ -38,12 +38,18 @@ export interface CompiledPolicy {
   readonly namespace: string;
   /** The requirements of the policy's podSelector. */
   readonly selects: readonly Requirement[];
-  /** Undefined: the policy does not isolate pods in this direction. */
+  /**
+   * The rules for each direction. Undefined means that the policy does not isolate pods in that direction.
+   */
   readonly rules: Readonly<Record<Direction, readonly Rule[] | undefined>>;
 }
 
 const portMax = 65_535;
 
+/**
+ * Converts a NetworkPolicy to the form that is evaluated, with parsed selectors and CIDRs and with defaults
+ * applied.
+ */
 export function compilePolicy({ metadata, spec = {} }: NetworkPolicy): CompiledPolicy {
   const { namespace = '', name } = metadata;
   const { ingress = [], egress = [] } = spec;

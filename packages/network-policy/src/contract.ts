@@ -1,3 +1,5 @@
+// The inputs and results of NetworkPolicy evaluation.
+
 import type { EndpointSlice, Namespace, NetworkPolicy, Pod } from '@kubelab/api';
 
 export interface PolicyInputs {
@@ -5,7 +7,8 @@ export interface PolicyInputs {
   readonly pods: readonly Pod[];
   readonly namespaces: readonly Namespace[];
   /**
-   * The endpoints of Services. They locate the components that policies treat as pods in `kube-system`:
+   * The endpoints of Services. They provide the addresses of kubelab components that do not run as pods, but
+   * that policies treat as pods in `kube-system`:
    * - the DNS servers have the label `k8s-app: kube-dns` and port 53,
    * - the ingress controller has the label `app.kubernetes.io/name: kubelab-ingress`, and the ports 80 and
    *   443.
@@ -31,11 +34,11 @@ export interface Connection {
 export type Direction = 'ingress' | 'egress';
 
 /**
- * The reason why a direction of a connection is open or closed.
+ * The reason why a direction of a connection is allowed or denied.
  * - `notIsolated`: no policy selects the pod for this direction.
  * - `notPod`: this side is not a pod with a network of its own, so policies cannot select it.
  * - `rule`: the rule number `rule` (from 0) of `policy` (`namespace/name`) allows it.
- * - `noRule`: `policies` select the pod, and none of their rules fits.
+ * - `noRule`: `policies` select the pod, and none of their rules matches.
  */
 export type Decision =
   | { readonly allowed: true; readonly reason: 'notIsolated' | 'notPod' }

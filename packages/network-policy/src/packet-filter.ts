@@ -1,3 +1,5 @@
+// Names that the kubelet and kube-proxy use for packet filtering with nftables.
+
 /**
  * The condition with which a kubelet reports whether its pods have a network of their own that
  * nftables can filter. kube-proxy then enforces NetworkPolicies between all pods of the node,
@@ -5,7 +7,10 @@
  */
 export const packetFilterCondition = 'NetworkPolicies';
 
-/** The nftables table with the policies of a node. Several nodes can share a machine, so each has its own. */
+/**
+ * The nftables table with the policies of a node. Several nodes can share a machine, so the name includes the
+ * node's pod CIDR.
+ */
 export function filterTableName(podCidr: string): string {
   return `kubelab_${podCidr.replace(/\/.*/, '')}`;
 }

@@ -30,10 +30,10 @@ export interface ObjectCache<T> {
 }
 
 export interface PolicyFeedOptions {
-  /** Creates a copy that has not been started. */
+  /** Creates the cache for a kind, without starting it. */
   readonly copy: <T extends KubeObject>(kind: KindInfo) => ObjectCache<T>;
   /**
-   * The endpoints of the cluster's components (see `PolicyInputs`). Their owner starts and stops the copy.
+   * The endpoints of the cluster's components (see `PolicyInputs`). The caller starts and stops this cache.
    */
   readonly slices: ObjectCache<EndpointSlice>;
   /** Whether nodes() is needed. */
@@ -91,7 +91,10 @@ export class PolicyFeed {
     return this.#policies.synced && (!this.#hasPolicies || this.#onDemand.every(({ synced }) => synced));
   }
 
-  /** All nodes. Empty until the first policy appears, and without `followsNodes`. */
+  /**
+   * All nodes. The list is empty until the first policy appears, and always empty unless `followsNodes` is
+   * set.
+   */
   nodes(): readonly Node[] {
     return this.#nodes?.list() ?? [];
   }

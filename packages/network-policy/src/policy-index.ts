@@ -33,8 +33,9 @@ export interface SelectingPolicy {
 }
 
 /**
- * The policies, pods and namespaces of one moment. Creating it is cheap; the policies of a pod are found when
- * they are needed first. After a change, create a new one.
+ * An immutable snapshot of NetworkPolicies, pods and namespaces, against which connections are evaluated. It
+ * is cheap to create, because each pod's policies are computed on first use. Create a new index after any
+ * change.
  */
 export class PolicyIndex {
   readonly #policies = new Map<string, CompiledPolicy[]>();
@@ -46,9 +47,12 @@ export class PolicyIndex {
     egress: new WeakMap<Pod, readonly SelectingPolicy[]>(),
   };
   readonly dnsServers: readonly ServerPod[];
-  /** The ingress controller, as a target. It listens at the address of a node. */
+  /**
+   * The pods that represent the ingress controller as a connection target. The controller listens at the
+   * address of a node.
+   */
   readonly ingressServers: readonly ServerPod[];
-  /** False if no policy restricts egress, of any pod. */
+  /** Whether any policy restricts egress. */
   readonly isolatesEgress: boolean;
   /** The running pods with a network of their own, and the DNS servers. */
   readonly pods: readonly Pod[];
@@ -78,7 +82,10 @@ export class PolicyIndex {
     return pod === undefined ? { address } : { pod };
   }
 
-  /** Returns the target of a connection to this address, with the port that policies know it by. */
+  /**
+   * Returns the target of a connection to this address, and the port number to match against policies. For
+   * example, a DNS server's port is matched as 53.
+   */
   targetAt(address: string, port: number): { readonly to: Party; readonly port: number } {
     for (const { pod, ports } of [...this.dnsServers, ...this.ingressServers]) {
       const found =
@@ -90,7 +97,9 @@ export class PolicyIndex {
     return { to: this.partyAt(address), port };
   }
 
-  /** Returns the policies that isolate the pod in this direction. Empty: everything is allowed. */
+  /**
+   * Returns the policies that isolate the pod in this direction. If there are none, all traffic is allowed.
+   */
   selecting(pod: Pod, direction: Direction): readonly SelectingPolicy[] {
     const known = this.#selecting[direction].get(pod);
     if (known !== undefined) return known;
@@ -141,7 +150,7 @@ export class PolicyIndex {
   }
 }
 
-/** Pods with hostNetwork count as their node. */
+/** False for a hostNetwork pod, which policies treat as its node. */
 export function hasOwnNetwork({ spec }: Pod): boolean {
   return spec?.hostNetwork !== true;
 }

@@ -30,9 +30,9 @@ export interface ServerPod {
   readonly pod: Pod;
   readonly ports: readonly {
     readonly protocol: Protocol;
-    /** The port on which it really listens. */
+    /** The port on which the component actually listens. */
     readonly port: number;
-    /** The port number that policies use for it. */
+    /** The well-known port that NetworkPolicies refer to instead, such as 53 for DNS. */
     readonly known: number;
   }[];
 }
@@ -40,7 +40,10 @@ export interface ServerPod {
 export const dnsServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(dns, slices);
 export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(ingress, slices);
 
-/** Returns the pod that stands for the ingress controller: the client of the pods behind an Ingress. */
+/**
+ * Returns a synthetic pod that represents the ingress controller as the source of connections to backend
+ * pods.
+ */
 export function ingressControllerAt(address: string): Pod {
   const ports = ['http', 'https'].map((name) => ({ name, protocol: 'TCP', known: ingress.port(name) }));
   return podOf(ingress, address, ports);

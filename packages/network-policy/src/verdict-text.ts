@@ -2,7 +2,10 @@ import type { Verdict } from './contract.js';
 
 const namesMax = 3;
 
-/** Describes a verdict in one sentence. Undefined stands for a connection that no policy can affect. */
+/**
+ * Explains in one sentence why NetworkPolicies allow or deny a connection. Pass undefined for a connection
+ * that no policy can affect.
+ */
 export function verdictText(verdict: Verdict | undefined): string {
   if (verdict?.always === 'itself') return 'a pod may always reach itself';
   if (verdict?.always === 'node') return 'a node and its own pods may always reach each other';

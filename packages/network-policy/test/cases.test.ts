@@ -3,7 +3,11 @@ import t from 'tap';
 import { allowed, ingressControllerAt, PolicyIndex } from '../src/index.js';
 import { labelled, namespaces, pods, policy, query, selectNamespace, selectPod } from './world.js';
 
-/** Connections with their expected verdicts. See `query` for the notation. */
+/**
+ * Connections with their expected verdicts. "x/b -> y/a:80" is a TCP connection from pod b in namespace x to
+ * port 80 of pod a in namespace y. The namespaces x, y and z each have the pods a, b and c. Policies are in
+ * namespace x by default. Pods named a run on the node 192.0.2.1, and all other pods on 192.0.2.2.
+ */
 interface Case {
   readonly title: string;
   readonly policies: readonly NetworkPolicy[];
@@ -233,7 +237,7 @@ t.test('connections that policies allow and refuse', async (t) => {
     });
 });
 
-t.test('current labels of pods and namespaces count', async (t) => {
+t.test('changing the labels of a pod or namespace changes the verdict', async (t) => {
   const rules = [
     policy({
       podSelector: selectPod('b'),
@@ -337,7 +341,7 @@ t.test('policies select the ingress controller as a client and as a target', asy
   };
   t.equal(isAllowedToIngress(40_443), true);
   t.equal(isAllowedToIngress(40_080), false);
-  t.equal(isAllowedToIngress(443), false, 'another program at the address of the controller');
+  t.equal(isAllowedToIngress(443), false, 'a port that the controller does not listen on is not matched');
 });
 
 t.test(

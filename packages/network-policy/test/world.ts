@@ -1,3 +1,5 @@
+// Shared pods, namespaces and helpers for the NetworkPolicy tests.
+
 import type { LabelSelector, Namespace, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
 import {
   allowed,
@@ -19,7 +21,8 @@ export const namespaces: readonly Namespace[] = namespaceNames.map((name) => ({
 
 /**
  * Nine pods: a, b and c in each of the namespaces x, y and z. All have the address 10.244.NODE.N; pods `a`
- * run on node 1 (192.0.2.1), the others on node 2. Port `http` is 80, in pods `c` 8080.
+ * run on node 1 (192.0.2.1), the others on node 2. The port named `http` is 8080 in the pods named `c`, and
+ * 80 in all other pods.
  */
 export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, row) =>
   names.map((name, column) => {
@@ -53,7 +56,10 @@ export const labelled = (labels: Record<string, string>): LabelSelector => ({ ma
 export const selectPod = (name: string) => labelled({ pod: name });
 export const selectNamespace = (name: string) => labelled({ ns: name });
 
-/** Returns the verdict for `x/a -> y/b:80`, `x/a -> y/b:53/UDP` or `198.51.100.7 -> x/a:80`. */
+/**
+ * Evaluates a connection whose sides are given as NAMESPACE/POD or as an address, such as `x/a -> y/b:80`,
+ * `x/a -> y/b:53/UDP` or `198.51.100.7 -> x/a:80`.
+ */
 export function query(
   policies: readonly NetworkPolicy[],
   text: string,

@@ -1,3 +1,5 @@
+// Creates a cluster's certificate authority (CA), and issues and checks the certificates that it signs.
+
 import { createPrivateKey, generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypto';
 import { identityOf } from '@kubelab/world';
 import {
@@ -45,7 +47,9 @@ export async function createAuthority(commonName: string, options: IssueOptions)
   return { certPem: signCertificate(fields, createPrivateKey(keyPem)), keyPem };
 }
 
-/** Parsing an authority costs more than issuing a certificate. */
+/**
+ * Caches each CA's parsed certificate and key, because parsing them takes longer than issuing a certificate.
+ */
 const signers = new WeakMap<AuthorityPem, { readonly issuer: Party; readonly key: KeyObject }>();
 
 function signerOf(authority: AuthorityPem) {
@@ -57,7 +61,7 @@ function signerOf(authority: AuthorityPem) {
   return signer;
 }
 
-/** Issues a certificate for clients and servers: each component uses the same one for both. */
+/** Issues a certificate that is valid for both client and server authentication. */
 export async function issueCertificate(
   authority: AuthorityPem,
   subject: CertificateSubject,
@@ -128,7 +132,8 @@ function sameSet(a: readonly string[], b: readonly string[]): boolean {
 }
 
 /**
- * A serial number must be positive and at most 20 bytes long (RFC 5280, 4.1.2.2), so the top bit is cleared.
+ * Converts random bytes to a hexadecimal serial number. A serial number must be positive and at most 20 bytes
+ * long (RFC 5280, 4.1.2.2), so the top bit is cleared.
  */
 export function serialText(bytes: Uint8Array): string {
   const serial = Buffer.from(bytes);

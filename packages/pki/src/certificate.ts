@@ -1,5 +1,5 @@
-// Writes the certificates that kubelab issues to itself (RFC 5280). The X.509 library that parses CSRs from
-// users would take half a second for those of a new cluster, while all components wait.
+// A minimal X.509 encoder (RFC 5280) for the certificates of kubelab's components. The general X.509 library,
+// which handles users' CSRs, would add half a second to the start of a new cluster.
 import { createHash, type KeyObject, sign, X509Certificate } from 'node:crypto';
 import { elements, encode, tags } from './der.js';
 
@@ -23,7 +23,7 @@ const identifiers = {
 type Identifier = keyof typeof identifiers;
 const identifier = (name: Identifier) => encode(tags.objectIdentifier, hex(identifiers[name]));
 
-/** Tags that have a meaning only at their place in a certificate. */
+/** Context-specific ASN.1 tags. */
 const fieldTags = { version: 0xa0, extensions: 0xa3, keyIdentifier: 0x80, dnsName: 0x82, ipAddress: 0x87 };
 /** The number of unused bits, then the bits: digitalSignature, and keyCertSign and cRLSign for a CA. */
 const keyUsages = { leaf: '0780', authority: '0186' };
@@ -45,7 +45,7 @@ export interface CertificateFields {
   readonly extensions: readonly Uint8Array[];
 }
 
-/** Returns the certificate as PEM. Throws unless the issuer's key is one for ECDSA. */
+/** Returns the certificate as PEM. Throws unless the issuer's key is an ECDSA key. */
 export function signCertificate(fields: CertificateFields, issuerKey: KeyObject): string {
   if (issuerKey.asymmetricKeyType !== 'ec')
     throw new Error(`the key of the certificate authority must be ECDSA, not ${issuerKey.asymmetricKeyType}`);
@@ -81,7 +81,7 @@ export function encodeName(commonName: string, organizations: readonly string[])
   return sequence(attribute('commonName', commonName), ...groups);
 }
 
-/** Returns the subject with its original bytes, because Go finds a certificate's issuer by those. */
+/** Returns the subject with its original bytes, because Go matches issuer and subject names byte for byte. */
 export function subjectOf({ raw }: X509Certificate): Party {
   const fields = elements(bodyAt(bodyAt(raw, 0), 0)).filter(({ tag }) => tag !== fieldTags.version);
   const [_serialNumber, _algorithm, _issuer, _validity, name, publicKey] = fields;
@@ -124,7 +124,10 @@ export function leafExtensions(issuer: Party, hosts: readonly string[]): Uint8Ar
   ];
 }
 
-/** All spellings of an IP address have the same encoding. */
+/**
+ * Encodes a DNS name or an IP address as a subjectAltName entry. All spellings of an IP address have the same
+ * encoding.
+ */
 export function encodeHost(host: string): Buffer {
   if (/^\d+(\.\d+){3}$/.test(host)) {
     const bytes = host.split('.').map(Number);
@@ -132,7 +135,7 @@ export function encodeHost(host: string): Buffer {
     return encode(fieldTags.ipAddress, Uint8Array.from(bytes));
   }
   if (!host.includes(':')) return encode(fieldTags.dnsName, Buffer.from(host));
-  // URL rewrites an end such as `:1.2.3.4` with hexadecimal digits.
+  // The URL parser converts an embedded IPv4 suffix such as `:1.2.3.4` to hexadecimal groups.
   const halves = new URL(`https://[${host}]`).hostname.slice(1, -1).split('::');
   const [head = '', tail = ''] = halves.map((half) =>
     half.replaceAll(/(\w+):?/g, (_, group: string) => group.padStart(4, '0')),

@@ -1,4 +1,4 @@
-// The encoding of ASN.1 in certificates (X.690).
+// A minimal reader and writer for DER, the ASN.1 encoding of certificates (X.690).
 
 export const tags = {
   boolean: 0x01,

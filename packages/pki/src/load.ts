@@ -15,7 +15,10 @@ export async function loadTls(
   return { caPem, certPem, keyPem, identity: identityOf(certPem) };
 }
 
-/** Returns when the certificate expires, in milliseconds since the epoch. Throws if the PEM holds none. */
+/**
+ * Returns when the certificate expires, in milliseconds since the epoch. Throws if the PEM text contains no
+ * certificate.
+ */
 export function expiryOf(certificatePem: string): number {
   return Date.parse(new X509Certificate(certificatePem).validTo);
 }

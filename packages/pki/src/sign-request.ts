@@ -1,3 +1,5 @@
+// Parses, validates and signs the PKCS #10 requests in CertificateSigningRequest objects.
+
 import type { Pkcs10CertificateRequest } from '@peculiar/x509';
 import { type AuthorityPem, serialText } from './authority.js';
 import { type SubjectNames, subjectNames } from './subject.js';
@@ -28,7 +30,7 @@ export async function readRequest(pem: string): Promise<RequestedCertificate | u
   };
 }
 
-/** The errors of Go for a wrong signature, by the key's algorithm. RSA is the default. */
+/** Go's error messages for an invalid signature, by the key's algorithm. RSA is the default. */
 const signatureErrors = new Map([
   ['ECDSA', 'x509: ECDSA verification failure'],
   ['Ed25519', 'x509: Ed25519 verification failure'],

@@ -28,8 +28,8 @@ interface AuthorityFile {
 
 const clusterAuthority: AuthorityFile = { file: 'ca', commonName: 'kubelab-ca' };
 /**
- * Extension servers trust the X-Remote-User header of any client with a certificate of this authority. So a
- * different authority signs the certificates of users.
+ * Extension servers trust the X-Remote-User header of any client with a certificate of this authority. It
+ * must therefore be separate from the CA that signs user certificates.
  */
 const frontProxyAuthority: AuthorityFile = { file: 'front-proxy-ca', commonName: 'front-proxy-ca' };
 const frontProxyClient: CertificateRequest = {
@@ -40,10 +40,10 @@ const frontProxyClient: CertificateRequest = {
 };
 
 /**
- * Creates the missing files in the directory and keeps the valid ones: `ca.crt` and `ca.key`, `NAME.crt` and
- * `NAME.key` for each request, `sa.key` and `sa.pub` for service-account tokens, and `front-proxy-ca` and
- * `front-proxy-client` (both `.crt` and `.key`) for requests to aggregated APIs. Only the
- * owner can read the private keys.
+ * Ensures that the directory has all of a cluster's certificates and keys, and leaves valid files unchanged.
+ * The files are `ca.crt` and `ca.key`, `NAME.crt` and `NAME.key` for each request, `sa.key` and `sa.pub` for
+ * service-account tokens, and `front-proxy-ca` and `front-proxy-client` (both `.crt` and `.key`) for requests
+ * to aggregated APIs. Only the owner can read the private keys.
  */
 export async function ensurePki(
   world: Pick<World, 'disk' | 'clock' | 'random'>,

@@ -11,8 +11,8 @@ const utf8 = new TextDecoder('utf-8', { fatal: true });
 const latin1 = (bytes: Uint8Array) => Buffer.from(bytes).toString('latin1');
 
 /**
- * String types of ASN.1 by tag (X.680, 8.6). All must be decoded, because each of
- * them can spell `system:masters`.
+ * String types of ASN.1 by tag (X.680, 8.6). Every type must be decoded. Otherwise a CSR could hide the group
+ * `system:masters` from checks by using an unusual string type.
  */
 const decoders: ReadonlyMap<number, (bytes: Uint8Array) => string> = new Map([
   [0x0c, (bytes: Uint8Array) => utf8.decode(bytes)],

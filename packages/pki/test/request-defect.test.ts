@@ -16,7 +16,7 @@ g8VYJptXAZg5lb0ToZ0dnD93lUSPlgIhAJ0sazemoH+lvu+/Us6gNtNjw5udEPCl
 s6AnwakkOCpy
 -----END CERTIFICATE REQUEST-----`;
 
-t.test('a request with a curve that WebCrypto lacks is valid, but is not read for signing', async (t) => {
+t.test('a CSR with a curve that WebCrypto lacks passes validation, but cannot be signed', async (t) => {
   t.equal(await requestDefect(p224), undefined);
   t.equal(await readRequest(p224), undefined);
 });

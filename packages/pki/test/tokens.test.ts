@@ -40,7 +40,7 @@ async function inWorld(body: (world: World) => Promise<void>): Promise<void> {
   await done;
 }
 
-t.test('the claims of a token are parsed as they were written', (t) => {
+t.test('service account token claims survive signing and parsing, and invalid claims are rejected', (t) => {
   const key = readSigningKey(generateSigningKeyPem());
   const verified = verifyJwt([key], signToken(key, 'https://issuer.example.com', claims));
   t.equal(verified?.iss, 'https://issuer.example.com');
@@ -82,7 +82,7 @@ t.test('after a key rotation, tokens of the previous key are still accepted', as
   });
 });
 
-t.test('a key of another type is refused', (t) => {
+t.test('text that is not a private key is rejected as a signing key', (t) => {
   t.throws(() => readSigningKey('no key'));
   t.end();
 });

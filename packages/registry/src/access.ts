@@ -1,3 +1,6 @@
+// Reads the default credentials for image registries, and rewrites registry errors so that their paths and
+// advice apply to the user's machine.
+
 import type { World } from '@kubelab/world';
 import { type Credentials, RegistryError } from './contract.js';
 import { folderNameOf, textOf, userFolder, type Warn } from './hosts.js';
@@ -7,16 +10,21 @@ import type { ImageReference } from './reference.js';
 
 /** The user's settings for registries. */
 export interface RegistryFolders {
-  /** Folders with containerd's hosts.toml files; the first one that has a file for the registry counts. */
+  /**
+   * Folders with containerd's hosts.toml files. The first folder that has a file for the registry is used.
+   */
   readonly hostsFolders: readonly string[];
-  /** Set in a container: the path that the first folder has on the user's machine. */
+  /**
+   * If the node runs in a container, the host path of the first of `hostsFolders`. Error messages show this
+   * path.
+   */
   readonly shownFolder?: string | undefined;
   readonly warn?: Warn;
 }
 
 /**
- * Returns the credentials for pulls without pull secrets, from the first `FOLDER/config.json` that has some
- * for the image. The file has Docker's format. Rejects with RegistryError if it cannot be read.
+ * Returns the credentials for pulls without pull secrets, from the first `FOLDER/config.json` that has
+ * credentials for the image. The file has Docker's format. Rejects with RegistryError if it cannot be read.
  */
 export async function sharedCredentials(
   world: World,
@@ -37,7 +45,7 @@ export async function sharedCredentials(
   return undefined;
 }
 
-/** Runs a registry operation, and adapts a RegistryError to the user's machine. */
+/** Runs a registry operation, and rethrows any RegistryError with host paths and advice in its message. */
 export async function withUserFacingErrors<T>(
   folders: RegistryFolders,
   { registry }: ImageReference,
@@ -54,7 +62,10 @@ export async function withUserFacingErrors<T>(
   }
 }
 
-/** Rewrites the paths in a message to those of the user's machine. In a container, it explains 127.0.0.1. */
+/**
+ * Rewrites the paths in a message to those of the user's machine. In a container, it also explains that a
+ * loopback proxy address refers to the node and not to the user's machine.
+ */
 export function messageForUser({ hostsFolders, shownFolder }: RegistryFolders, message: string): string {
   const [first = userFolder] = hostsFolders;
   if (shownFolder === undefined)

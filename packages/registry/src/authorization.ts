@@ -1,3 +1,5 @@
+// Authenticates to an image registry, with HTTP Basic authentication or a bearer token.
+
 import { propertiesOf } from '@kubelab/world/helpers';
 import { type Credentials, RegistryError, tokenBytesMax } from './contract.js';
 import { statusFailure } from './failure.js';
@@ -5,7 +7,7 @@ import type { HttpResponse } from './http.adapter.js';
 
 /** One way to authenticate that a server offers in `WWW-Authenticate` (RFC 9110). */
 export interface Challenge {
-  /** In lower case: `bearer` or `basicAuthHeader`. */
+  /** In lower case: "bearer" or "basic". */
   readonly scheme: string;
   readonly parameters: Readonly<Record<string, string>>;
 }
@@ -42,8 +44,9 @@ export interface AuthorizationRequest {
 }
 
 /**
- * Returns the value of the header `Authorization`. Undefined: the server wants credentials, and there are
- * none. Rejects with RegistryError if the token server refuses (distribution's token specification).
+ * Returns the value of the header `Authorization`. Returns undefined if the server requires credentials and
+ * none are available. Rejects with RegistryError if the token server refuses to issue a token (see the Docker
+ * registry token specification).
  */
 export async function authorize(request: AuthorizationRequest): Promise<string | undefined> {
   const { challenges, credentials } = request;

@@ -4,13 +4,18 @@ import type { DiskFile } from '@kubelab/world';
 import { releaseBuffers } from './buffer-collection.js';
 
 const batchBytes = 1024 * 1024;
-/** A single flush at the end would take long, and would delay the flushes of etcd on the same disk. */
+/**
+ * The file is synced after this many bytes. A single fsync at the end would be slow, and would delay etcd's
+ * fsyncs on the same disk.
+ */
 const flushEveryBytes = 16 * 1024 * 1024;
 
 export const createHashFor = (digest: string): Hash =>
   createHash(digest.startsWith('sha512:') ? 'sha512' : 'sha256');
 
-/** Appends to a file, and computes its digest and its CRC-32 while the disk works. */
+/**
+ * Writes an image blob to a file, and computes the blob's digest and CRC-32 while the writes are in progress.
+ */
 export class BlobWriter {
   bytes = 0;
   checksum = 0;
@@ -45,7 +50,7 @@ export class BlobWriter {
     }
   }
 
-  /** If `chunks` fails, the data that it has yielded is still written. */
+  /** Appends the chunks. If the iteration throws, the chunks received so far are still written. */
   async append(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     const batch: Uint8Array[] = [];
     let waitingBytes = 0;

@@ -1,12 +1,16 @@
 import { collectGarbage } from '@kubelab/world/garbage-collector';
 
-/** Large enough that a buffer in use does not survive two collections, which would promote it. */
+/**
+ * The bytes processed between two garbage collections. With a much smaller value, a buffer that is still in
+ * use would survive two collections and be promoted to the old generation.
+ */
 const garbageBytesMax = 4 * 1024 * 1024;
 let garbageBytes = 0;
 
 /**
- * Counts the bytes of a stream that have been processed. A stream leaves large buffers but few objects, and
- * V8 responds with full garbage collections. A collection of the young generation frees them much faster.
+ * Counts the bytes that image streams have processed, and triggers a minor garbage collection every
+ * `garbageBytesMax` bytes. Streaming allocates large buffers but few objects, so V8 would otherwise free the
+ * buffers with much slower full collections.
  */
 export function releaseBuffers(bytes: number): void {
   garbageBytes += bytes;

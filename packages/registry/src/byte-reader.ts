@@ -1,4 +1,4 @@
-/** Reads a stream in pieces of given sizes. */
+/** Reads exact numbers of bytes from a stream whose chunks have arbitrary sizes. */
 export class ByteReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #rest: Buffer = Buffer.alloc(0);
@@ -7,9 +7,7 @@ export class ByteReader {
     this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
-  /**
-   * Returns the next bytes and leaves them for the next read. Returns fewer only at the end of the stream.
-   */
+  /** Returns the next bytes without consuming them. Returns fewer only at the end of the stream. */
   async peek(bytes: number): Promise<Buffer> {
     const parts = [this.#rest];
     for (let have = this.#rest.length; have < bytes; ) {

@@ -26,13 +26,14 @@ const firstPauseMs = 250;
 export interface RegistryClientOptions {
   readonly world: World;
   readonly http: Http;
-  /** In the order in which they are asked (hosts.ts). */
+  /** The mirrors and the registry itself, in the order in which they are tried (see hosts.ts). */
   readonly hosts: readonly RegistryHost[];
   readonly reference: ImageReference;
   readonly credentials: Credentials | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
+/** An image manifest or an image index, as fetched from the registry. */
 export interface Document {
   readonly descriptor: Descriptor;
   readonly bytes: Buffer;
@@ -43,12 +44,12 @@ interface RegistryRequest {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** A response, with the address that gave it after all redirects. */
+/** A response, with the final URL after all redirects. */
 type FinalResponse = HttpResponse & { readonly url: URL };
 
 /**
- * Reads one repository. Tries the hosts in order until one has the requested content. Each method rejects
- * with RegistryError.
+ * Fetches the manifests and blobs of one repository from an OCI registry. Tries the hosts in order until one
+ * has the requested content. Each method rejects with RegistryError.
  */
 export class RegistryClient {
   readonly #options: RegistryClientOptions;
@@ -101,7 +102,7 @@ export class RegistryClient {
 
   /**
    * Fetches a blob from byte `offset` on. `start` is where the response begins: 0 if the server does not
-   * continue downloads. `chunks` rejects with the connection's error if it breaks.
+   * support range requests. `chunks` rejects with the connection's error if it breaks.
    */
   async blob(
     { digest }: Descriptor,
@@ -124,8 +125,8 @@ export class RegistryClient {
   }
 
   /**
-   * Asks the hosts in order. If all fail, reports the error of the last one, which
-   * is usually the registry itself.
+   * Tries the hosts in order. If all fail, reports the error of the last one, which is usually the registry
+   * itself.
    */
   async #request(
     path: string,
@@ -197,8 +198,9 @@ export class RegistryClient {
   }
 
   /**
-   * Returns false if the server wants credentials, and there are none. A registry to which the host redirects
-   * is asked anonymously, because the credentials and the client's certificate are not meant for it.
+   * Returns false if the server wants credentials, and there are none. If the host redirects to another
+   * registry, the client authenticates there anonymously, because the credentials and the client certificate
+   * belong to the original host.
    */
   async #authorize(host: RegistryHost, { url: server, headers }: FinalResponse): Promise<boolean> {
     const { credentials, reference } = this.#options;
@@ -241,7 +243,10 @@ export class RegistryClient {
     return settings;
   }
 
-  /** Sends one request. Each server gets only its own authorization, and only the host the extra headers. */
+  /**
+   * Sends one request. After a redirect, each server gets only the Authorization header issued for it. The
+   * configured extra headers go only to the original host.
+   */
   async #send(host: RegistryHost, wanted: URL, request: RegistryRequest): Promise<FinalResponse> {
     const first = this.#withScheme(host, wanted);
     try {

@@ -6,9 +6,14 @@ import { ByteReader } from './byte-reader.js';
 import { TarError } from './tar.js';
 import { isZstd, zstdFrames } from './zstd-frames.js';
 
-/** zlib's thread decompresses the next piece while the reader processes one. */
+/**
+ * The buffer holds two chunks, so that zlib's thread can decompress the next chunk while the reader processes
+ * the current chunk.
+ */
 const gzipOptions = { chunkSize: 512 * 1024, highWaterMark: 1024 * 1024 };
-/** Small, because zstd:chunked has a frame for each file. */
+/**
+ * The zstd decoder's buffer size. It is small because a zstd:chunked layer needs a new decoder for each file.
+ */
 const zstdPieceBytes = 128 * 1024;
 const gzipMagic = Buffer.from([0x1f, 0x8b]);
 
@@ -39,7 +44,7 @@ async function* pipeThrough(chunks: AsyncIterable<Buffer>, stream: zlib.Gunzip):
   await done;
 }
 
-/** Node.js has zstd from 22.15 on. Its decoder stops after one frame, so each frame gets a new one. */
+/** Node.js has zstd from 22.15 on. Its decoder stops after one frame, so each frame gets a new decoder. */
 function unzstd(frame: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const native = propertiesOf(zlib).createZstdDecompress;
   if (typeof native === 'function') return pipeThrough(frame, native({ chunkSize: zstdPieceBytes }));

@@ -1,3 +1,5 @@
+// The types, limits and error class that the code for pulling and storing OCI images shares.
+
 /** A descriptor of OCI's image-spec: what a blob is, and how to check it. */
 export interface Descriptor {
   readonly mediaType?: string;
@@ -45,7 +47,10 @@ export interface ImageConfig {
 export interface StoredImage {
   /** The complete name, such as `docker.io/library/nginx:1.27`. */
   readonly name: string;
-  /** The digest that the registry has for this name: that of an index, if there is one. */
+  /**
+   * The digest that the registry has for this name. For a multi-platform image, this is the digest of the
+   * index.
+   */
   readonly digest: string;
   /** The manifest for this machine's platform. */
   readonly manifest: Descriptor;
@@ -74,7 +79,7 @@ export const idleMsMax = 30_000;
 export const downloadsMax = 3;
 /** OCI's image-spec has no limit; Docker stops at 127. */
 export const layersMax = 127;
-/** The number of indexes that may lead to a manifest, each inside the one before. */
+/** The maximum nesting depth of image indexes. */
 export const indexesMax = 8;
 
 /** The reason why an image is not available. */
@@ -88,7 +93,7 @@ export type RegistryErrorCode =
   /** The image is damaged or has an unsupported format. */
   | 'invalid';
 
-/** The message is for the person who wants the image. It never contains credentials. */
+/** A failure to pull or load an image. The message is shown to users and never contains credentials. */
 export class RegistryError extends Error {
   override readonly name = 'RegistryError';
   readonly code: RegistryErrorCode;

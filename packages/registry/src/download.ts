@@ -16,7 +16,10 @@ export interface Download {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Completes a blob, also over several connections. Rejects with RegistryError unless it fits its digest. */
+/**
+ * Downloads the bytes of a blob that `writer` does not have yet, and resumes if the connection breaks.
+ * Rejects with RegistryError if the content does not match the digest.
+ */
 export async function download({ timers }: World, writer: BlobWriter, source: Download): Promise<void> {
   const { descriptor, signal } = source;
   for (let attempt = 1; writer.bytes < descriptor.size; attempt += 1) {

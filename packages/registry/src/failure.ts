@@ -1,3 +1,6 @@
+// Turns connection errors and a registry's error responses into RegistryErrors that tell the user how to fix
+// the problem.
+
 import { codeOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { RegistryError } from './contract.js';
 import { folderNameOf, type RegistryHost } from './hosts.js';
@@ -17,7 +20,10 @@ export const isWithoutTls = (error: unknown): boolean =>
   /wrong version number|packet length too long|http request/i.test(String(propertiesOf(error).message)) ||
   ['ERR_SSL_WRONG_VERSION_NUMBER', 'EPROTO'].includes(codeOf(error));
 
-/** Explains why `url` could not be reached, and what to do. It belongs to `host`, or to its token server. */
+/**
+ * Explains why `url` could not be reached, and what to do. The URL points to `host` or to the host's token
+ * server.
+ */
 export function connectionFailure(error: unknown, url: URL, host: RegistryHost): RegistryError {
   if (error instanceof RegistryError) return error;
   const message = `failed to do request to ${url.host}: ${explain(error, url, host)}`;
@@ -37,14 +43,16 @@ function explain(error: unknown, url: URL, host: RegistryHost): string {
   if (!/SIGNATURE|SELF_SIGNED|ISSUER|UNTRUSTED/.test(code)) return message;
   const { directory, section } = host;
   const place = section === undefined ? 'at the top of' : `below ${section} in`;
-  // A node of docker compose sees no other folder of the user's machine.
+  // Recommend copying the certificate, because a node that runs under docker compose cannot read other
+  // folders of the user's machine.
   return `its certificate is not trusted (${message}); copy its CA certificate to ${directory}/ca.crt, and write ${place} ${directory}/hosts.toml: ca = "ca.crt"`;
 }
 
 function plainHttpAdvice({ url, directory, section, namespace }: RegistryHost): string {
   if (section !== undefined || namespace !== undefined)
     return `begin its address in ${directory}/hosts.toml with http://`;
-  // A server in _default would replace all registries.
+  // Recommend a folder for this host, because a "server" setting in _default/hosts.toml would apply to all
+  // registries.
   const hostDirectory = directory.replace(/_default$/, folderNameOf(url.host));
   return `write at the top of ${hostDirectory}/hosts.toml: server = "http://${url.host}"`;
 }
@@ -88,7 +96,7 @@ async function readErrorMessage(response: HttpResponse): Promise<string> {
       .join('; ')
       .slice(0, messageCharactersMax);
   } catch {
-    return ''; // A web page, or a broken connection: only the status is reported.
+    return ''; // The body is not JSON or the connection broke, so only the status is reported.
   } finally {
     response.discard();
   }

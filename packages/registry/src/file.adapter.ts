@@ -1,7 +1,12 @@
+// The direct file system and process access that loading and storing images needs.
+
 import { constants, createReadStream } from 'node:fs';
 import { copyFile, stat } from 'node:fs/promises';
 
-/** Read from `process.stdin`, because opening this path fails for sockets and on Windows. */
+/**
+ * The path that stands for standard input. `readChunks` uses `process.stdin` for it, because opening the path
+ * fails for sockets and on Windows.
+ */
 export const standardInput = '/dev/stdin';
 
 /**

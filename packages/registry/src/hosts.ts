@@ -15,15 +15,21 @@ export interface RegistryHost {
   readonly resolves: boolean;
   readonly headers: Readonly<Record<string, string>>;
   readonly tls: TlsSettings | undefined;
-  /** Set for registries on this machine that nobody configured: they may have no TLS. */
+  /** True for a loopback registry without a hosts.toml. The client may fall back to plain HTTP for it. */
   readonly plainAllowed: boolean;
-  /** The folder whose hosts.toml has, or would have, the settings of this server. Errors recommend it. */
+  /**
+   * The folder whose hosts.toml has, or would have, the settings of this server. Error messages point the
+   * user to this folder.
+   */
   readonly directory: string;
-  /** Set for mirrors: the header of their settings in that file. */
+  /** Set for mirrors: the header of the mirror's section in hosts.toml. */
   readonly section?: string;
 }
 
-/** Gets each misspelled key. containerd ignores such a key, so it does not fail a pull. */
+/**
+ * Called with a warning for each misspelled key in hosts.toml. containerd ignores such a key, so it does not
+ * fail a pull.
+ */
 export type Warn = (text: string) => void;
 
 /** Stands for the user's folder in error messages, until access.ts replaces it by the true path. */
@@ -139,7 +145,10 @@ interface Table {
   readonly error: (name: string, problem: string) => RegistryError;
 }
 
-/** `start` is the table's position in the text. The parser gives no lines, so keys are searched. */
+/**
+ * `start` is the table's position in the text. The TOML parser reports no line numbers, so errors find a
+ * key's line by searching from that position.
+ */
 function tableOf(file: HostsFile & { readonly path: string }, settings: object, start: number): Table {
   const table: Table = {
     field: (name) => propertiesOf(settings)[name],
@@ -157,7 +166,10 @@ function tableOf(file: HostsFile & { readonly path: string }, settings: object, 
   return table;
 }
 
-/** Unrelated keys are allowed, because the file may be shared with a containerd that knows more. */
+/**
+ * The hosts.toml keys that kubelab reads. Other keys are allowed, because the file may be shared with
+ * containerd, which supports more keys.
+ */
 const knownKeys = [
   'server',
   'host',
@@ -168,6 +180,7 @@ const knownKeys = [
   'header',
   'override_path',
 ];
+/** For each key, the names that other configuration formats use for the same setting. */
 const foreignKeyNames: Readonly<Record<string, RegExp>> = {
   host: /^(mirrors?|plugins|registry)$/,
   server: /^(endpoints?|url)$/,
@@ -176,7 +189,10 @@ const foreignKeyNames: Readonly<Record<string, RegExp>> = {
   skip_verify: /^insecure_skip_verify$/,
 };
 
-/** Whether the name is that of another format, or differs by its case or by one letter. */
+/**
+ * Whether `name` was probably meant to be `key`: it comes from another configuration format, or differs only
+ * in case or by one letter.
+ */
 function isMisspelling(name: string, key: string): boolean {
   const shortened = (word: string) => [
     word,

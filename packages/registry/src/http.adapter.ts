@@ -1,3 +1,5 @@
+// The HTTP(S) client for image pulls, with support for proxies and per-registry TLS settings.
+
 import { readFileSync } from 'node:fs';
 import {
   type ClientRequest,
@@ -252,7 +254,7 @@ function authorities(): readonly string[] {
       try {
         return path === undefined || path === '' ? [] : [readFileSync(path, 'utf8')];
       } catch {
-        return []; // Each distribution has one of these files.
+        return []; // A missing file is normal: each distribution uses only some of these paths.
       }
     }),
   ];

@@ -13,9 +13,9 @@ interface Entry {
 }
 
 /**
- * Returns the credentials that fit an image, in the order in which Kubernetes tries them: longer paths first.
- * Several secrets may have credentials for one registry, so that passwords can be changed without a gap.
- * Throws SyntaxError if a secret is not JSON.
+ * Returns the credentials from image pull Secrets that match an image, in the order in which Kubernetes tries
+ * them: longer paths first. Several secrets may have credentials for one registry, so that passwords can be
+ * rotated without downtime. Throws SyntaxError if a secret is not JSON.
  */
 export function credentialsFor(reference: ImageReference, secrets: readonly PullSecretData[]): Credentials[] {
   const entries = secrets.flatMap(entriesOf);
@@ -45,7 +45,7 @@ function entriesOf(data: PullSecretData): Entry[] {
   });
 }
 
-/** `auth` is base64 of `USER:PASSWORD`, and wins over the two single fields. */
+/** `auth` is base64 of `USER:PASSWORD`, and takes precedence over the username and password fields. */
 function credentialsOf(value: object): Credentials | undefined {
   const field = (name: string) => String(propertiesOf(value)[name] ?? '');
   const auth = Buffer.from(field('auth'), 'base64').toString('utf8');
@@ -57,8 +57,8 @@ function credentialsOf(value: object): Credentials | undefined {
 }
 
 /**
- * `*.example.com` fits `a.example.com`, but not `example.com`. Paths are compared as
- * text: `/team` fits `/teams/x`.
+ * `*.example.com` matches `a.example.com`, but not `example.com`. Paths are compared as text: `/team` matches
+ * `/teams/x`.
  */
 function matchesImage({ host, port, path }: Entry, { registry, repository }: ImageReference): boolean {
   const [, name = '', registryPort = ''] = /^(.*?)(?::(\d+))?$/.exec(registry) ?? [];

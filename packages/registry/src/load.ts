@@ -31,7 +31,7 @@ export interface LoadOptions {
 interface Source {
   /** Returns a small file's text, or undefined if there is none. */
   text(path: string): Promise<string | undefined>;
-  /** Ensures that the file is a blob of the store. Undefined: there is no such file. */
+  /** Adds the file to the image store as a blob. Returns undefined if there is no such file. */
   blob(path: string): Promise<Descriptor | undefined>;
 }
 
@@ -81,7 +81,7 @@ export async function loadImageFile(
       throw new RegistryError('invalid', `${path} is not an image, or is damaged: ${messageOf(error)}`);
     }
   });
-  await store.collect(); // Files of the archive that belong to no image.
+  await store.collect(); // Deletes imported files that no image refers to.
   return images;
 }
 

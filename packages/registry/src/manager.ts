@@ -18,13 +18,16 @@ export interface ImageListing {
 
 /**
  * The operations of `kubelab image`, on a store of this machine or through a kubelet. Methods take names as
- * users write them, and return complete ones. They reject with errors for which isImageProblem() holds.
+ * users write them, and return fully qualified names. They reject with errors for which isImageProblem()
+ * holds.
  */
 export interface ImageManager {
   list(): Promise<ImageListing>;
   /** `name` replaces the image names in the file. It is required if the file has none. */
   load(file: ImageFile, name: string | undefined): Promise<string[]>;
-  /** A pinned image counts as loaded from a file, so pods never ask its registry. */
+  /**
+   * With `pin`, the image is stored as if loaded from a file, so pods use it without contacting its registry.
+   */
   pull(
     name: string,
     credentials: Credentials | undefined,

@@ -17,8 +17,8 @@ const nameOf = ({ architecture = '', variant = '' }: Platform): string =>
   variant === '' ? architecture : `${architecture}/${variant}`;
 
 /**
- * Returns the image of an index that this machine can run. Of equally good ones, the first. An image without
- * a platform fits every machine. Undefined: there is none.
+ * Returns the image of an index that this machine can run. If several match equally well, the first wins. An
+ * image without a platform matches every machine. Returns undefined if no image matches.
  */
 export function choosePlatform(
   manifests: readonly Descriptor[],

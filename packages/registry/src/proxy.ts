@@ -1,6 +1,9 @@
 import { codeOf, messageOf } from '@kubelab/world/helpers';
 
-/** The usual environment variables. Names in lower case win, as in curl. */
+/**
+ * The values of HTTP_PROXY, HTTPS_PROXY and NO_PROXY, for image pulls. The lowercase variables take
+ * precedence, as in curl.
+ */
 export interface ProxySettings {
   readonly httpProxy: string;
   readonly httpsProxy: string;
@@ -36,7 +39,7 @@ export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySetti
   if (entries.some((entry) => isExempt(url.hostname.toLowerCase(), port, entry))) return undefined;
   const address = text.includes('://') ? text : `http://${text}`;
   if (URL.canParse(address) && /^https?:/i.test(address)) return new URL(address);
-  // Omits the text, which may contain a password.
+  // The error omits the variable's value, which may contain a password.
   const problem = /^socks/i.test(address)
     ? 'names a SOCKS proxy, which pulls cannot use'
     : 'is not a valid proxy URL';
@@ -45,7 +48,10 @@ export function proxyOf(url: URL, { httpProxy, httpsProxy, noProxy }: ProxySetti
   );
 }
 
-/** A failure of the proxy instead of the server. The message has the remedy, and no password. */
+/**
+ * A failure of the proxy instead of the server. The message says how to fix the problem and never contains
+ * the proxy password.
+ */
 export class ProxyError extends Error {
   /** The cause's error code, so that a broken connection is still retried. */
   readonly code = codeOf(this.cause);

@@ -30,23 +30,23 @@ export interface PullOptions extends RegistryFolders {
   readonly credentials: Credentials | undefined;
   readonly signal?: AbortSignal | undefined;
   /**
-   * Called when the download of an image's blobs begins, so that its layers can
-   * be unpacked while others arrive.
+   * Called when the download of an image's blobs begins, so that its layers can be unpacked while other
+   * layers are still downloading.
    */
   readonly arriving?: (image: ArrivingImage) => void;
 }
 
 export interface ArrivingImage {
   readonly config: Descriptor;
-  /** Lowest first. */
+  /** The base layer comes first. */
   readonly layers: readonly Descriptor[];
   /** Resolves when the blob is in the store. Rejects if the pull fails before that. */
   readonly arrival: (blob: Descriptor) => Promise<void>;
 }
 
 /**
- * Fetches an image, unless the store already has the current digest for this name. Always asks the registry,
- * so it also checks the credentials. Rejects with RegistryError.
+ * Fetches an image, unless the store already has the current digest for this name. Always contacts the
+ * registry, so it also checks the credentials. Rejects with RegistryError.
  */
 export function pullImage(options: PullOptions, reference: ImageReference): Promise<StoredImage> {
   const { world, store, http, signal } = options;
@@ -233,7 +233,7 @@ async function fetchBlobs(
   throw first ?? errors[0];
 }
 
-/** A promise that is settled from outside. Nobody has to wait for it. */
+/** A promise that is settled from outside. A rejection that nobody awaits is ignored. */
 class Deferred {
   resolve = () => {};
   reject = (_: unknown) => {};

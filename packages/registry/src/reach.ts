@@ -18,9 +18,9 @@ export interface ReachOptions extends RegistryFolders, Pick<PullOptions, 'world'
 }
 
 /**
- * Returns why an image cannot be pulled for lack of a connection. Undefined: a mirror has the image, or the
- * registry itself responds, if only with an error. This does not count as a pull at Docker Hub. Rejects with
- * RegistryError if a hosts.toml cannot be read.
+ * Checks connectivity to an image's mirrors and registry, and returns the reason if none can be used. Returns
+ * undefined if a mirror has the image or if the registry responds, even with an error. This does not count as
+ * a pull at Docker Hub. Rejects with RegistryError if a hosts.toml cannot be read.
  */
 export async function whyUnreachable(
   options: ReachOptions,
@@ -55,12 +55,13 @@ async function probeHost(
     send: async (request) => {
       const response = await http.send(request);
       hasResponded = true;
-      if (!isMirror) controller.abort(); // Nothing that follows changes the result.
+      if (!isMirror) controller.abort(); // Any response proves that the registry is reachable.
       return response;
     },
   };
   const { signal } = controller;
-  // The client skips hosts without `resolves`. Here only a mirror that is asked for a tag may be skipped.
+  // The client skips hosts without `resolves`. Turn the flag on so that the host is probed, unless the host
+  // is a mirror and the image has no digest.
   const hosts = [{ ...host, resolves: host.resolves || !isMirror || reference.digest !== undefined }];
   const client = new RegistryClient({ world, http: observedHttp, hosts, reference, credentials, signal });
   // A timeout after a first response is not a failure: a mirror may still be fetching the image.

@@ -1,4 +1,4 @@
-/** A complete image name. */
+/** A parsed, fully qualified image name. */
 export interface ImageReference {
   /** `docker.io`, `ghcr.io`, `localhost:5000`. */
   readonly registry: string;

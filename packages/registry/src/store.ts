@@ -16,7 +16,9 @@ import { cloneFile, readChunks } from './file.adapter.js';
 import { isDigest, parseReference } from './reference.js';
 
 const recordFormat = 1;
-/** Hashing a smaller blob again takes less time than recording its checksum. */
+/**
+ * Only blobs of at least this size get a stored CRC-32. For smaller blobs, recomputing the digest is cheaper.
+ */
 const checksumBytesMin = 1024 * 1024;
 const lockWaitMs = 1_000;
 /**
@@ -25,7 +27,7 @@ const lockWaitMs = 1_000;
  */
 const progressMs = 2_000;
 const staleMs = 3 * progressMs;
-/** The lock that a pull holds, by its id or the path of its record. */
+/** Returns the name of a pull's lock, given the pull's ID or the path of its progress record. */
 const pullLockName = (pull: string) => `pull-${pull.replace(/^.*\/|\..*$/g, '')}`;
 
 /** A pull that has not finished, in any process of this machine. */
@@ -50,7 +52,10 @@ export class ImageStore {
     this.directory = directory;
   }
 
-  /** Lets all processes of a temporary store use the cache. They also stop flushing blobs to disk. */
+  /**
+   * Connects a temporary store to the shared layer cache, for every process that uses the store. From then
+   * on, blobs are no longer flushed to disk.
+   */
   async bindCache(binding: CacheBinding): Promise<void> {
     await this.#makeFolder('.');
     await this.#world.disk.writeFileAtomic(
@@ -108,8 +113,9 @@ export class ImageStore {
   }
 
   /**
-   * Returns the CRC-32 that a blob had when its digest was verified, which detects later damage in a fraction
-   * of the time. Undefined for small blobs, and for those that an earlier release stored.
+   * Returns the CRC-32 that a blob had when its digest was verified. Checking the CRC detects later damage
+   * much faster than checking the digest. Undefined for small blobs, and for those that an earlier release
+   * stored.
    */
   async checksumOf(digest: string): Promise<number | undefined> {
     return (await this.#readRecord<{ crc32: number }>(this.#checksumPath(digest)).catch(ignoreDamaged))
@@ -130,8 +136,8 @@ export class ImageStore {
   }
 
   /**
-   * Ensures that a blob is in the store. If another process fetches it, waits for that one. Rejects with
-   * RegistryError if the data do not fit the descriptor.
+   * Ensures that a blob is in the store. If another process is already downloading the blob, waits for that
+   * download. Rejects with RegistryError if the data does not match the descriptor.
    */
   add(descriptor: Descriptor, open: OpenBlob, signal?: AbortSignal): Promise<void> {
     return this.#addIfMissing(descriptor, () => this.#restoreOrFetch({ descriptor, open, signal }), signal);
@@ -150,7 +156,7 @@ export class ImageStore {
     }
   }
 
-  /** Adds a small blob that the caller has. */
+  /** Adds a small blob that is already in memory. */
   addBytes(descriptor: Descriptor, bytes: Uint8Array): Promise<void> {
     async function* rest(offset: number) {
       yield bytes.subarray(offset);
@@ -206,7 +212,7 @@ export class ImageStore {
     }
   }
 
-  /** Lets `fill` complete the file at `path`, and moves it to the blobs. */
+  /** Lets `fill` complete the file at `path`, then moves the file to the blobs folder. */
   async #write(
     { path, algorithm }: Readonly<Record<'path' | 'algorithm', string>>,
     fill: (writer: BlobWriter) => Promise<void>,
@@ -314,7 +320,7 @@ export class ImageStore {
     }
   }
 
-  /** Returns how many bytes of these blobs are on disk, also of unfinished ones. */
+  /** Returns how many bytes of these blobs are on disk, including partial downloads. */
   async #progress(wanted: readonly Descriptor[]): Promise<Pick<PullProgress, 'doneBytes' | 'totalBytes'>> {
     const sizes = await Promise.all(
       wanted.map(async ({ digest, size }) => ((await this.has(digest)) ? size : this.#partialBytes(digest))),
@@ -328,7 +334,7 @@ export class ImageStore {
       const file = await this.#world.disk.open(this.#partialPath(digest));
       return await file.size().finally(() => file.close());
     } catch (error) {
-      if (error instanceof DiskError) return 0; // Not begun, or just completed.
+      if (error instanceof DiskError) return 0; // The download has not started, or has just finished.
       throw error;
     }
   }
@@ -446,7 +452,10 @@ export class ImageStore {
   }
 }
 
-/** For records that are not flushed, which a power cut may leave empty. */
+/**
+ * Treats a damaged record as missing. Used for records that are written without a flush, which a power cut
+ * may leave empty.
+ */
 function ignoreDamaged(error: unknown): undefined {
   if (!(error instanceof DamagedDocumentError)) throw error;
 }

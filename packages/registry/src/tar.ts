@@ -1,3 +1,5 @@
+// A streaming, validating tar parser for image layers and image archives.
+
 import { ByteReader } from './byte-reader.js';
 
 /** `device` is a character or block device. `link` is a hard link to the path `target`. */
@@ -10,7 +12,10 @@ export interface TarEntry {
    */
   readonly path: string;
   readonly type: TarEntryType;
-  /** For a hard link a path like `path`, for a symbolic link its text, and otherwise ''. */
+  /**
+   * The link target: normalized like `path` for a hard link, unchanged for a symbolic link, and '' for other
+   * types.
+   */
   readonly target: string;
   /** The size of the data that follows, without padding. */
   readonly sizeBytes: number;
@@ -20,6 +25,7 @@ export interface TarEntry {
   readonly extents?: readonly Extent[];
 }
 
+/** A range of a sparse file that contains data. */
 export interface Extent {
   readonly at: number;
   readonly bytes: number;
@@ -29,9 +35,15 @@ export interface Extent {
 export class TarError extends Error {}
 
 const blockBytes = 512;
-/** Limit of one extension header, which holds long names or extended attributes, and of all global ones. */
+/**
+ * The maximum size of an extension header (long names or extended attributes). It also limits the total size
+ * of all global headers.
+ */
 const extensionBytesMax = 1024 * 1024;
-/** Limit of the bytes after an archive's end. Programs fill the last record there, usually to 10 KiB. */
+/**
+ * Limit of the bytes after an archive's end. Tar programs add padding there, usually up to a multiple of 10
+ * KiB.
+ */
 const trailerBytesMax = 16 * 1024 * 1024;
 /** PATH_MAX of Linux. */
 const pathBytesMax = 4096;
@@ -80,8 +92,10 @@ async function* entriesOf(source: ByteReader, sparse: boolean): AsyncGenerator<T
     if (header.every((byte) => byte === 0)) return; // Two empty blocks mark the end, but may be missing.
     if (header.length < blockBytes) throw new TarError('the archive ends in the middle of an entry');
     verifyChecksum(header);
+    // In a ustar header, the type flag is at offset 156 and the size at offset 124.
     const flag = String.fromCharCode(header[156] ?? 0);
     const sizeBytes = numberAt(header, 124, 12);
+    // Extension headers: x is pax, g is global pax, and L and K are GNU's long name and long link target.
     if ('xgLK'.includes(flag)) {
       if (sizeBytes > extensionBytesMax) throw new TarError(`an extension header of ${sizeBytes} bytes`);
       if (flag === 'g') globalBytes += blockBytes + sizeBytes;

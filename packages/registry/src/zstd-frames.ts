@@ -3,7 +3,7 @@ import { TarError } from './tar.js';
 
 /*
  * A zstd stream is a series of frames (RFC 8878, section 3.1). Layers in the format `zstd:chunked` have one
- * for each file, and frames with metadata that decoders skip.
+ * frame per file, plus metadata frames that decoders skip.
  */
 
 const magicBytes = 4;

@@ -39,7 +39,7 @@ async function setUpCache(t: Test) {
   return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open, run, downloads };
 }
 
-t.test('a rerun downloads no layer again, but follows a moved tag and a revoked login', async (t) => {
+t.test('a later pull reuses cached layers, but still notices a moved tag or revoked credentials', async (t) => {
   const { registry, layer, run, downloads } = await setUpCache(t);
   await run();
   const { digest } = registry.addImage('app', 'latest', [layer, randomBytes(10)]);
@@ -63,6 +63,7 @@ t.test('a damaged blob is reported and replaced', async (t) => {
 t.test('concurrent runs share entries, and emptying the cache does not affect their stores', async (t) => {
   const { directory, root, layer, run, open } = await setUpCache(t);
   const runs = await Promise.all([run(), run(), run()]);
+  // The layer has 1,000 bytes, and the image configuration, "{}", has 2.
   t.strictSame(await cacheUsage(directory), { downloadedBytes: 1_002, unpackedBytes: 0 });
   writeFileSync(`${directory}/notes`, '');
   await (await open(0)).close();
@@ -88,7 +89,7 @@ t.test('the least recently used entries are evicted, and a failed save is a warn
   t.strictSame(readdirSync(`${root}/unpacked`), ['a', 'c']);
 });
 
-t.test('the next run removes the files of a killed run, but not those of a running one', async (t) => {
+t.test('opening the cache removes the scratch folders of killed processes, but not of live processes', async (t) => {
   const { directory, root, open } = await setUpCache(t);
   const script = `
     const { disk } = (await import('@kubelab/world')).createRealWorld({ host: 'test' });
@@ -105,7 +106,7 @@ t.test('the next run removes the files of a killed run, but not those of a runni
   await running.close();
 });
 
-t.test('the cache is private, and does not trust trees that other users could write', async (t) => {
+t.test('the cache is private, and discards unpacked layers that other users could have modified', async (t) => {
   const { folder, root, open } = await setUpCache(t);
   const cache = await open();
   await cacheEntries(cache.binding).save('unpacked/a', 1, async () => {});

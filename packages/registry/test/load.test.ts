@@ -28,7 +28,7 @@ function setUp(t: Test) {
   return { directory, store, load, write, pack };
 }
 
-/** Writes a layout of two platforms, as `docker buildx` does, and returns the layers' data. */
+/** Writes an OCI image layout with two platforms, as `docker buildx` does, and returns the layers' data. */
 function writeLayout(write: (path: string, data: Buffer | object) => void, folder: string, refName?: string) {
   const blob = (content: Buffer | object, mediaType: string) => {
     const data = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content));

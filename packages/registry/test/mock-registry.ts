@@ -10,8 +10,9 @@ export const manifestType = 'application/vnd.oci.image.manifest.v1+json';
 const indexType = 'application/vnd.oci.image.index.v1+json';
 
 /**
- * Keeps a cluster away from Docker Hub, unless its data directory has a hosts.toml for docker.io. Pulls go to
- * a closed port of this machine, so `busybox` and `node` are the catalogue's stand-ins.
+ * Prevents a test cluster from contacting Docker Hub, unless its data directory has a hosts.toml for
+ * docker.io. Pulls go to a closed port of this machine, so `busybox` and `node` fall back to kubelab's
+ * built-in substitute images.
  */
 export function withoutDockerHub(dataDirectory: string): void {
   const folder = `${dataDirectory}/certs.d/docker.io`;
@@ -25,15 +26,21 @@ interface Document {
   readonly bytes: Buffer;
 }
 
-/** A registry on a free port of 127.0.0.1 that holds its images in memory, and misbehaves on request. */
+/**
+ * A registry on a free port of 127.0.0.1 that holds its images in memory, for tests of image pulls. Tests
+ * inject faults through `instead`.
+ */
 export class MockRegistry {
   readonly blobs = new Map<string, Buffer>();
-  /** By `REPOSITORY:TAG` and `REPOSITORY@DIGEST`. */
+  /** Manifests and indexes, keyed by `REPOSITORY:TAG` and `REPOSITORY@DIGEST`. */
   readonly #documents = new Map<string, Document>();
   /** `METHOD PATH`, in the order in which they came. */
   readonly requests: string[] = [];
   readonly headers: IncomingMessage['headers'][] = [];
-  /** A hook that sees each request first. If it returns true, the registry does not respond. */
+  /**
+   * A hook that sees each request first. It returns true if it has handled the request, and the registry then
+   * skips its normal response.
+   */
   instead: (request: IncomingMessage, response: ServerResponse) => boolean = () => false;
   readonly #server: Server;
 

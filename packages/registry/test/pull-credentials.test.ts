@@ -127,7 +127,7 @@ t.test('a registry that is the target of a redirect gets its own token, and no p
   t.equal(back.count(/token/), 1);
 });
 
-t.test('a token server may redirect, and the password follows only within that server', async (t) => {
+t.test('when a token server redirects, the password is sent only to the same origin', async (t) => {
   const { registry, pull, host } = await setUp(t);
   const { registry: other } = await setUp(t);
   registry.addImage('app', 'latest', [randomBytes(10)]);

@@ -1,3 +1,6 @@
+// Tests pulls on corporate networks (proxies and private CAs). Most tests parse the advice in a pull's error
+// message, follow it, and check that the pull then succeeds.
+
 import { randomBytes } from 'node:crypto';
 import dns, { type LookupAddress } from 'node:dns';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -19,7 +22,10 @@ const { certPem: cert, keyPem: key } = await issueCertificate(authority, subject
 
 const failureOf = (pull: Promise<unknown>) => pull.then(() => 'no failure', messageOf);
 
-/** Resolves every name to this machine, in both families. `then` runs while the first connection is made. */
+/**
+ * Resolves every name to this machine, over both IPv4 and IPv6. `afterLookup` runs while the first connection
+ * is made.
+ */
 function resolveLocally(t: Test, afterLookup = () => {}): void {
   const addresses = [
     { address: '127.0.0.1', family: 4 },
@@ -36,7 +42,10 @@ function resolveLocally(t: Test, afterLookup = () => {}): void {
   });
 }
 
-/** A company's proxy, which responds for every registry with the company's own certificate. */
+/**
+ * Starts a TLS-intercepting corporate proxy: every connection goes to the mock registry, whose certificate
+ * comes from the company's CA.
+ */
 async function behindProxy(t: Test, login?: string) {
   const fixture = await setUp(t, { cert, key });
   fixture.registry.addImage('library/nginx', 'latest', [randomBytes(10)]);
@@ -44,7 +53,7 @@ async function behindProxy(t: Test, login?: string) {
     if (login !== undefined && headers['proxy-authorization'] !== `Basic ${btoa(login)}`)
       return void client.end('HTTP/1.1 407 Proxy Authentication Required\r\n\r\n');
     client.write('HTTP/1.1 200 OK\r\n\r\n');
-    // A broken connection is an error of the pull.
+    // Stream errors are ignored here, because the pull reports them.
     pipeline(client, connect(Number(fixture.host.split(':')[1]), '127.0.0.1'), client, () => undefined);
   });
   await new Promise<void>((done) => void proxy.listen(0, '127.0.0.1', done));
@@ -128,7 +137,7 @@ t.test('the error for an unusable proxy omits its password, and its NO_PROXY adv
   }
 });
 
-t.test("the advice for a proxy on a node's 127.0.0.1, and for one with a password, works", async (t) => {
+t.test("errors give working advice for a loopback proxy address in a node and a missing proxy password", async (t) => {
   const { pull, hosts, port } = await behindProxy(t, 'USER:PASSWORD');
   hosts('docker.io', 'skip_verify = true');
   const pullInNode = (HTTPS_PROXY = '') =>
@@ -140,7 +149,7 @@ t.test("the advice for a proxy on a node's 127.0.0.1, and for one with a passwor
   await t.resolves(pullInNode(await adviceFor(hostProxy)));
 });
 
-t.test('a slow handshake is not given up for an address family that does not work', async (t) => {
+t.test('a slow IPv4 connection attempt is not abandoned for an unreachable IPv6 address', async (t) => {
   const { registry, pull, hosts, host } = await setUp(t);
   registry.addImage('app', 'latest', []);
   hosts('slow.example', `server = "http://${host.replace('127.0.0.1', 'slow.example')}"`);

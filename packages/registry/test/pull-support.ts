@@ -11,7 +11,9 @@ export const world = createRealWorld({ host: 'test' });
 export const noProxies = { httpProxy: '', httpsProxy: '', noProxy: '' };
 export const layer = () => randomBytes(3_000_000);
 
-/** A registry, an empty store, and a folder for hosts.toml files. */
+/**
+ * The fixture of the pull tests: a mock registry, an empty image store, and a folder for hosts.toml files.
+ */
 export async function setUp(t: Test, tls?: { readonly cert: string; readonly key: string }) {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-images-'));
   const registry = await MockRegistry.start(tls);

@@ -238,7 +238,7 @@ t.test('hosts.toml: mirrors are tried first, and get the name of the registry', 
   await t.rejects(pull('bad.example/x'), /hosts\.toml, line 2: skip_verify must be true or false/);
   hosts('bad.example', `server = "http://${host}"\n[hosts."http://${host}"]\n`);
   await t.rejects(pull('bad.example/x'), /line 2: hosts has no effect: the key is called host/);
-  await t.resolves(pull('bad.example/library/nginx'), 'a misspelled key alone fails no pull');
+  await t.resolves(pull('bad.example/library/nginx'), 'a misspelled key does not make the pull fail');
   for (const [index, capabilities] of ['"Pull", "Resolve"', ''].entries()) {
     const text = `\uFEFFserver = "http://${empty.host}"\r\n[host."http://${host}"]\r\ncapabilities = [${capabilities}]`;
     hosts(`windows-${index}.example`, Buffer.from(text, 'utf16le'));
@@ -267,7 +267,7 @@ t.test('a mirror that is not a web server is tried once for each pull, and named
   t.equal(connections, 2);
 });
 
-t.test('TLS with a private certificate authority; errors name a server without TLS', async (t) => {
+t.test('hosts.toml can add a private CA, and a server without TLS gets a clear error', async (t) => {
   const options = { nowMs: Date.now(), days: 1, serialNumber: randomBytes(8) };
   const authority = await createAuthority('authority', options);
   const subject = { commonName: 'registry', organizations: [], hosts: ['127.0.0.1'] };

@@ -1,3 +1,6 @@
+// Tests the parts of an image pull that need no network or disk: matching credentials, parsing challenges,
+// selecting a proxy and decompressing layers.
+
 import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { parseChallenges } from '../src/authorization.js';
@@ -100,7 +103,8 @@ t.test('layers may be plain, gzip or zstd, whatever their media type', async (t)
   t.equal(await unpack(Buffer.alloc(0)), '');
   await t.rejects(unpack(gzipSync(text).subarray(0, 100)));
   await t.rejects(unpack(zstd.subarray(0, 40)), /ends in the middle of a zstd frame/);
-  // Three bytes that decoders skip; a frame with "!" five times; a frame without content.
+  // Hand-made zstd frames: a skippable frame of three bytes, a frame that contains "!!!!!", and an empty
+  // frame.
   const skippable = Buffer.from('5a2a4d1803000000616263', 'hex');
   const short = Buffer.from('28b52ffd20052b000021', 'hex');
   const empty = Buffer.from('28b52ffd2000010000', 'hex');

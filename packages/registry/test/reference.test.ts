@@ -3,7 +3,7 @@ import { familiarName, formatReference, ImageNameError, parseReference } from '.
 
 const digest = `sha256:${'0123456789abcdef'.repeat(4)}`;
 
-t.test('names are completed as in Kubernetes', async (t) => {
+t.test('short image names get the default registry and tag, as in Kubernetes', async (t) => {
   const rows = [
     ['nginx', 'docker.io/library/nginx:latest'],
     ['nginx:1.27', 'docker.io/library/nginx:1.27'],

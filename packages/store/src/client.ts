@@ -50,13 +50,13 @@ export interface StoreClientOptions {
   /** Addresses of all members. The client learns the members' names from their responses. */
   readonly addresses: MayChange<readonly Address[]>;
   readonly tls: TlsMaterial;
-  /** Called when a member closes its connection, or announces that it stops. */
+  /** Called when a member closes its connection, or announces that it is shutting down. */
   readonly memberLost?: (() => void) | undefined;
 }
 
 /**
- * Connects to kubelab's Raft store. The client uses one connection, and opens another if its member fails or
- * names another member as the leader (members.ts).
+ * Connects to kubelab's Raft store. The client uses one connection, and switches to another etcd member if
+ * the current member fails or reports a different leader (members.ts).
  */
 export function connectStore(context: WireContext, options: StoreClientOptions): Store {
   return new StoreClient(context, options);
@@ -197,8 +197,8 @@ class StoreClient implements Store {
   }
 
   /**
-   * Tries members until the deadline: the leader if it is known, otherwise the client's home member. A write
-   * that may have been executed is not retried.
+   * Tries members until the deadline: the leader if it is known, otherwise the member that this client uses
+   * by default. A write that may have been executed is not retried.
    */
   async #call(method: string, message: Message, options: ResolvedCallOptions): Promise<Message> {
     const { clock, timers, random } = this.#context.world;

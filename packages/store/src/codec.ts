@@ -16,8 +16,9 @@ import type {
 } from './contract.js';
 
 /**
- * The format of the store's messages, and of transactions in the Raft log: fields in the order of this file,
- * without tags. README.md describes it. Decoders throw BytesError for input that no encoder writes.
+ * The binary encoding of the store's messages, and of transactions in the Raft log: fields have no tags and
+ * appear in the order in which this file writes them. README.md describes it. Decoders throw BytesError for
+ * input that no encoder writes.
  */
 const operationTypes = ['put', 'deleteRange', 'range', 'txn'] as const;
 const sortTargets = ['key', 'version', 'createRevision', 'modRevision', 'value'] as const;
@@ -374,10 +375,12 @@ export function decodeWatchResponse(bytes: Uint8Array): WatchResponse {
 
 /** Approximate size of an event on the wire, for limits. */
 export function eventBytes({ kv, prevKv }: StoreEvent): number {
+  // The 90 bytes are an estimate for the revisions, the version, the lease and the trace context.
   const bytesOf = (kv: KeyValue) => kv.key.byteLength + kv.value.byteLength + 90;
   return bytesOf(kv) + (prevKv === undefined ? 0 : bytesOf(prevKv));
 }
 
+/** Returns the decoded value, or throws BytesError if the reader has bytes left over. */
 export function whole<T>(reader: ByteReader, value: T): T {
   if (!reader.done) throw new BytesError('bytes left over');
   return value;

@@ -1,7 +1,7 @@
 import type { Traceparent } from '@kubelab/telemetry';
 
 /**
- * The contract follows etcd v3's data model (https://etcd.io/docs/v3.5/learning/api/), with names in
+ * The types of the key-value store that holds the cluster's state. They follow etcd v3's data model (https://etcd.io/docs/v3.5/learning/api/), with names in
  * camelCase. Keys and values are bytes. Each transaction that changes something creates a revision; revisions
  * are numbers, exact below 2^53.
  */
@@ -237,7 +237,7 @@ export interface StatusResponse {
   readonly dbBytesInUse: number;
   readonly compactRevision: number;
   readonly isLearner: boolean;
-  /** Alarms and corruption, in words. */
+  /** Human-readable descriptions of active alarms and detected corruption. */
   readonly errors: readonly string[];
 }
 
@@ -335,7 +335,7 @@ export interface Store {
   compact(
     revision: number,
     options?: StoreCallOptions & {
-      /** Resolve only when the space is free. */ readonly physical?: boolean;
+      /** Resolve only after the compacted revisions have been removed from storage. */ readonly physical?: boolean;
     },
   ): Promise<void>;
   leaseGrant(request: LeaseGrantRequest, options?: StoreCallOptions): Promise<LeaseGrantResponse>;

@@ -1,7 +1,10 @@
 import type { Message } from '@kubelab/wire';
 import { ByteReader, BytesError } from '@kubelab/wire';
 
-/** Describes a store message for traces by its first key. Decodes nothing else, so it is cheap. */
+/**
+ * Summarizes a store message for traces: its method and the first key in its payload (codec.ts has the
+ * format). Decodes nothing else, so it is cheap.
+ */
 export function describeStoreMessage(method: string, message: Message): { kind: string; key: string } {
   return { kind: method, key: firstKey(method, message.payload) };
 }
@@ -27,7 +30,8 @@ function firstKey(method: string, payload: Uint8Array): string {
 const clusterId = /^[0-9a-f]{16}$/;
 
 /**
- * The first message of a watch is a request, which starts with the key. The others are responses with events.
+ * The first message of a watch is a request, which starts with the key. All later messages are responses,
+ * which start with the cluster ID.
  */
 function firstWatchedKey(reader: ByteReader): string {
   const text = reader.text();

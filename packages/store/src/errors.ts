@@ -1,10 +1,13 @@
+// Creates StoreErrors with etcd's messages, and converts them to and from the errors of kubelab's wire
+// protocol.
+
 import { WireError, type WireErrorCode } from '@kubelab/wire';
 import { StoreError, type StoreErrorCode } from './contract.js';
 
 interface Row {
   readonly wire: WireErrorCode;
   readonly text: string;
-  /** Certainly not executed, and worth a retry. */
+  /** The request was certainly not executed, and a retry may succeed. */
   readonly retryable: boolean;
 }
 
@@ -74,7 +77,10 @@ export function storeError(
   return new StoreError(code, detail === undefined ? text : `${text}: ${detail}`, { retryable, ...rest });
 }
 
-/** An invalidArgument with one of etcd's many texts for it. Clients compare the whole text. */
+/**
+ * Creates an invalidArgument error. `text` must be etcd's exact wording, because clients compare the whole
+ * message.
+ */
 export function invalidArgument(text: string): StoreError {
   return new StoreError('invalidArgument', `etcdserver: ${text}`);
 }

@@ -8,7 +8,10 @@ import type {
   LeaseTimeToLiveResponse,
 } from './contract.js';
 
-/** Messages about leases. They are payloads, because the heads of packages/wire cannot hold an int64. */
+/**
+ * The binary encoding of lease requests and responses. They travel in a message's payload, because the
+ * message header in packages/wire cannot hold an int64 lease ID.
+ */
 export function encodeLeaseGrant({ id, ttl }: LeaseGrantRequest): Uint8Array {
   return new ByteWriter(24).bigUint(id).uint(ttl).finish();
 }

@@ -3,7 +3,10 @@ import type { Address, World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { storeError } from './errors.js';
 
-/** Time after which the client tries another member, if one does not connect or knows no leader. */
+/**
+ * Time after which the client tries another member, if the current member does not connect or knows no
+ * leader.
+ */
 const responseTimeoutMs = 1_000;
 /**
  * A member that has left a request or a ping unanswered for longer is not used. Live members answer pings
@@ -15,13 +18,16 @@ const unresponsiveMsMax = 1_500;
  * as other members forward to it.
  */
 const avoidLeaderMs = 5_000;
-/** Interval at which reach() checks for a connection; it grows from the first value to the second. */
+/** The interval at which `reach` checks for a connection. It doubles from `pollMinMs` up to `pollMaxMs`. */
 const pollMinMs = 1;
 const pollMaxMs = 25;
 
 type MembersWorld = Pick<World, 'clock' | 'timers' | 'random'>;
 
-/** A member as this client sees it. Invariant: its pending requests were sent on its current connection. */
+/**
+ * The client's connection to one etcd member. Invariant: its pending requests were sent on its current
+ * connection.
+ */
 export class Member {
   readonly address: Address;
   readonly #dialWire: (address: Address) => WireClient;
@@ -85,7 +91,10 @@ export class Member {
     this.#tryingSinceMs = undefined;
   }
 
-  /** The member was taken off the list. Its watches move to another one once its requests are answered. */
+  /**
+   * Marks the member as removed from the configuration. Its connection closes once no request is pending,
+   * which moves its watches to another member.
+   */
   retire(): void {
     this.#isRetired = true;
     this.closeIfRetired();
@@ -101,9 +110,10 @@ export class Member {
 }
 
 /**
- * Chooses the member for each request. A client has one connection, to a random member (`home`). It opens
- * another only if that one fails, is unresponsive, has known no leader for `responseTimeoutMs`, or names
- * another member as leader. This keeps the number of TLS handshakes low when many clients start together.
+ * Chooses the member for each request. A client has one connection, to a random member, called the home
+ * member. The client opens another connection only if the home member fails, is unresponsive, has known no
+ * leader for `responseTimeoutMs`, or names another member as leader. This keeps the number of TLS handshakes
+ * low when many clients start together.
  */
 export class Members {
   readonly #world: MembersWorld;
@@ -199,7 +209,7 @@ export class Members {
    * `failingMs`: how long the caller's request has been failing.
    */
   failed(member: Member, error: WireError, failingMs: number): void {
-    // The member is overloaded, or this side read too slowly. Another member would not help.
+    // The member is overloaded, or this client read too slowly. Another member would not help.
     if (error.code === 'resourceExhausted' || (error.code === 'deadlineExceeded' && isUsable(member))) return;
     const { leader, store } = error.details;
     if (typeof leader === 'string' && leader !== '' && member.is(leader) !== true) {
@@ -218,7 +228,7 @@ export class Members {
     this.#home = fallback === undefined ? this.#home + 1 : this.#members.indexOf(fallback);
   }
 
-  /** Learns the leader's name from a response: the member forwarded the request to it. */
+  /** Learns the leader's name from the response of a member that forwarded the request to the leader. */
   answered(member: Member, head: unknown): void {
     const { leader } = propertiesOf(head);
     if (typeof leader !== 'string' || leader === '' || leader === this.#leader) return;
@@ -275,7 +285,10 @@ export class Members {
     return member.isConnecting(nowMs);
   }
 
-  /** Returns the named leader, or 'wait' while it, or a member that might be it, is being connected. */
+  /**
+   * Returns the member that was reported as leader, or 'wait' while the client is still connecting to a
+   * member that may be the leader.
+   */
   #chooseLeader(nowMs: number): Member | 'wait' | undefined {
     const leader = this.#leader;
     if (leader === undefined) return undefined;
@@ -286,7 +299,7 @@ export class Members {
       if (isUsable(member)) return member;
       if (this.#keepConnecting(member, nowMs)) return 'wait';
     }
-    // The leader is gone, or no configured member has its name. The other members will name the new one.
+    // The leader is gone, or no configured member has its name. The other members will report the new leader.
     this.#unreachable = { leader, untilMs: nowMs + avoidLeaderMs };
     this.#leader = undefined;
     return undefined;

@@ -18,7 +18,10 @@ const objectKey = /^\/registry\/([^/]+)\/([^/]+)\//;
 const itemsMax = 10;
 const decoder = new TextDecoder();
 
-/** Decodes a message of the store for an operator. Methods that are not named here stay hidden. */
+/**
+ * Decodes a store request or reply for display to a user who inspects traffic, with secrets removed. Returns
+ * undefined for methods that are not listed here.
+ */
 export function revealStoreMessage(
   method: string,
   request: Message,
@@ -67,7 +70,7 @@ export function revealTxn(bytes: Uint8Array): unknown {
   return readable(decodeTxn(bytes));
 }
 
-/** Turns keys into text and values into filtered objects. All other bytes are hidden. */
+/** Turns keys into text and values into API objects without secrets. All other bytes are hidden. */
 function readable(part: unknown): unknown {
   if (part instanceof Uint8Array) return hidden;
   if (Array.isArray(part))

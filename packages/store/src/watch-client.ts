@@ -13,7 +13,7 @@ export interface WatchSource {
    * the watch was closed meanwhile.
    */
   open(message: Message): Promise<WireStream>;
-  /** The stream failed: another member is to be used. */
+  /** Called when the stream fails, so that the client can switch to another member. */
   failed(error: WireError): void;
   /** Called when the watch closes. */
   over(): void;
@@ -130,7 +130,7 @@ function closedError(): WireError {
   return new WireError('canceled', 'the watch was closed');
 }
 
-/** Errors that end a watch. It survives all others. */
+/** Errors that end a watch. After any other error, the watch reconnects. */
 const fatalCodes: ReadonlySet<StoreErrorCode> = new Set([
   'compacted',
   'permissionDenied',

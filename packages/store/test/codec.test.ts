@@ -32,7 +32,7 @@ t.test('a compare with a negative number works as in etcd', async (t) => {
 });
 
 t.test(
-  'negative limits, revisions and bounds are passed on, so that the store can reject them',
+  'negative limits, revisions and bounds survive encoding, so that the store can reject them',
   async (t) => {
     const range = { key, limit: -1, revision: -7, minModRevision: -2, maxCreateRevision: 9 };
     t.match(decodeRange(encodeRange(range)), range);

@@ -1,4 +1,4 @@
-// Own process: it exits if etcd is missing.
+// Own process: this test file exits early if etcd is not installed.
 
 import { createRealWorld } from '@kubelab/world';
 import { missingPrograms, skipFileIf } from '@kubelab/world/needs';
@@ -215,7 +215,7 @@ t.test('a revision that is too large for one response is split into fragments, a
   await responses.return?.();
 });
 
-t.test('a large range is complete and of one revision while others write', async (t) => {
+t.test('a large range read returns all keys at a single revision despite concurrent writes', async (t) => {
   const keys = Array.from({ length: 12_000 }, (_, at) => `/big/${String(at).padStart(6, '0')}`);
   const value = Buffer.alloc(1_000, 1);
   for (let at = 0; at < keys.length; at += 120) {
@@ -234,7 +234,7 @@ t.test('a large range is complete and of one revision while others write', async
   t.ok(kvs.every((kv) => kv.value.byteLength === (kv.version === 1 ? 1_000 : 4)));
 });
 
-t.test('progress arrives after its events, even with a slow reader', async (t) => {
+t.test('a progress notification arrives after all earlier events, even with a slow reader', async (t) => {
   const watch = watchPrefix('/p/');
   const responses = watch[Symbol.asyncIterator]();
   const { header } = await next(responses);

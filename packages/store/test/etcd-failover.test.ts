@@ -1,4 +1,4 @@
-// Own process: it exits if etcd is missing.
+// Own process: this test file exits early if etcd is not installed.
 
 import { ensurePki } from '@kubelab/pki';
 import { loadTls } from '@kubelab/pki/load';
@@ -52,8 +52,8 @@ t.teardown(async () => {
 });
 
 /**
- * Writes exactly once, however many attempts it takes. A follower waits 6 s for a response that was lost with
- * its leader; this function does not.
+ * Writes exactly once, however many attempts it takes. Each attempt has a short deadline, because a follower
+ * would wait 6 s for a leader that has died.
  */
 async function put(key: string, value: string): Promise<void> {
   const operation = { type: 'put', key: bytes(key), value: bytes(value) } as const;
@@ -170,8 +170,8 @@ async function withPausedMember(body: (name: string) => Promise<void>): Promise<
 }
 
 /**
- * Makes sure that the member in use does not lead. If a leader hangs, the others lose the writes that they
- * forward to it until they have elected a new one.
+ * Makes sure that the client is connected to a follower. If the test paused the leader, writes through the
+ * other members would also be lost until a new leader is elected.
  */
 async function untilMemberFollows(): Promise<void> {
   for (;;) {

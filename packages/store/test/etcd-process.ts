@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Address } from '@kubelab/world';
 
-/** A running member. */
+/** A real etcd process that a test can kill, restart and pause. */
 export interface EtcdMember {
   readonly client: Address;
-  /** Ends the process with SIGKILL. */
+  /** Kills the process with SIGKILL. */
   kill(): Promise<void>;
   /** Starts the member with its existing data; resolves when it serves requests. */
   start(): Promise<void>;
@@ -87,7 +87,7 @@ class Member implements EtcdMember {
   }
 
   async start(): Promise<void> {
-    // The kernel kills etcd when this process ends, for whatever reason.
+    // The kernel kills etcd when this process exits, for whatever reason.
     const child = spawn('setpriv', ['--pdeathsig', 'KILL', 'etcd', ...this.#args], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });

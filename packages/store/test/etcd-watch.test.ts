@@ -11,7 +11,10 @@ import { grpcCodes } from '../src/etcd/status.js';
 import { EtcdWatch } from '../src/etcd/watch.js';
 import { compareKeys, inRange, prefixEnd } from '../src/keys.js';
 
-/** Scripted responses for cases that real members rarely or never show. */
+/**
+ * Tests the etcd client's watches and paged reads against scripted responses, for cases that are hard to
+ * provoke with a real etcd.
+ */
 const world = createRealWorld({ host: 'test' });
 const bytes = (text: string) => Buffer.from(text);
 const text = (value: Uint8Array) => Buffer.from(value).toString();
@@ -95,6 +98,10 @@ function scriptedWatch(request: WatchRequest, scripts: readonly Script[], keys: 
   return { watch, sent, responses: watch[Symbol.asyncIterator]() };
 }
 
+/**
+ * Reads `count` responses and formats each as "HEADER_REVISION: TYPE KEY@MOD_REVISION, ...". A progress
+ * notification has no events, as in "9: ".
+ */
 async function take(responses: AsyncIterator<WatchResponse>, count: number): Promise<string[]> {
   const lines: string[] = [];
   for (let at = 0; at < count; at += 1) {
@@ -109,7 +116,7 @@ async function take(responses: AsyncIterator<WatchResponse>, count: number): Pro
 const broken = new GrpcError({ code: grpcCodes.unavailable, details: 'the member died' });
 const all = { key: bytes('/'), rangeEnd: prefixEnd(bytes('/')), startRevision: 5 };
 
-t.test('a revision that is interrupted between its fragments continues at the next one', async (t) => {
+t.test('if a stream breaks between the fragments of a revision, each event is still delivered once', async (t) => {
   const fragmentedEvents = ['a', 'b', 'c', 'd'].map((key) => put(`/${key}`, 6));
   const { responses, sent, watch } = scriptedWatch({ ...all, fragment: true }, [
     {
@@ -151,7 +158,7 @@ t.test('a revision that is interrupted between its fragments continues at the ne
   watch.close();
 });
 
-t.test('progress that is requested before the watch exists is requested later, once', async (t) => {
+t.test('an early progress request is sent once, after the server has created the watch', async (t) => {
   const { responses, sent, watch } = scriptedWatch(all, [
     { answers: [reply(9, { created: true }), reply(9, { watchId: -1 })] },
   ]);
@@ -161,7 +168,10 @@ t.test('progress that is requested before the watch exists is requested later, o
   watch.close();
 });
 
-/** Simulates etcd's range over a history of keys, by the revision that created or deleted them. */
+/**
+ * Fakes an old etcd, whose progress notifications can overtake events. It serves range requests from
+ * `changes`, a history of puts and deletions.
+ */
 function oldServerWith(
   changes: readonly (readonly [revision: number, key: string, alive: boolean])[],
 ): FakeServer {
@@ -186,7 +196,7 @@ function oldServerWith(
   };
 }
 
-t.test('progress of an old server that precedes its events is ignored', async (t) => {
+t.test('a progress notification from an old etcd is ignored if it overtakes events', async (t) => {
   const keys = oldServerWith([
     [2, '/a', true],
     [5, '/b', true],
@@ -240,7 +250,7 @@ t.test('a watch ends if the progress of an old server can no longer be checked',
   await t.rejects(responses.next(), { code: 'compacted', compactRevision: 5 });
 });
 
-t.test('versions of etcd that send progress in order', async (t) => {
+t.test('progress notifications are trusted from etcd 3.4.25 and 3.5.8 on', async (t) => {
   const versions = ['3.4.25', '3.4.31', '3.5.8', '3.5.21', '3.6.0', '3.6.0-rc.1', '4.0.0'];
   for (const version of versions) t.ok(reportsProgressInOrder(version), version);
   for (const version of ['3.4.23', '3.5.7', '3.3.30', '0.1.0', '', 'dev'])
@@ -264,7 +274,7 @@ t.test('compaction and denied permission end a watch, but a lost leader does not
   other.watch.close();
 });
 
-t.test('a range in pages is of one revision, and starts again if that was compacted', async (t) => {
+t.test('a paged read uses a single revision, and starts over if that revision is compacted', async (t) => {
   const keys = Array.from({ length: 25_000 }, (_, at) => bytes(`/k/${String(at).padStart(6, '0')}`));
   const requests: RangeRequest[] = [];
   let revision = 10;

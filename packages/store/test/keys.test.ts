@@ -2,8 +2,9 @@ import t from 'tap';
 import { prefixEnd } from '../src/index.js';
 
 t.test(
-  'the end of a prefix is the next key that does not begin with it; the prefix stays as it is',
+  'prefixEnd() returns the first key after all keys with the prefix, and does not modify its input',
   async (t) => {
+    // Each case is a prefix and its expected range end, in hex.
     const ends = [
       ['612f', '6130'],
       ['61ff', '62'],

@@ -139,7 +139,7 @@ async function timed(cluster: Cluster, call: () => Promise<unknown>): Promise<nu
 const range = { key: bytes('k') };
 const seeds = Array.from({ length: 20 }, (_, seed) => seed + 1);
 
-t.test('a client keeps its connection while it works, and clients are distributed', async (t) => {
+t.test('a client reuses one healthy connection, and clients spread over all members', async (t) => {
   const homes = new Set<string>();
   for (const seed of seeds) {
     const cluster = new Cluster(seed);
@@ -158,7 +158,7 @@ t.test('a client keeps its connection while it works, and clients are distribute
   t.strictSame([...homes].sort(), hosts);
 });
 
-t.test('a client connects to the named leader, immediately if the name is an address', async (t) => {
+t.test('a client dials the reported leader directly if the leader\'s name is its host name', async (t) => {
   for (const seed of seeds) {
     const cluster = new Cluster(seed);
     await cluster.run(async () => {
@@ -244,7 +244,7 @@ t.test('when its member dies, a client uses another within two seconds, and watc
   }
 });
 
-t.test('a client leaves a member that is taken off its list, and its watch continues', async (t) => {
+t.test('a client fails over when its member is removed from the address list, and its watch continues', async (t) => {
   const cluster = new Cluster(1);
   await cluster.run(async () => {
     const addresses = new Changing(addressesOf(['a']));
@@ -262,7 +262,7 @@ t.test('a client leaves a member that is taken off its list, and its watch conti
   });
 });
 
-t.test('a client leaves an unresponsive member within two seconds', async (t) => {
+t.test('a client fails over from an unresponsive member within two seconds', async (t) => {
   for (const seed of seeds) {
     const cluster = new Cluster(seed);
     await cluster.run(async () => {
@@ -300,7 +300,7 @@ t.test('a member that is unreachable from the start delays a client by less than
 });
 
 t.test(
-  'during an election a client stays at its member; it leaves one that stays without a leader',
+  'a client waits out a short election, but fails over if its member stays leaderless',
   async (t) => {
     for (const seed of seeds) {
       const cluster = new Cluster(seed);
@@ -322,7 +322,7 @@ t.test(
   },
 );
 
-t.test('with all members down, calls fail at their deadline, and succeed when one is back', async (t) => {
+t.test('with all members down, calls fail at their deadline, and succeed once a member restarts', async (t) => {
   const cluster = new Cluster(7);
   await cluster.run(async () => {
     const store = cluster.client('client');

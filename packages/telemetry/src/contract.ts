@@ -1,3 +1,6 @@
+// The interfaces through which components log, record the messages that they exchange, and create trace
+// spans.
+
 import type { Hop } from './connections/contract.js';
 import type { Journal } from './journal.js';
 import type { Metrics } from './metrics.js';
@@ -50,7 +53,7 @@ export interface MessageRecord {
   readonly key: string;
   readonly bytes: number;
   readonly trace: Traceparent | undefined;
-  /** The number of a request on its connection. Its answer has the same number in `answerTo`. */
+  /** The number of a request on its connection. Its response has the same number in `answerTo`. */
   readonly requestId?: number | undefined;
   readonly answerTo?: number | undefined;
 }
@@ -68,11 +71,17 @@ export interface MessageLog {
 /** The decoded content of a message. It must not contain secrets or bytes of applications. */
 export interface MessageContent {
   readonly body: unknown;
-  /** For a response of an apiserver: the request's content. Over HTTPS, that arrives after its record. */
+  /**
+   * For a response of an apiserver: the request's content. It is attached to the response because an HTTPS
+   * request is recorded before its body arrives.
+   */
   readonly request?: unknown;
-  /** For a response of an apiserver: the differences that the request has made. */
+  /** For a response of an apiserver: the changes that the request made to objects. */
   readonly writes?: readonly WriteDifference[] | undefined;
-  /** The store's revisions that the message reports. Readers look up their differences. */
+  /**
+   * The store's revisions that the message reports. Readers use them to find the WriteDifference of each
+   * revision.
+   */
   readonly revisions?: readonly number[] | undefined;
 }
 
@@ -91,14 +100,20 @@ export type ReadContent = () => MessageContent | undefined;
 
 export type MessageListener = (message: MessageRecord, read?: ReadContent) => void;
 
-/** Keeps a component's latest messages, and passes new ones to followers. */
+/**
+ * Keeps a component's latest messages, and passes new messages to followers: the listeners registered with
+ * follow().
+ */
 export interface MessageCollector {
   /**
    * Milliseconds since the epoch, as in logs and spans. It stays correct while the component's own clock is
    * shifted by a fault, so that messages of several components can be sorted.
    */
   nowMs(): number;
-  /** The open streams of `debug.messages`. Connections are only sampled while there is none. */
+  /**
+   * The open streams of `debug.messages`. While no stream is open, only a sample of application connections
+   * is recorded.
+   */
   readonly watchers: Set<object>;
   /** Uses one slot of a ring buffer, so it is cheap if nobody follows. */
   record(message: MessageRecord, read?: ReadContent): void;
@@ -108,7 +123,7 @@ export interface MessageCollector {
   recent(): MessageRecord[];
   /** Like recent(), with the period that the records cover. */
   log(): MessageLog;
-  /** Keeps the records so far in less memory. Readers get them as before. */
+  /** Compresses the stored records to save memory. They remain readable. */
   pack(packRecords: PackRecords): void;
   /**
    * Calls `listener` for each record until the returned function is called. A
@@ -178,9 +193,12 @@ export interface Tracer {
   ): void;
   /** Creates the context of a new trace, which is sampled with the component's ratio. */
   root(): Traceparent;
-  /** Like root(), but always sampled. A component that acts on a failure starts its work with it. */
+  /**
+   * Like root(), but always sampled. A component that acts on a failure uses this, so that the recovery is
+   * always traced.
+   */
   sampledRoot(): Traceparent;
-  /** The time of spans and steps, in milliseconds since the epoch. Faults of the clock do not change it. */
+  /** The time of spans and steps, in milliseconds since the epoch. Injected clock faults do not change it. */
   nowMs(): number;
   /** Records a step for incident reports. */
   step(step: Step): void;
@@ -189,15 +207,15 @@ export interface Tracer {
    * `traceId` only those of one trace.
    */
   spans(traceId?: string): SpanRecord[];
-  /** Keeps the spans so far in less memory. Readers get them as before. */
+  /** Compresses the stored spans to save memory. They remain readable. */
   pack(packRecords: PackRecords): void;
   /** Calls `listener` for each finished span, for exporters. A listener that throws is removed. */
   onEnd(listener: (span: SpanRecord) => void): () => void;
 }
 
 /**
- * Stores records in less memory. The result returns them again, without their undefined properties. It may
- * return nothing if none of them contains the text `mention`.
+ * Compresses records and returns a function that restores them, without their undefined properties. That
+ * function may return an empty array if no record contains the text `mention`.
  */
 export type PackRecords = <T>(records: readonly T[]) => (mention: string) => T[];
 

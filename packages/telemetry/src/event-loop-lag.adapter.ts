@@ -11,7 +11,10 @@ export interface LagSeconds {
   readonly max: number;
 }
 
-/** Measures how late the event loop runs its timers, from the first read until nobody reads any more. */
+/**
+ * Measures how late the event loop runs its timers, for a Prometheus metric. Measuring starts with the first
+ * read() and stops when the reads stop.
+ */
 export class EventLoopLag {
   #histogram: IntervalHistogram | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
@@ -20,7 +23,7 @@ export class EventLoopLag {
     return this.#histogram !== undefined;
   }
 
-  /** Returns the delays since the last read. Undefined: the measurements start with this read. */
+  /** Returns the delays since the last read. Returns undefined if this call starts the measurement. */
   read(): LagSeconds | undefined {
     clearTimeout(this.#idleTimer);
     this.#idleTimer = setTimeout(() => this.stop(), idleTimeoutMs).unref();

@@ -15,7 +15,10 @@ export const lanes = [
 ] as const;
 export type Lane = (typeof lanes)[number];
 
-/** Beyond these sizes the oldest lines of a lane are dropped. So a flood in one lane spares the others. */
+/**
+ * Beyond these sizes the oldest lines of a lane are dropped. Each lane has a separate limit, so a flood of
+ * one kind of record cannot evict other kinds.
+ */
 const laneBytesMax: Readonly<Record<Lane, number>> = {
   steps: 2 ** 20,
   elections: 2 ** 19,
@@ -28,7 +31,7 @@ const laneBytesMax: Readonly<Record<Lane, number>> = {
   usage: 2 ** 20,
   decisions: 4 * 2 ** 20,
 };
-/** The memory of an entry without its line. */
+/** The estimated memory overhead of an entry, excluding its line. */
 const entryBytes = 64;
 
 /** Consecutive lines of one lane. Lines are numbered from 1 in each run of a component. */
@@ -36,7 +39,7 @@ export interface JournalBatch {
   readonly lines: readonly string[];
   /** The number of the last line. */
   readonly last: number;
-  /** The number of lines before these that the reader will never get. */
+  /** How many lines before this batch were dropped because the lane was full. */
   readonly dropped: number;
   /** When the first and the last line were added. */
   readonly fromMs: number;
@@ -44,23 +47,25 @@ export interface JournalBatch {
 }
 
 /**
- * Buffers a component's records until history-0 has stored them. Adding never waits and never fails, so a
- * component is not affected if history-0 is down.
+ * Buffers a component's records until the history service (history-0) has stored them. Adding never waits and
+ * never fails, so a component is not affected if history-0 is down.
  */
 export interface Journal {
-  /** False if nobody will read it, as in `startCluster()`. Then add() does nothing. */
+  /** False if no history service reads the journal, as in `startCluster()`. Then add() does nothing. */
   readonly isKept: boolean;
-  /** When this run of the component began. It distinguishes the numbers of different runs. */
+  /**
+   * The component's start time. It identifies the run, because line numbers start over after each restart.
+   */
   readonly run: number;
   /** `line` is one JSON object without a line break. */
   add(lane: Lane, line: string): void;
-  /** Like add(), but the line is only made when it is read. `bytes` estimates the memory until then. */
+  /** Like add(), but the line is only built when it is read. `bytes` estimates the memory until then. */
   defer(lane: Lane, line: () => string, bytes: number): void;
   /** Returns about `bytesMax` of the lines after the number `after`, or undefined if there are none. */
   read(lane: Lane, after: number, bytesMax: number): JournalBatch | undefined;
   /** Forgets the lines up to this number, which have been stored. */
   acknowledge(lane: Lane, last: number): void;
-  /** Tells readers to send what they have, because the process is about to exit. */
+  /** Tells readers to send their pending lines, because the process is about to exit. */
   flush(): void;
   /** Calls `reader` after each add() and flush() until the returned function is called. */
   follow(reader: (event: Lane | 'flush') => void): () => void;

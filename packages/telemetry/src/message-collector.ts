@@ -9,7 +9,10 @@ const bytesMax = 2 * 2 ** 20;
 const recordBytes = 160;
 const hopBytes = 800;
 
-/** Keeps the latest messages, and calls the followers for each new one. */
+/**
+ * Creates the bounded log of the messages that a component sends and receives. It also notifies listeners of
+ * each new message.
+ */
 export function createMessageCollector(
   clock: Pick<Clock, 'nowMs'>,
   options: { readonly messagesMax?: number } = {},
@@ -31,8 +34,7 @@ export function createMessageCollector(
       try {
         follower(message, read && capturing.has(follower) ? read : undefined);
       } catch {
-        // As the contract says: a follower that throws is removed, so that
-        // tracing never affects the component.
+        // A listener that throws is removed, so that tracing never affects the component.
         remove(follower);
       }
     }
@@ -54,7 +56,8 @@ export function createMessageCollector(
     log: () => {
       const records = latest.all();
       if (records.length === count) return { records, sinceMs: startMs, hasDropped: false };
-      // The oldest millisecond may have lost some of its records.
+      // Some records with the oldest timestamp may already be evicted, so the log is complete only from the
+      // next millisecond.
       const sinceMs = (records[0]?.timeMs ?? startMs) + 1;
       return { records: records.filter(({ timeMs }) => timeMs >= sinceMs), sinceMs, hasDropped: true };
     },

@@ -45,7 +45,10 @@ export class Counter implements Metric {
     this.#series.of(labels).value += amount;
   }
 
-  /** Finds a series once, for a caller that counts very often. It is valid until clear(). */
+  /**
+   * Returns a series, so that a hot path can update it without repeating the label lookup. The series is
+   * valid until clear().
+   */
   series(labels: Labels): { value: number } {
     return this.#series.of(labels);
   }
@@ -165,8 +168,8 @@ export class Metrics {
   }
 
   /**
-   * `update` sets values that are read rather than counted. It is called before each text(), which is a
-   * scrape, and before each read().
+   * Registers a callback that refreshes sampled values, such as memory use. The callback runs before each
+   * text(), which is a scrape, and before each read().
    */
   collect(update: (isScrape: boolean) => void): void {
     this.#updaters.push(update);

@@ -7,7 +7,10 @@ const retryableCodes = [429, 502, 503, 504];
 
 export interface OtlpClientOptions {
   readonly url: string;
-  /** A variable with `name=value,name=value`, percent-encoded. */
+  /**
+   * The name and value of the environment variable that lists extra headers as `name=value,name=value`,
+   * percent-encoded.
+   */
   readonly headers: { readonly variable: string; readonly value: string };
   readonly contentType: 'application/json' | 'application/x-protobuf';
   readonly deadlineMs: number;

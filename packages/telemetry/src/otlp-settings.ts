@@ -14,7 +14,8 @@ export interface ExportSettings {
  * variable counts as absent. Returns undefined if the signal is not to be exported.
  *
  * In an SDK, the exporter is `otlp` by default. Here that default applies only if an endpoint is set. Logs
- * need their own endpoint, because the general one often takes only traces, as Jaeger does.
+ * need their own endpoint, because the collector at the general endpoint often accepts only traces, as Jaeger
+ * does.
  */
 export function exportSettings(
   signal: 'traces' | 'logs',

@@ -1,6 +1,6 @@
 /**
- * All control characters except tab and line feed. C1 characters are included, because terminals
- * treat them as escape sequences, and so are those that reverse the direction of the following text.
+ * All control characters except tab and line feed. C1 characters are included, because terminals treat them
+ * as escape sequences, and the two Unicode characters that override text direction are included too.
  */
 const controls = /[^\P{Cc}\t\n]|[\u202d\u202e]/gu;
 

@@ -1,8 +1,9 @@
 import type { PackRecords } from './contract.js';
 
-/** Fewer records compress badly. */
+/** The minimum number of records in a pack, because smaller batches compress poorly. */
 const packedCountMin = 128;
 
+/** A compressed batch of older records. */
 interface Pack<T> {
   readonly unpack: (searchText: string) => T[];
   readonly count: number;
@@ -21,7 +22,7 @@ export class RecentRecords<T> {
   readonly #ring: (T | undefined)[] = [];
   /** The size of each record in the ring. */
   readonly #sizes: number[] = [];
-  /** The records before those of the ring, oldest first. */
+  /** Compressed records that are older than all records in the ring, oldest first. */
   readonly #packs: Pack<T>[] = [];
   #first = 0;
   #count = 0;
@@ -50,7 +51,8 @@ export class RecentRecords<T> {
   }
 
   /**
-   * Moves the ring's records into a compressed pack. A timer calls it, so that add() stays cheap at any rate.
+   * Moves the ring's records into a compressed pack. A timer calls this method, so that add() never pays for
+   * compression.
    */
   pack(packRecords: PackRecords): void {
     if (this.#count < packedCountMin) return;
@@ -63,7 +65,7 @@ export class RecentRecords<T> {
     this.#dropOldPacks();
   }
 
-  /** Drops the packs that lie wholly beyond a limit. */
+  /** Drops the packs for which newer records leave no room under the count or size limit. */
   #dropOldPacks(): void {
     let [count, bytes] = [this.#count, this.#bytes];
     let retained = 0;

@@ -58,8 +58,9 @@ export interface RaftMemberStatus {
   readonly name: string;
   readonly role: string;
   readonly term: number;
-  /** The member that it voted for in this term, and the leader that it knows; empty if there is none. */
+  /** The candidate that this member voted for in the current term, or '' if it has not voted. */
   readonly vote: string;
+  /** The leader that this member knows of, or '' if it knows none. */
   readonly leader: string;
   readonly commitIndex: number;
   readonly appliedIndex: number;
@@ -318,7 +319,7 @@ function parseEntry(value: unknown, line: number): RecordingEntry {
   return value;
 }
 
-/** Only call this if `wrong` found no error. */
+/** Narrows the type without checking fields, so call it only after the entry has been validated. */
 function isEntry(value: object, kind: Kind): value is RecordingEntry {
   return kind in value;
 }
@@ -387,8 +388,8 @@ const faultFields: Fields = {
 };
 
 /**
- * For each kind of entry, `wrong` returns the error in a value, to be appended to the name of its field, such
- * as '.from: must be a string'; '' if it is valid.
+ * A validator for each kind of entry. It returns '' for a valid value, and otherwise text to append to the
+ * field name, such as '.from: must be a string'.
  */
 const shapes: Readonly<Record<Kind, { readonly wrong: (value: unknown) => string }>> = {
   message: { wrong: (value) => fieldsError(value, messageFields) },

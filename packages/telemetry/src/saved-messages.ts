@@ -6,7 +6,10 @@ import { truncateMessage } from './message-collector.js';
 const lastMessagesMax = 48;
 /** Heartbeats have their own limit, because they would push out everything else within seconds. */
 const lastHeartbeatsMax = 2;
-/** A member without quorum repeats a pre-vote every second. Only this many, and the latest, are saved. */
+/**
+ * A member without quorum repeats a pre-vote every second. Only the first `repeatsMax` repetitions and the
+ * last repetition are saved.
+ */
 const repeatsMax = 3;
 /** A repeated message after this long belongs to another election. */
 const repeatWindowMs = 30_000;
@@ -21,8 +24,9 @@ export const electionKinds: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Selects the messages of one connection that history-0 stores: election messages, and the last messages
- * before the connection is lost. Both ends do this, so the messages survive if either process crashes.
+ * Selects the messages of one connection that the history service stores: election messages, and the last
+ * messages before the connection is lost. Both ends do this, so the messages survive if either process
+ * crashes.
  */
 export class SavedMessages {
   readonly #journal: Journal;

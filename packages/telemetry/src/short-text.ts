@@ -5,8 +5,9 @@ export function isLong(text: string | undefined): boolean {
 }
 
 /**
- * Cuts a text for a record that is kept for a while. Clients choose the length of paths, keys and names. The
- * result is a copy, because in V8 a substring keeps the whole original string in memory.
+ * Truncates a string before it is stored in a telemetry record, because clients can send paths, keys and
+ * names of any length. The result is a copy, because in V8 a substring keeps the whole original string in
+ * memory.
  */
 export function shortText(text: string): string {
   return isLong(text) ? Buffer.from(text.slice(0, textLengthMax)).toString() : text;

@@ -1,6 +1,7 @@
 /*
- * The vocabulary of incidents. A component records a step where it notices a failure or decides something
- * because of one. history-0 joins the steps of all components into incidents (services/history/README.md).
+ * The types of steps, which are the entries in an incident's timeline. A component records a step when it
+ * detects a failure or reacts to a failure. The history service (history-0) joins the steps of all components
+ * into incidents (services/history/README.md).
  */
 
 /** Identifies what a step is about, as `TYPE/NAME`. */
@@ -79,7 +80,7 @@ export type StepKind = Step['kind'];
 export type StepWithout<Key extends keyof Step, Each = Step> = Each extends Step ? Omit<Each, Key> : never;
 
 /**
- * Names an earlier step, which another component may have recorded: the latest one of this kind about this
+ * Names an earlier step, which another component may have recorded: the latest step of this kind about this
  * subject. If there is none, the cause is left out.
  *
  * The kind `failure` stands for whatever hinders the component `subject` at that time: an exit,
@@ -88,7 +89,7 @@ export type StepWithout<Key extends keyof Step, Each = Step> = Each extends Step
 export interface StepCause {
   readonly kind: StepKind | 'failure';
   readonly subject: Subject;
-  /** The component assumes this cause; it did not act on it. */
+  /** True if the component only assumes this cause, instead of reacting to it directly. */
   readonly inferred?: true | undefined;
   /** Only a step that is at most this old counts. */
   readonly withinMs?: number | undefined;
@@ -96,9 +97,9 @@ export interface StepCause {
   readonly otherwise?: true | undefined;
 }
 
-/** The reason for the time that passed before a step. */
+/** The configured timeout that explains the delay before a step. */
 export interface StepWait {
-  /** As users write it: `--node-monitor-grace-period-ms`, `tolerationSeconds`. */
+  /** The flag or field that sets the timeout: `--node-monitor-grace-period-ms`, `tolerationSeconds`. */
   readonly setting: string;
   /** `5 s` */
   readonly value: string;
@@ -109,15 +110,18 @@ export interface StepWait {
 }
 
 interface StepBase {
-  /** The component's action, without its name: `evicts pod default/web-1`. Never values of Secrets. */
+  /**
+   * The component's action, without its name: `evicts pod default/web-1`. It must not contain values of
+   * Secrets.
+   */
   readonly text: string;
   readonly causes?: readonly StepCause[] | undefined;
   readonly wait?: StepWait | undefined;
   /** The traceparent of the work that the step belongs to. */
   readonly trace?: string | undefined;
   /**
-   * Default: now. A step that writes an object is recorded after the write has succeeded, with the time
-   * before it, because others may react before the response arrives.
+   * Default: now. A step that writes an object is recorded after the write has succeeded, but with the time
+   * at which the write began, because other components may react before the response arrives.
    */
   readonly timeMs?: number | undefined;
   /** The range of a time that is not known exactly. */
@@ -133,7 +137,7 @@ interface StepBase {
   readonly actor?: string | undefined;
   /** The title of the incident, if this step is its first symptom: `Service default/web has no pod`. */
   readonly title?: string | undefined;
-  /** A sentence with the command that ends the problem which begins with this step. */
+  /** Tells the user which command fixes the problem that this step reports. */
   readonly remedy?: string | undefined;
 }
 
@@ -143,9 +147,12 @@ interface Details {
   readonly untilMs: number;
   /** The component went down because this machine is down. */
   readonly machine: string;
-  /** Components that a command or a fault acts on. The step can also be named as `component/TARGET`. */
+  /**
+   * Components that a command or a fault acts on. A StepCause can also refer to this step as
+   * `component/TARGET`.
+   */
   readonly targets: readonly string[];
-  /** The fault kills or pauses its targets. It can also be named as `process/TARGET`. */
+  /** The fault kills or pauses its targets. A StepCause can also refer to the fault as `process/TARGET`. */
   readonly sendsSignals: boolean;
   /** The command or fault also kills, freezes or cuts off the pods of the nodes among its targets. */
   readonly includesPods: boolean;
@@ -167,7 +174,7 @@ interface Details {
   readonly server: string;
 }
 
-/** A line of the journal's lane `steps`. */
+/** A step as it is written to the journal. */
 export type StepRecord = Step & { readonly instance: string; readonly timeMs: number };
 
 /** Returns `5 s`, `0.25 s` or `300 s`, for StepWait. */

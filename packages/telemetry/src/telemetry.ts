@@ -28,7 +28,7 @@ export interface TelemetryOptions {
   readonly logBytesMax?: number | undefined;
   /** Receives the lines instead of a file or standard output. */
   readonly destination?: { write(line: string): void } | undefined;
-  /** Keeps logs, spans and steps for history-0. Default: false. */
+  /** Buffers logs, spans and incident steps until the history service collects them. Default: false. */
   readonly keepsJournal?: boolean | undefined;
 }
 

@@ -1,3 +1,5 @@
+// Creates and parses W3C traceparent values, which have the form VERSION-TRACEID-SPANID-FLAGS.
+
 import type { Traceparent } from './contract.js';
 
 /** Source of random ids; the Random of packages/world has this type. */
@@ -43,6 +45,7 @@ export function childTraceparent(parent: Traceparent | undefined, random: Random
 }
 
 const flagsAt = 53;
+/** The hex digits whose lowest bit, the sampled flag, is set. */
 const sampledDigits = '13579bdf';
 
 /** Checks a single character, so it is cheap. */

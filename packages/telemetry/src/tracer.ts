@@ -34,9 +34,9 @@ export interface TracerOptions {
   readonly world: Pick<World, 'clock' | 'random'>;
   readonly samplingRatio?: number | undefined;
   readonly spansMax?: number | undefined;
-  /** Gets the spans and the steps. */
+  /** Receives finished spans and incident steps, for the history service. */
   readonly journal?: Journal | undefined;
-  /** Gets the steps of sampled traces, which connects logs and traces. */
+  /** Incident steps of sampled traces are also logged here, so that the log links to the trace. */
   readonly log?: Logger | undefined;
 }
 
@@ -159,7 +159,7 @@ class RingTracer implements Tracer {
       try {
         listener(record);
       } catch {
-        this.#listeners.delete(listener); // As the contract says, tracing never affects the component.
+        this.#listeners.delete(listener); // A failing listener must not affect the component.
       }
     }
   }

@@ -22,6 +22,10 @@ const message = {
   trace: undefined,
 } as const;
 
+/**
+ * Builds the record of a hop: one proxy's part of a connection. Hops are joined by socket address. In these
+ * tests, `l:N` is an outgoing socket of the load balancer, and `p:N` is one of kube-proxy.
+ */
 function hopRecord(id: string, role: Hop['role'], more: Partial<Hop> = {}) {
   const metrics = { startMs: 0, durationMs: 1, sentBytes: 0, receivedBytes: 0, skipped: 0 };
   const hop: Hop = {
@@ -42,7 +46,7 @@ function hopRecord(id: string, role: Hop['role'], more: Partial<Hop> = {}) {
 const takeConnections = (joiner: ConnectionJoiner, nowMs: number) =>
   joiner.take(nowMs).map(({ connection }) => connection);
 
-t.test('without a watcher, few connections are recorded, and the others are counted', async (t) => {
+t.test('without a watcher, at most 20 connections per second are recorded, and the rest are only counted', async (t) => {
   const world = createSimulation({ seed: 1 }).world('proxy');
   const telemetry = silentTelemetry(world, 'kube-proxy', 'kube-proxy-1');
   const recorder = new HopRecorder({ timers: world.timers, telemetry, role: 'kube-proxy' });
@@ -52,7 +56,7 @@ t.test('without a watcher, few connections are recorded, and the others are coun
     return telemetry.messages.recent().map(({ hop }) => hop);
   };
   t.equal(burst(0).length, 20);
-  t.equal(burst(1_000).length, 21, 'fewer under load');
+  t.equal(burst(1_000).length, 21, 'under load, only one more connection is recorded per second');
   telemetry.messages.watchers.add({});
   const all = burst(2_000);
   t.equal(new Set(all.map((hop) => hop?.id)).size, 521);
@@ -67,7 +71,7 @@ t.test('without a watcher, few connections are recorded, and the others are coun
   }
 });
 
-t.test('the requests of an Ingress wait for the hops of their connection', async (t) => {
+t.test('Ingress requests are reported once the load balancer and kube-proxy hops have arrived', async (t) => {
   const joiner = new ConnectionJoiner();
   for (const id of ['a', 'b'])
     joiner.add(hopRecord(id, 'ingress', { source: 'p:1', isRelayed: true, ingress: 'default/shop' }), 0);
@@ -104,7 +108,7 @@ t.test(
   },
 );
 
-t.test('a connection that two nodes reset at once is reported once', async (t) => {
+t.test('a connection that is retried and denied on two nodes is reported only once', async (t) => {
   const joiner = new ConnectionJoiner();
   joiner.add(hopRecord('a', 'load-balancer', { outcome: 'refused', abandoned: ['l:1'], upstream: 'l:2' }), 0);
   for (const source of ['l:1', 'l:2'])

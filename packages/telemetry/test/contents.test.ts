@@ -25,6 +25,7 @@ const record = (fields: Partial<CapturedRecord>): CapturedRecord => ({
   ...fields,
 });
 
+/** For each API path, bodies that contain the secret in a place where redaction must hide it. */
 const bodiesWithSecrets: Readonly<Record<string, readonly unknown[]>> = {
   [`${core}/secrets`]: [
     { items: [{ data: { name: secret, kind: secret } }] },
@@ -96,7 +97,7 @@ t.test('ordinary values are shown', async (t) => {
   ]);
 });
 
-t.test('only a follower that asks can read contents', async (t) => {
+t.test('only a listener with wantsContents can read message bodies', async (t) => {
   const collector = createMessageCollector({ nowMs: () => 0 });
   const bodies: unknown[] = [];
   collector.follow((_message, read) => bodies.push(read?.()?.body));
@@ -106,7 +107,7 @@ t.test('only a follower that asks can read contents', async (t) => {
   t.strictSame([bodies, collector.isCapturing(), collector.recent()], [[undefined, 1], false, [record({})]]);
 });
 
-t.test('contents are bounded, and a flood of reads leaves room for writes', async (t) => {
+t.test('captured bodies are truncated, and writes are still captured after a flood of reads', async (t) => {
   const budget = new ContentBudget();
   const huge = () => ({ body: Array(99).fill(Array(99).fill('x'.repeat(999))) });
   const texts = Array.from({ length: 200 }, () => budget.capture(record({}), huge));

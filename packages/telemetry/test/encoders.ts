@@ -1,4 +1,7 @@
-/** Models of how common languages print a string. Quotes around the result are omitted. */
+/**
+ * Imitations of how common languages escape or encode a string. The redaction tests use them to check that a
+ * password is masked in each form. Quotes around the result are omitted.
+ */
 export type Encoder = (text: string) => string;
 
 const codeOf = (character: string): number => character.codePointAt(0) ?? 0;
@@ -68,7 +71,9 @@ export const blockEncoders: Readonly<Record<string, Encoder>> = {
   'perl encode_base64': (text) => base64(text).replace(/.{76}(?=.)/g, '$&\n'),
 };
 
-/** The ways to print one character, for encoders that nobody has modelled. */
+/**
+ * Ways to escape a single character. Tests mix them at random to cover encoders that are not listed above.
+ */
 export const characterEncoders: readonly Encoder[] = [
   (character) => character,
   (character) => character.replace(' ', '+'),

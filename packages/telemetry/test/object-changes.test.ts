@@ -50,7 +50,7 @@ t.test('values of Secrets are not printed', async (t) => {
   ]);
 });
 
-t.test('taints are named', async (t) => {
+t.test('each added or removed taint is listed by key and effect', async (t) => {
   const node = (effect: string) => ({ spec: { taints: [{ key: 'down', effect }] } });
   t.strictSame(changesOf(node('NoSchedule'), node('NoExecute')), [
     'taint down:NoExecute added',

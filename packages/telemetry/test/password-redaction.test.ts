@@ -4,7 +4,7 @@ import { hiddenValue, outputRedactor } from '../src/redaction/index.js';
 import { blockEncoders, characterEncoders, type Encoder, escapingEncoders } from './encoders.js';
 
 const seeds = Number(process.env.KUBELAB_REDACTION_SEEDS ?? 25);
-/** Includes text that looks escaped already. */
+/** The characters of generated passwords, including sequences that already look escaped. */
 const alphabet = [...'abcnuxKQZ0123789 \t!"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~äß€密😀', '%41', '\\n', '&lt;'];
 const redactorOf = (...secretValues: string[]) => outputRedactor({ pod: {}, secretValues });
 
@@ -75,6 +75,7 @@ t.test('a password is masked in a list of bytes, as Go, Java and Node.js print i
 });
 
 t.test('credentials that overlap or contain each other are masked completely', async (t) => {
+  // Each case has the known secrets, the program's output, and the expected result with "*" for each mask.
   const examples = [
     [['orchard2#x!Kq7$z'], 'postgres://app:orchard2%23x!Kq7%24z@db/shop', 'postgres://app:*@db/shop'],
     [['abc#12', '12$xyz', 'c#1'], 'got abc%2312%24xyz.', 'got *.'],

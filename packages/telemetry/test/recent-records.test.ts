@@ -18,7 +18,7 @@ t.test('the oldest records are removed, by number and by size', async (t) => {
   records.add(5, 8);
   t.strictSame(records.all(), [3, 4, 5]);
   records.add(6, 50);
-  t.strictSame(records.all(), [6], 'the latest one is kept, whatever its size');
+  t.strictSame(records.all(), [6], 'the newest record is kept, whatever its size');
   records.add(7, 1);
   t.strictSame(records.all(), [7]);
 });

@@ -89,11 +89,11 @@ function serialize(some: readonly RecordingEntry[], bytesMax?: number): string {
   return lines.join('');
 }
 
-t.test('entries of every kind are read back, also from split text', async (t) => {
+t.test('entries of every kind are read back, even if the text arrives in chunks', async (t) => {
   const text = serialize(entries);
   const plain: unknown = JSON.parse(JSON.stringify({ header, entries, truncated: false }));
   t.strictSame(parseRecording(text), plain);
-  t.strictSame(parseRecording(text.trimEnd()), plain, 'without the end of the last line');
+  t.strictSame(parseRecording(text.trimEnd()), plain, 'the final line feed is optional');
   const reader = new RecordingReader();
   const read = [...text].flatMap((character) => reader.push(character));
   t.strictSame(
@@ -185,7 +185,7 @@ t.test('a recording above the size limit is not read', async (t) => {
   t.throws(() => reader.push('x'.repeat(5 * 2 ** 20)), RecordingError);
 });
 
-t.test('terms and election timers are kept, and wrong ones are refused', async (t) => {
+t.test('Raft terms and election timers are read back, and invalid values are rejected', async (t) => {
   const details = { terms: [{ index: 1, term: 3 }], electionTimer: { timeoutMs: 1_500, leftMs: 900 } };
   const entries = [{ t: 1, raft: [{ ...member, ...details }] }];
   const text = serialize(entries);

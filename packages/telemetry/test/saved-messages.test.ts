@@ -23,7 +23,7 @@ function setUp() {
   return { saved, add, times };
 }
 
-t.test('a long series of pre-votes keeps its beginning and its end', async (t) => {
+t.test('only the first three and the last of many repeated pre-votes are saved', async (t) => {
   const { add, times } = setUp();
   for (let time = 1; time <= 1_000; time += 1) add('PreVote', time);
   add('RequestVote', 1_001);
@@ -31,7 +31,7 @@ t.test('a long series of pre-votes keeps its beginning and its end', async (t) =
   t.strictSame(times('elections'), [1, 2, 3, 1_000, 1_001]);
 });
 
-t.test('the last messages are bounded, and heartbeats do not push them out', async (t) => {
+t.test('when a connection is lost, its last 48 messages and its last 2 heartbeats are saved', async (t) => {
   const { saved, add, times } = setUp();
   for (let time = 1; time <= 500; time += 1) add(time <= 100 ? 'AppendEntries' : 'Heartbeat', time);
   t.strictSame(times('lastMessages'), []);

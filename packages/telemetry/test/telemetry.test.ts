@@ -28,7 +28,7 @@ t.test('a log line is one JSON object with time, component and trace', async (t)
   });
 });
 
-t.test('errors are logged with their causes, also if these are circular', async (t) => {
+t.test('errors are logged with their causes, even if the causes form a cycle', async (t) => {
   const inner = new Error('inner');
   const outer = new Error('outer', { cause: inner });
   inner.cause = outer;
@@ -66,7 +66,7 @@ t.test('a full log file is renamed, and one older file is kept', async (t) => {
   t.strictSame(readdirSync(join(folder, 'logs')), ['scheduler-0.log', 'scheduler-0.log.1']);
   const numbers = [`${path}.1`, path].flatMap((file) => {
     const text = readFileSync(file, 'utf8');
-    t.ok(text.length <= 1_000, 'the limit holds, over restarts too');
+    t.ok(text.length <= 1_000, 'the size limit also holds across restarts');
     return text
       .trimEnd()
       .split('\n')
@@ -75,7 +75,7 @@ t.test('a full log file is renamed, and one older file is kept', async (t) => {
   t.strictSame(
     numbers,
     Array.from(numbers, (_, at) => 20 - numbers.length + at),
-    'whole lines, the latest ones',
+    'the files contain the most recent lines, each complete',
   );
 });
 

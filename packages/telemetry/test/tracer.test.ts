@@ -142,7 +142,7 @@ t.test('joinTrace nests spans under their parents, and lists orphans separately'
   );
 });
 
-t.test('spans are exported by OTLP; refused ones are dropped and counted', async (t) => {
+t.test('spans are exported by OTLP; spans that the collector rejects are dropped and counted', async (t) => {
   const bodies: string[] = [];
   const keys: unknown[] = [];
   let code = 200;

@@ -68,7 +68,8 @@ export type Style = keyof typeof codes;
 
 /**
  * Markers for the beginning and end of a style, until the line is printed. They are Unicode noncharacters,
- * which do not occur in text. Escape sequences could not be distinguished from those in an object's name.
+ * which do not occur in text. Real escape sequences cannot be used yet, because `terminalLine` could not tell
+ * them from untrusted sequences in an object's name.
  */
 const styleBegins = 0xfdd0;
 const styleEnds = '\ufdef';

@@ -1,7 +1,12 @@
+// Builds the command-line flags of each component instance from its description and the cluster's layout.
+
 import type { Flags, Network, Peer, Settings, Site, Topology } from './contract.js';
 import { type Instance, instancesOf } from './instances.js';
 
-/** A way to run a cluster: as processes, in docker compose, or in Swarm. See `Site` for the meanings. */
+/**
+ * A way to run a cluster: as processes, in docker compose, or in Swarm. The members are documented on `Site`
+ * in contract.ts.
+ */
 export interface ClusterLayout {
   readonly topology: Topology;
   readonly network: Network;
@@ -18,15 +23,18 @@ export interface ClusterLayout {
   readonly pki: string;
   /**
    * Selects how the flags in `peerFlagNames` are passed. Default: `flags`, the command line alone. With
-   * `file`, only the instance's file of peers has them, so its command line stays the same when instances are
-   * added or removed.
+   * `file`, these flags appear only in the instance's peers file (`peersFileOf`), so its command line stays
+   * the same when instances are added or removed.
    */
   readonly peersIn?: 'flags' | 'flagsAndFile' | 'file';
 }
 
 type Flag = [name: string, value: string | true];
 
-/** Returns the flags that all components have, and then the instance's own. None of them is undefined. */
+/**
+ * Returns an instance's flags: first the common flags, then those specific to its kind. Unset flags are
+ * omitted.
+ */
 export function flagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
   const flags = allFlagsOf(layout, instance);
   return layout.peersIn === 'file' ? flags.filter(([flag]) => !peerFlagNames.includes(flag)) : flags;
@@ -63,10 +71,13 @@ export const peerFlagNames: readonly string[] = [
   'peers',
 ];
 
-/** Returns the name of an instance's file in the folder `pki` that has the current values of these flags. */
+/**
+ * Returns the name of an instance's peers file. The file is in the `pki` folder and has the current values of
+ * `peerFlagNames`.
+ */
 export const peersFileOf = (name: string): string => `${name}.peers.json`;
 
-/** Returns the content of that file, without its format version. */
+/** Returns the content of an instance's peers file, without its format version. */
 export function peerFlagsOf(layout: ClusterLayout, instance: Instance): Record<string, string | true> {
   return Object.fromEntries(allFlagsOf(layout, instance).filter(([flag]) => peerFlagNames.includes(flag)));
 }

@@ -1,17 +1,20 @@
 /**
- * Everything that the rest of kubelab knows about a kind of component. README.md lists what follows from
+ * Everything that the rest of kubelab knows about a kind of component. README.md lists what is derived from
  * each field.
  */
 export interface Description<Kind extends string = string> {
-  /** Also the name of its program, `dist/KIND.mjs`, and the beginning of its instances' names. */
+  /**
+   * The component's type, such as "scheduler". It also names the program, `dist/KIND.mjs`, and prefixes the
+   * instance names.
+   */
   readonly kind: Kind;
   /** One sentence for learners. */
   readonly about: string;
-  /** The compiled module that runs it, relative to the project's root. */
+  /** The component's compiled entry point, relative to the project's root. */
   readonly main: string;
   /** The number of instances in a new cluster, numbered from 0. `Topology.numbers` replaces it. */
   readonly count: (topology: Topology) => number;
-  /** Each node has one instance. They have the number of their node, from 1. */
+  /** Each node has one instance. An instance has the same number as its node, starting at 1. */
   readonly perNode?: true;
   /** Replaces `kind` in the names of instances. */
   readonly instancePrefix?: string;
@@ -22,9 +25,12 @@ export interface Description<Kind extends string = string> {
    * faults.
    */
   readonly observer?: true;
-  /** The kinds whose wire port this component calls. It waits for them, and these links can have faults. */
+  /**
+   * The kinds whose wire port this component calls. The component waits for those kinds at startup, and
+   * faults can be injected into its links to them.
+   */
   readonly calls: readonly string[];
-  /** Further kinds that it waits for. */
+  /** Other kinds that the component waits for at startup. */
   readonly waitsFor?: readonly string[];
   readonly identity: Identity;
   /** The component's ports by name. `wire` has the debug service, /metrics, and the component's own API. */
@@ -39,9 +45,9 @@ export interface Description<Kind extends string = string> {
   readonly page: Appearance;
 }
 
-/** The numbers of components that differ between clusters. */
+/** The shape of a cluster: how many instances of each component it has, and their settings. */
 export interface Topology {
-  /** The value of `--kubernetes-version`. Default: that of the flag. */
+  /** The value of `--kubernetes-version`. If absent, the flag's default applies. */
   readonly kubernetesVersion?: string;
   readonly etcdMembers: number;
   readonly apiservers: number;
@@ -113,7 +119,10 @@ export interface Identity {
   readonly servesApi?: true;
   /** Users connect to it, so its certificate has the address at which the cluster is published. */
   readonly servesUsers?: true;
-  /** Files of the folder `pki` that it needs besides its own. A container gets no others. */
+  /**
+   * Files in the `pki` folder that the component needs in addition to its certificate and key. Its container
+   * gets no other keys.
+   */
   readonly sharedKeys?: readonly string[];
 }
 
@@ -127,9 +136,9 @@ export interface Port {
   readonly step?: number;
   /** The port number inside a container. */
   readonly container: number;
-  /** docker compose publishes it at KUBELAB_ADDRESS, which may be that of a shared network. */
+  /** docker compose publishes the port at KUBELAB_ADDRESS, which other machines may be able to reach. */
   readonly forOthers?: true;
-  /** A variable of docker compose that moves only this port. */
+  /** The environment variable that overrides this port's published number in docker compose. */
   readonly variable?: string;
 }
 
@@ -146,9 +155,9 @@ export interface Site {
   readonly index: number;
   readonly topology: Topology;
   readonly own: InstanceSettings;
-  /** Returns the HOST:PORT on which it listens with one of its own ports. */
+  /** Returns the HOST:PORT on which the instance listens for the named port. */
   listen(port: string): string;
-  /** Returns the IP:PORT at which others reach one of its own ports. */
+  /** Returns the IP:PORT at which other components reach the instance's named port. */
   advertised(port: string): string;
   /** Returns the HOST:PORT on the user's machine for a port of `Container.publishes`. */
   published(port: number): string;
@@ -163,7 +172,7 @@ export interface Site {
   others(): readonly Peer[];
   /** Returns the path of a file of the folder `pki`. */
   keyFile(name: string): string;
-  /** A folder of its own. In a container, it needs `Container.keepsData`. */
+  /** The instance's data directory. In a container, it requires `keepsData`. */
   readonly dataDirectory: string;
   readonly network: Network;
   readonly settings: Settings;
@@ -190,7 +199,7 @@ export interface Network {
   dnsListen(index: number): string;
 }
 
-/** Choices of the user, and things that only some clusters have. An undefined one sets no flag. */
+/** Cluster-wide options that become component flags. An undefined option sets no flag. */
 export interface Settings {
   readonly runtime?: string | undefined;
   readonly ociRuntime?: string | undefined;
@@ -274,7 +283,7 @@ export interface Container {
   readonly firstMachine?: number;
   /** The container has a volume of the same name, for `Site.dataDirectory`. */
   readonly keepsData?: true;
-  /** Ports besides `ports` that docker compose publishes on 127.0.0.1, with their own numbers. */
+  /** Ports besides `ports` that docker compose publishes on 127.0.0.1, under the same port numbers. */
   readonly publishes?: (topology: Topology) => readonly PortRange[];
   /** The capabilities of Linux that it needs. Default: none. */
   readonly capabilities?: readonly string[];

@@ -1,6 +1,9 @@
 import type { Description, Peer } from './contract.js';
 
-/** Checks a description, and keeps the name of its kind in its type. */
+/**
+ * Declares a kind of component (see the components folder). It only type-checks the description and preserves
+ * `kind` as a literal type.
+ */
 export function describe<const Kind extends string>(description: Description<Kind>): Description<Kind> {
   return description;
 }

@@ -26,7 +26,10 @@ export function numbersOf(topology: Topology, description: Description): readonl
   return isOnNodes ? nodes.slice(0, count).map((node) => node - 1) : upTo(count, 0);
 }
 
-/** Returns the instances of a cluster in the order of the kinds. Those of one node are adjacent. */
+/**
+ * Returns the instances of a cluster in the order of the kinds. The instances that belong to the same node
+ * are adjacent.
+ */
 export function instancesOf(topology: Topology): Instance[] {
   const all = descriptions.flatMap((description) =>
     numbersOf(topology, description).map((index) => ({
@@ -51,7 +54,10 @@ export function namesOnNode(node: number): string[] {
   return descriptions.filter(({ perNode }) => perNode).map((kind) => nameOf(kind, node));
 }
 
-/** Returns the number of the node whose network its container shares, or undefined if it has its own. */
+/**
+ * Returns the number of the node whose network the instance's container shares, or undefined if the container
+ * has a separate network.
+ */
 export function machineOf({ index, description }: Instance): number | undefined {
   if (description.container.address !== 'machine') return undefined;
   return description.perNode ? index : index + 1;

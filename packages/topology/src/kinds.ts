@@ -50,12 +50,15 @@ export function dependenciesOf({ kind, calls, waitsFor = [] }: Description): str
   return [...calls, ...waitsFor].filter((other) => other !== kind);
 }
 
-/** Returns the kinds that wait for this one. */
+/** Returns the kinds that depend on the given kind. */
 function dependentsOf(kind: string): ComponentKind[] {
   return descriptions.flatMap((other) => (dependenciesOf(other).includes(kind) ? [other.kind] : []));
 }
 
-/** Returns 0 for a kind without dependents, and otherwise one more than the highest stage among them. */
+/**
+ * Returns a kind's position in the shutdown order. Kinds without dependents stop first, in stage 0. Every
+ * other kind stops one stage after its last dependent.
+ */
 export function stopStageOf(kind: string): number {
   return Math.max(-1, ...dependentsOf(kind).map(stopStageOf)) + 1;
 }

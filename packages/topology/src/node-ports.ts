@@ -1,12 +1,15 @@
 import type { PortRange, Topology } from './contract.js';
 
-/** The NodePorts that docker-compose.yml publishes. Each port costs Docker a process. */
+/**
+ * The NodePorts that docker-compose.yml publishes. The range is small, because Docker starts a proxy process
+ * for each port.
+ */
 export const defaultNodePorts: PortRange = { first: 30_080, last: 30_099 };
 
 /** The NodePorts of the Ingress, for HTTP and HTTPS. */
 export const ingressNodePorts = [31_080, 31_443] as const;
 
-/** Examples ask for this NodePort by its number. */
+/** The NodePort that example manifests hard-code. */
 export const exampleNodePort = 30_080;
 
 /** Returns all NodePorts that are published on the user's machine, with those of the Ingress. */

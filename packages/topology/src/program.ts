@@ -1,9 +1,11 @@
+// Supports running a user's program, such as a custom scheduler, in place of one of kubelab's components.
+
 import type { Flags, Program, Site } from './contract.js';
 
 /** Returns the path at which the user's program is mounted in a container. The file keeps its name. */
 export const mountedPathOf = ({ path }: Program): string => `/program/${path.split('/').at(-1)}`;
 
-/** Returns the flags with which an instance runs another program, if it has one. */
+/** Returns the flags with which an instance runs the user's program, or no flags if none is configured. */
 export function programFlags({ own: { program }, topology, dataDirectory }: Site): Flags {
   if (program === undefined) return {};
   return {

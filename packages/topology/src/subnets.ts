@@ -1,6 +1,6 @@
 // Clusters on one machine have different subnets of the loopback network.
 
-/** The number of subnets. Up to this number, clusters with different port ranges have different addresses. */
+/** The number of subnets. At most this many clusters on one machine can have distinct addresses. */
 export const subnetCount = 31;
 
 export function addressesInSubnet(subnet: number) {
@@ -31,8 +31,8 @@ export function proxyCoordinationAddress(subnet: number) {
 }
 
 /**
- * A cluster with nodes listens at this address as long as it runs, so that others can
- * tell that the subnet is taken.
+ * A cluster with nodes listens at this address as long as it runs, so that other clusters can tell that the
+ * subnet is taken.
  */
 export function subnetClaimAddress(subnet: number) {
   return { host: `127.32.${subnet}.255`, port: 29_999 };

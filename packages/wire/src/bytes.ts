@@ -33,7 +33,10 @@ export class ByteWriter {
     return value < 0 ? this.bigUint(BigInt.asUintN(64, BigInt(value))) : this.uint(value);
   }
 
-  /** An unsigned whole number. Throws RangeError for others, which would be decoded as different numbers. */
+  /**
+   * An unsigned whole number. Throws RangeError for negative numbers and NaN, which would be decoded as
+   * different numbers.
+   */
   uint(value: number): this {
     if (!(value >= 0)) throw new RangeError(`${value} is not an unsigned whole number`);
     this.#reserve(8);
@@ -159,7 +162,7 @@ export class ByteReader {
     }
   }
 
-  /** Rejects unknown bits, which no encoder sets. */
+  /** Reads a byte of flags. Throws if a bit outside `known` is set. */
   flags(known: number): number {
     const bits = this.u8();
     if ((bits & ~known) !== 0) throw this.error(`unknown flags: ${bits}`);

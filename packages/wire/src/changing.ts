@@ -14,7 +14,10 @@ export class Changing<T> {
     return this.#current;
   }
 
-  /** Calls the listeners in the order in which they were added, unless the value is equal to the last one. */
+  /**
+   * Calls the listeners in the order in which they were added, unless the value is equal to the current
+   * value.
+   */
   set(value: T): void {
     if (JSON.stringify(value) === JSON.stringify(this.#current)) return;
     this.#current = value;
@@ -41,8 +44,8 @@ export function onChange<T>(value: MayChange<T>, listener: (value: T) => void): 
 }
 
 /**
- * Returns a value that follows `source` for as long as that exists. If `convert` throws for a later value,
- * the result stays as it was, and set() of the source throws.
+ * Returns the converted value of `source`, which is updated whenever the source changes. If `convert` throws
+ * during an update, the result is unchanged and the source's set() throws.
  */
 export function derived<T, U>(source: MayChange<T>, convert: (value: T) => U): MayChange<U> {
   if (!(source instanceof Changing)) return convert(source);
@@ -52,7 +55,7 @@ export function derived<T, U>(source: MayChange<T>, convert: (value: T) => U): M
 }
 
 interface EntryResource {
-  /** Called when the entry has been removed, or has got another value. */
+  /** Called when the entry has been removed, or its value has changed. */
   end(): void;
 }
 
@@ -60,7 +63,7 @@ interface EntryResource {
 export class PerEntry<V, T extends EntryResource> {
   readonly #create: (name: string, value: V) => T;
   #cache = new Map<string, { readonly text: string; readonly made: T }>();
-  /** Stops following the record. The objects stay, for their owner to close. */
+  /** Stops reacting to changes of the record. The caller must still close the existing objects. */
   readonly stop: () => void;
 
   constructor(entries: MayChange<Readonly<Record<string, V>>>, create: (name: string, value: V) => T) {

@@ -22,6 +22,7 @@ export interface PendingRequest extends Pending {
 }
 
 export interface PendingStream extends Pending {
+  /** The client's end of the stream. */
   readonly end: StreamEnd;
 }
 
@@ -141,7 +142,8 @@ export class ClientSession {
   datagram(method: string, message: Message, trace: string | undefined): void {
     if (!this.#sendsDatagrams) {
       this.#sendsDatagrams = true;
-      // Without this, a dead server would be noticed only after the longer timeout for idle connections.
+      // Trigger a keep-alive check. Otherwise a dead server would be noticed only after the longer timeout
+      // for idle connections.
       this.#session.expectResponse();
     }
     this.#session.send(

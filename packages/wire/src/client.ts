@@ -22,6 +22,10 @@ import { MachineDownError } from './machine-down.js';
 import { labelOf } from './session.js';
 import { StreamEnd } from './stream.js';
 
+/**
+ * Creates a client for kubelab's RPC protocol between components. The client connects in the background to
+ * one of the addresses, and reconnects after failures.
+ */
 export function dialWire(context: WireContext, options: DialOptions): WireClient {
   const client = new Client(context, options);
   client.start();
@@ -29,9 +33,9 @@ export function dialWire(context: WireContext, options: DialOptions): WireClient
 }
 
 /**
- * Requests and streams stay in `#waiting` until a connection takes them. If a connection breaks, the requests
- * on it fail, and those that wait are not affected. If a server announces that it stops, its connection
- * completes its requests while another one is opened.
+ * Requests and streams stay in `#waiting` until a connection is available. If a connection breaks, only the
+ * requests already sent on it fail. If a server announces its shutdown, its requests in progress complete
+ * while the client opens a new connection.
  */
 class Client implements WireClient {
   readonly #context: WireContext;
@@ -40,7 +44,7 @@ class Client implements WireClient {
   /** The address of the latest attempt to connect. */
   #address: Address | undefined;
   readonly #stopFollowing: () => void;
-  /** The connection for new requests. Its server has introduced itself. */
+  /** The connection for new requests. Set only after the server's hello frame has arrived. */
   #session: ClientSession | undefined;
   /**
    * All connections that are not closed, including those that are being opened and those
@@ -300,7 +304,7 @@ class Client implements WireClient {
     this.#waitingSweep = undefined;
     this.#options.opened?.();
     for (const pending of this.#waiting) {
-      if (session.over) return; // The remaining ones wait for the next connection.
+      if (session.over) return; // The remaining calls wait for the next connection.
       this.#waiting.delete(pending);
       session.send(pending);
     }
@@ -311,14 +315,20 @@ class Client implements WireClient {
     return currentOf(this.#options.addresses).some((other) => other.host === host && other.port === port);
   }
 
-  /** Leaves a server that is no longer listed. For a connection that is being opened, #opened() does that. */
+  /**
+   * Disconnects if the current server is no longer in the address list. A connection that is still opening is
+   * checked once it is open.
+   */
   #addressesChanged(): void {
     const isWaiting = this.#redialTimer !== undefined || this.#address === undefined;
     if (this.#session !== undefined && !this.#isListed()) this.#leaveUnlisted(this.#session);
     else if (isWaiting) this.#dialSoon(0);
   }
 
-  /** Leaves a server that was taken off the list. This is planned, so it does not count as a loss. */
+  /**
+   * Disconnects from a server that was removed from the address list. The removal is planned, so it is not
+   * reported as a lost connection.
+   */
   #leaveUnlisted(session: ClientSession): void {
     const text = `${session.peerName} is being removed from the cluster`;
     this.#session = undefined;

@@ -1,3 +1,6 @@
+// The interfaces of the wire protocol, which kubelab's components use to call each other: requests, streams
+// and datagrams over mutual TLS, with optional injected faults.
+
 import type { MessageCollector, MessageContent, Telemetry, Traceparent } from '@kubelab/telemetry';
 import type { Address, Identity, NetworkErrorCode, Page, TlsMaterial, World } from '@kubelab/world';
 import type { MayChange } from './changing.js';
@@ -61,7 +64,7 @@ export class WireError extends Error {
   }
 }
 
-/** Needed by clients and servers. Each component has one. */
+/** The dependencies that all wire clients and servers of a component share. */
 export interface WireContext {
   readonly world: World;
   readonly telemetry: Telemetry;
@@ -101,8 +104,8 @@ export interface WireService {
   readonly stream?: Readonly<Record<string, StreamHandler>>;
   readonly datagram?: Readonly<Record<string, DatagramHandler>>;
   /**
-   * Called before each handler. Throws a WireError (`permissionDenied`) to refuse the call. Without it,
-   * every valid certificate may call.
+   * Called before each handler. Throws a WireError (`permissionDenied`) to refuse the call. If this hook is
+   * absent, every valid certificate may call.
    */
   readonly authorize?: (peer: Identity, method: string) => void;
   /**
@@ -114,7 +117,8 @@ export interface WireService {
   readonly describe?: (method: string, message: Message) => { readonly kind: string; readonly key: string };
   /**
    * Decodes a request or, if given, its `reply`, while an operator captures contents. It must leave out all
-   * secrets. Without it no content is captured, and it never gets the data that a client sends on a stream.
+   * secrets. If this hook is absent, no content is captured. Data that a client sends on a stream is never
+   * passed to the hook.
    */
   readonly reveal?: (method: string, request: Message, reply?: Message) => MessageContent | undefined;
 }
@@ -137,7 +141,10 @@ export interface WireServer {
 
 /* ---------------------------------------------------------------- calling */
 
-/** `cut`: closed without a close message, as by a process that exited. `leaving`: the server stops. */
+/**
+ * `cut`: closed without a close message, as by a process that exited. `silent`: the server stopped
+ * responding. `leaving`: the server announced its shutdown.
+ */
 export type ConnectionLoss = 'cut' | 'silent' | 'leaving';
 
 export interface DialOptions {
@@ -150,7 +157,7 @@ export interface DialOptions {
   readonly tls: TlsMaterial;
   /** Name of the called component for links and traces, until it introduces itself. */
   readonly to: string;
-  /** Tries the next address while an attempt is still pending. For commands, whose user is waiting. */
+  /** Tries the next address while an attempt is still pending. CLI commands use this to connect faster. */
   readonly overlapsAttempts?: boolean | undefined;
   /** Replaces `limits.connectTimeoutMs`, if there is no other server to try. */
   readonly connectTimeoutMs?: number | undefined;
@@ -160,10 +167,11 @@ export interface DialOptions {
   readonly describe?: WireService['describe'];
   readonly reveal?: WireService['reveal'];
   /**
-   * Called after each failed attempt to connect that shows that the process has exited: its machine refuses
-   * the connection, or the last connection was closed without a close message, as with a killed container.
-   * Silence alone never triggers it. `machine` is given if the server's whole machine is known to be down.
-   * `hasTimedOut`: this attempt got no response, so a new process may be running behind a partition.
+   * Called when a failed connection attempt indicates that the server process has exited. That is the case if
+   * the connection is refused, or if the previous connection closed abruptly, as with a killed container. An
+   * unresponsive server alone does not trigger the call. `machine` is given if the server's whole machine is
+   * known to be down. `hasTimedOut`: this attempt got no response, so a new process may be running behind a
+   * partition.
    */
   readonly refused?: ((machine: string | undefined, hasTimedOut: boolean) => void) | undefined;
   /** Called after each connection, once the server has introduced itself. */

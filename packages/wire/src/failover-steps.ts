@@ -33,7 +33,8 @@ export class FailoverSteps {
     this.#telemetry.tracer.step({
       kind: 'connection.lost',
       subject: this.#subject,
-      // A client of the store turns to another member long before it closes an unresponsive connection.
+      // The etcd client fails over long before it closes an unresponsive connection, so its step only says
+      // that the old connection closed.
       text: `${how === 'silent' && !this.#isUrgent ? 'closes its old connection to' : 'loses'} ${server}: ${reasons[how]}`,
       causes: [{ ...failureOf(server), inferred: how === 'silent' ? true : undefined }],
       wait:

@@ -1,6 +1,6 @@
 import type { Address, Connection, ConnectOptions, World } from '@kubelab/world';
 
-/** The head start of each address over the next one. */
+/** The delay between the starts of consecutive connection attempts. */
 const staggerMs = 100;
 
 /**

@@ -8,7 +8,7 @@ import { writeVarint } from './varint.js';
 /**
  * A WebSocket message contains one or more frames that were sent together. Format of a frame, little endian:
  * `[u32: bytes that follow][u8: type][fields][payload: the rest]`. README.md lists the fields. Only the side
- * that opened the connection starts requests and streams, so one counter numbers both.
+ * that opened the connection starts requests and streams, so requests and streams share one ID counter.
  */
 export const protocolVersion = 2;
 
@@ -70,12 +70,12 @@ const types = [
 ] as const satisfies readonly Frame['type'][];
 const codeOf: ReadonlyMap<Frame['type'], number> = new Map(types.map((type, code) => [type, code]));
 /**
- * A streamMessage with the same content as the previous frame, but for another stream. It has only the id. So
- * a thousand equal watches on one connection cost little more than one.
+ * The type code of a repeat frame: a streamMessage with the same content as the previous frame, but for
+ * another stream. Only the stream ID is sent, which makes many identical watches on one connection cheap.
  */
 const repeatCode = types.length;
 
-/** Deadline of a stream without an end. Valid deadlines in milliseconds are smaller. */
+/** The value that encodes an infinite deadline. Valid deadlines in milliseconds are smaller. */
 const noDeadline = 2 ** 53 - 1;
 const packr = new Packr({ useRecords: false, mapsAsObjects: true, int64AsType: 'number', moreTypes: false });
 const noHead = Buffer.alloc(0);

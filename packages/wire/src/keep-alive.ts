@@ -12,7 +12,7 @@ export interface KeepAliveHandlers {
   quietMs(): number;
   /** Default: `limits.silenceMaxMs`. */
   readonly silenceMaxMs?: number | undefined;
-  /** Sends a ping. */
+  /** Called when the connection is idle or a response is overdue. */
   ask(): void;
   /** The other side has sent nothing for `silenceMaxMs` after the ping. */
   broken(silentMs: number): void;
@@ -20,8 +20,8 @@ export interface KeepAliveHandlers {
 
 /**
  * Detects a dead connection. As long as messages arrive, or no response is expected, it rarely wakes the
- * process. After a ping it counts checks instead of measuring time. So a process that was stopped or too busy
- * first reads the messages that have arrived meanwhile.
+ * process. After a ping it counts checks instead of measuring time. That way, a process that was paused or
+ * busy reads the messages that arrived meanwhile before it declares the peer dead.
  */
 export class KeepAlive {
   readonly #world: Pick<World, 'clock' | 'timers'>;

@@ -5,7 +5,7 @@ export const limits = {
    * code 1009. An API body of 3 MiB with its head fits.
    */
   messageBytesMax: 8 * 2 ** 20,
-  /** Approximate size of a message that combines the frames of one turn. */
+  /** Approximate size of a message that combines the frames of one event loop turn. */
   batchBytesMax: 256 * 1024,
   /** Requests in progress per connection; further ones are refused with `resourceExhausted` (retryable). */
   requestsMax: 4_096,
@@ -17,7 +17,10 @@ export const limits = {
   waitingMax: 4_096,
   /** Unread bytes that the receiver of a stream accepts. */
   streamWindowBytes: 2 ** 20,
-  /** Bytes queued beyond that. A send() above the limit ends the stream with `resourceExhausted`. */
+  /**
+   * Bytes that a stream's sender queues while the receiver's window is full. A send() above the limit ends
+   * the stream with `resourceExhausted`.
+   */
   streamQueueBytesMax: 8 * 2 ** 20,
   /** Datagrams are dropped while more data than this waits to be sent. */
   datagramBufferBytesMax: 4 * 2 ** 20,
@@ -31,10 +34,13 @@ export const limits = {
   quietMs: 1_500,
   datagramQuietMs: 5_000,
   idleQuietMs: 30_000,
-  /** The same for a server. It is longer, because clients send pings, too. */
+  /** Idle times after which a server sends a ping. They are longer, because clients send pings, too. */
   serverQuietMs: 8_000,
   serverIdleQuietMs: 40_000,
-  /** Time without a response after which a ping is sent. Further silence is measured in steps of this. */
+  /**
+   * Time without a response after which a ping is sent. Further silence is measured in steps of this
+   * interval.
+   */
   pingIntervalMs: 500,
   /** Silence after a ping that breaks the connection. */
   silenceMaxMs: 4_000,
@@ -49,7 +55,8 @@ export const limits = {
   refusedDelayMaxMs: 150,
   refusedRoundsMax: 64,
   /**
-   * A shorter connection counts as a failed attempt, because its server accepts connections and drops them.
+   * A connection that closes sooner than this counts as a failed attempt, so that the client backs off from a
+   * server that accepts and then drops connections.
    */
   stableAfterMs: 2_000,
   requestDeadlineMs: 10_000,

@@ -20,7 +20,7 @@ export interface FrameInfo {
    * its loss breaks the connection.
    */
   readonly nature: 'datagram' | 'single' | 'ordered';
-  /** The request or stream of the frame. */
+  /** The ID of the exchange (a request or a stream) that the frame belongs to. */
   readonly exchange: number | undefined;
 }
 
@@ -34,9 +34,10 @@ interface DelayedFrame {
 }
 
 /**
- * Sends frames over a connection and applies the current faults of its link. Invariants: the frames of one
- * exchange stay in order. If a fault affects all messages, all frames of the connection stay in order, as
- * with TCP. If it affects only some kinds, frames of other exchanges may overtake those that wait.
+ * Sends frames over a connection and applies the faults that are injected into its link, such as delay and
+ * loss. Invariants: the frames of one exchange stay in order. If a fault affects all messages, all frames of
+ * the connection stay in order, as with TCP. If it affects only some kinds, frames of other exchanges may
+ * overtake those that wait.
  */
 export class LinkSender {
   readonly #world: World;
@@ -78,7 +79,7 @@ export class LinkSender {
     else this.#enqueue(parts, fault, info.exchange);
   }
 
-  /** Sends nothing more. */
+  /** Discards all delayed frames. */
   stop(): void {
     this.#timer?.cancel();
     this.#delayed = [];
@@ -163,7 +164,7 @@ export class LinkSender {
     }
   }
 
-  /** Time until a slow link has transmitted this many bytes; undefined if that exceeds `mostMs`. */
+  /** Time until a slow link has transmitted this many bytes; undefined if that exceeds `limitMs`. */
   #transmitMs(fault: LinkFault | undefined, bytes: number): number;
   #transmitMs(fault: LinkFault | undefined, bytes: number, limitMs: number): number | undefined;
   #transmitMs(fault: LinkFault | undefined, bytes: number, limitMs = Infinity): number | undefined {

@@ -2,7 +2,9 @@ import type { LinkFault, Links } from './contract.js';
 
 const wildcard = '*';
 
-/** Faults of a component's outgoing links. Initially there are none. */
+/**
+ * Creates the initially empty table of network faults that are injected into a component's outgoing links.
+ */
 export function createLinks(): Links {
   const faults = new Map<string, readonly LinkFault[]>();
   const faultsTo = (to: string) => (faults.size === 0 ? undefined : (faults.get(to) ?? faults.get(wildcard)));

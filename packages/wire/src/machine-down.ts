@@ -1,6 +1,6 @@
 import { NetworkError } from '@kubelab/world';
 
-/** A refusal from a network that knows that the server's whole machine does not run. */
+/** A refused connection, where the server's whole machine is known to be down, not only its process. */
 export class MachineDownError extends NetworkError {
   /** For example `machine-1`. */
   readonly machine: string;

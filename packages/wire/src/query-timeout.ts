@@ -1,3 +1,6 @@
+// Timeouts for status queries to components. They grow with the machine's CPU load, so that a busy component
+// is not reported as unresponsive.
+
 import { DiskError, ObservedTime, type World } from '@kubelab/world';
 
 /** The default timeout of a query, on a machine with a free CPU. */
@@ -50,8 +53,8 @@ export class ResponseTime {
 }
 
 /**
- * Runs `work` with the timeout of a query. Use it for requests that have no single component, such as an API
- * read. On timeout, `signal` aborts, and the outcome of `work` is discarded.
+ * Runs `work` with the timeout of a query. Use it for requests that are not addressed to a specific
+ * component, such as an API read. On timeout, `signal` aborts, and the outcome of `work` is discarded.
  */
 export async function withQueryTimeout<T>(
   world: QueryWorld,
@@ -73,7 +76,7 @@ export async function withQueryTimeout<T>(
 
 interface LoadSample {
   readonly atMs: number;
-  /** 0 without Linux's /proc. */
+  /** The number of CPUs, or 0 without Linux's /proc. */
   readonly cpus: Promise<number>;
   readonly slowdown: Promise<number>;
 }
@@ -88,7 +91,8 @@ function currentSlowdown({ clock, disk }: QueryWorld): Promise<number> {
   const cpus = previous?.cpus ?? readProc(disk, 'stat').then((text) => text.match(/^cpu\d/gm)?.length ?? 0);
   const slowdown = cpus.then(async (count) => {
     if (count === 0) return 1;
-    // The fourth field is RUNNABLE/ALL. The thread that reads it is one of the runnable ones.
+    // The fourth field is RUNNABLE/ALL. Subtract one for this thread, which is runnable while it reads the
+    // file.
     const others = Number(/(\d+)\//.exec(await readProc(disk, 'loadavg'))?.[1] ?? 1) - 1;
     return Math.min(slowdownMax, Math.max(1, others / count));
   });

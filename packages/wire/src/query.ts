@@ -10,7 +10,7 @@ import { type QueryWorld, queryTimeoutMs, ResponseTime } from './query-timeout.j
  * - A timeout alone never counts as `down`.
  */
 
-/** A component that connects within this time needs no call of `isDown`. */
+/** `isDown` is called only if the component has not connected within this time. */
 const lookupAfterMs = 150;
 
 export interface QueryTarget {
@@ -28,7 +28,7 @@ export interface QueryOptions {
   readonly connectedTimeoutMs?: number | undefined;
   /** On an overloaded machine, the query waits at least this long. */
   readonly busyTimeoutMs?: number | undefined;
-  /** Looks up elsewhere whether a component that is slow to connect is down. */
+  /** Checks with another source whether a component that is slow to connect is down. */
   readonly isDown?: ((name: string) => Promise<boolean>) | undefined;
 }
 
@@ -58,7 +58,7 @@ export type QueryWork<T> = (
   call: { readonly signal: AbortSignal; readonly deadlineMs: number },
 ) => Promise<T>;
 
-/** Limits a query whatever the load. */
+/** The hard limit for a query's requests, regardless of load. */
 const deadlineMs = 60_000;
 
 export async function queryComponent<T>(

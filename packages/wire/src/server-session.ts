@@ -69,7 +69,7 @@ class Call implements RequestContext {
   }
 }
 
-/** One client's connection with its requests and streams. */
+/** The server's side of one client connection, with its requests and streams. */
 export class ServerSession {
   readonly #context: WireContext;
   readonly #methods: Methods;
@@ -265,7 +265,10 @@ export class ServerSession {
     }
   }
 
-  /** A refused call is not among the running ones, so its content is never decoded. */
+  /**
+   * Decodes a frame for message capture. Only calls in progress are looked up, so the content of a refused
+   * call is never decoded.
+   */
   #contentOf(frame: Frame): MessageContent | undefined {
     if (!('id' in frame && 'message' in frame)) return undefined;
     const isUnary = frame.type === 'request' || frame.type === 'response';

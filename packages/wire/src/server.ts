@@ -12,6 +12,10 @@ import { type Methods, ServerSession } from './server-session.js';
 const closeGraceMsDefault = 1_000;
 const closePollMs = 10;
 
+/**
+ * Starts a server for kubelab's RPC protocol between components. The same port also serves the services'
+ * HTTPS endpoints, such as /metrics.
+ */
 export async function serveWire(context: WireContext, options: ServeOptions): Promise<WireServer> {
   const methods: Methods = {
     unary: methodMap(options.services, (service) => service.unary),

@@ -34,8 +34,8 @@ export interface FrameLabel {
 }
 
 /**
- * Describes a message for people. The function `describe` decodes data from a peer and may fail; the message
- * is then described by its method.
+ * Returns the label under which a message appears in traces. The function `describe` decodes data from a peer
+ * and may fail; the message is then described by its method.
  */
 export function labelOf(
   describe: WireService['describe'],
@@ -64,8 +64,8 @@ function natureOf(type: Frame['type']): FrameInfo['nature'] {
 }
 
 /**
- * A connection that sends and receives frames. It introduces itself, sends keep-alives, applies link faults,
- * and reports messages for traces.
+ * A connection that sends and receives frames. Clients and servers both use it. It exchanges hello frames,
+ * sends keep-alives, applies link faults, and reports messages for traces.
  */
 export class Session {
   readonly connection: Connection;
@@ -75,7 +75,7 @@ export class Session {
   /** Name by which the other side introduced itself. */
   peerName: string;
   #helloReceived = false;
-  /** Only for connections between two components. */
+  /** Saves messages for incident reports. Set only for connections between two components. */
   #savedMessages: SavedMessages | undefined;
   readonly #keepAlive: KeepAlive;
   readonly #batch = new FrameBatch();
@@ -133,8 +133,8 @@ export class Session {
   }
 
   /**
-   * Registers a deadline. A single timer waits for the earliest one. It is not changed when
-   * requests finish in time, as most do.
+   * Ensures that deadlines are checked at this time. A single timer waits for the earliest deadline, and it
+   * is not reset when a request finishes in time.
    */
   sweepBy(deadlineAtMs: number): void {
     if (this.#isClosed || deadlineAtMs >= this.#sweepAtMs) return;

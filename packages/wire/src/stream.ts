@@ -10,7 +10,7 @@ import { limits } from './limits.js';
 import type { FrameLabel, Session } from './session.js';
 
 /**
- * The part of a connection that a stream uses. A client's stream has none while it waits for a connection.
+ * The part of a connection that a stream uses. A client's stream has no port while it waits for a connection.
  */
 export interface StreamPort {
   /** Throws WireError if the message cannot be sent. */
@@ -25,9 +25,10 @@ const messageOverheadBytes = 64;
 export const costOf = (message: Message): number => message.payload.byteLength + messageOverheadBytes;
 
 /**
- * One end of a stream. Invariants: `#creditBytes` is the amount that the receiver still accepts. One message
- * may make it negative, since a large message is allowed alone. While it is not positive, messages wait in
- * `#queue` in order. `#unreadBytes` exceeds the window by one message at most.
+ * The client's or the server's end of a stream, with credit-based flow control. Invariants: `#creditBytes` is
+ * the amount that the receiver still accepts. A single large message may make the credit negative. While the
+ * credit is not positive, messages wait in `#queue` in order. `#unreadBytes` exceeds the window by one
+ * message at most.
  */
 export class StreamEnd implements WireStream {
   readonly #onFinished: () => void;

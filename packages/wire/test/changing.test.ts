@@ -19,7 +19,7 @@ t.test('listeners are notified only of changed values, also through a derived va
   t.equal(currentOf(length), 0);
 });
 
-t.test('PerEntry keeps an object until its entry changes or is removed', async (t) => {
+t.test('an entry\'s resource is reused until its entry changes or is removed', async (t) => {
   const entries = new Changing<Record<string, number>>({ a: 1, b: 2, c: 3 });
   const closed: string[] = [];
   const objects = new PerEntry(entries, (name, value) => ({ name, end: () => closed.push(name + value) }));
@@ -42,7 +42,7 @@ async function serve(hosts: Hosts, name: string): Promise<void> {
   await hosts.serve(host, [service]);
 }
 
-t.test('a client leaves a server that is taken off its list, and loses no request', async (t) => {
+t.test('when its server is removed from the address list, a client fails over without losing requests', async (t) => {
   const hosts = new Hosts();
   await hosts.run(async () => {
     for (const name of ['a', 'b', 'c']) await serve(hosts, name);
@@ -51,7 +51,7 @@ t.test('a client leaves a server that is taken off its list, and loses no reques
     const request = async () => (await client.request('name', empty)).head;
     t.equal(await request(), 'a');
     addresses.set(listOf('b', 'a'));
-    t.equal(await request(), 'a', 'it stays with a listed server');
+    t.equal(await request(), 'a', 'the client stays connected while its server is still listed');
     const stream = client.openStream('endless', empty, { deadlineMs: Number.POSITIVE_INFINITY });
     const inFlight = request();
     addresses.set(listOf('b'));

@@ -50,7 +50,7 @@ t.test('frames are decoded as they were encoded, however many are sent together'
   );
 });
 
-t.test('large payloads are not copied, and have the right position', async (t) => {
+t.test('large payloads are not copied, and keep their order in the batch', async (t) => {
   const small = { type: 'response', id: 1, message: { head: 'a', payload: new Uint8Array([1, 2]) } } as const;
   const large = {
     type: 'response',
@@ -86,6 +86,7 @@ t.test('a message for many streams is sent once, and decoded to one object', asy
     frame.type === 'streamMessage' ? [frame.message.payload] : [],
   );
   t.equal(new Set(payloads.slice(0, 3)).size, 1);
+  // A repeat frame (type 14) is invalid without a preceding frame.
   t.throws(() => decode(new Uint8Array([2, 0, 0, 0, 14, 1])), ProtocolError);
 });
 
@@ -132,6 +133,7 @@ async function expectProtocolError(t: Test, ...frames: readonly Frame[]): Promis
       connection.start({ message: () => undefined, drain: () => undefined, close: (code) => resolve(code) });
     });
     for (const frame of frames) connection.send([encode(frame)]);
+    // 1002 is the WebSocket close code for a protocol error.
     t.equal(await closed, 1002);
   });
 }

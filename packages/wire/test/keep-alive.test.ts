@@ -3,7 +3,7 @@ import t from 'tap';
 import { KeepAlive } from '../src/keep-alive.js';
 import { limits } from '../src/limits.js';
 
-t.test('pings for several clients are sent at the same moments, and none is late', async (t) => {
+t.test('clients that start at different times align their pings, and never ping late', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
   const pings: number[][] = [0, 130, 777].map((startMs) => {
@@ -21,7 +21,7 @@ t.test('pings for several clients are sent at the same moments, and none is late
   });
   await simulation.run({ untilMs: simulation.nowMs + 20_000 });
   const moments = pings.map((times) => new Set(times.map((ms) => ms % 250)));
-  t.strictSame(new Set(moments.flatMap((all) => [...all])).size, 1, 'multiples of a quarter of a second');
+  t.strictSame(new Set(moments.flatMap((all) => [...all])).size, 1, 'all pings fall on the same 250 ms grid');
   for (const times of pings) {
     const gaps = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
     t.ok(

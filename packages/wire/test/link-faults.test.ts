@@ -106,7 +106,7 @@ t.test('on a lossy link, requests are late but in order; datagrams get lost', as
     }
     stream.end();
     for await (const _nothing of stream);
-    t.strictSame(seen, [...Array(40).keys()], 'nothing of a stream is lost or overtaken');
+    t.strictSame(seen, [...Array(40).keys()], 'no stream message is lost or reordered');
     t.ok(datagrams > 10 && datagrams < 40, `${datagrams} of 40 datagrams`);
   });
 });

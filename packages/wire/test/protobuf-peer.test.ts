@@ -3,7 +3,10 @@ import protobufjs from 'protobufjs';
 import t from 'tap';
 import * as own from '../src/protobuf/index.js';
 
-/** protobufjs is the independent implementation (docs/design/decisions/0008-protobuf.md). */
+/**
+ * Compares kubelab's protobuf codec with protobufjs, an independent implementation
+ * (docs/design/decisions/0008-protobuf.md).
+ */
 const { root } = protobufjs.parse(`syntax = "proto3";
   message Item { string name = 1; bytes data = 2; bool flag = 3; int64 count = 16; int64 id = 3000; }
   message List { repeated Item items = 1; repeated int64 numbers = 2; }`);

@@ -5,6 +5,10 @@ import { Hosts } from './two-hosts.js';
 const empty = { head: {}, payload: noBytes };
 const read: QueryWork<unknown> = async (client, call) => (await client.request('read', empty, call)).head;
 
+/**
+ * Simulates a caller on a machine with two CPUs, whose /proc files report `runnable` other runnable
+ * processes.
+ */
 function setUp(runnable = 0) {
   const hosts = new Hosts();
   const caller = hosts.host('caller');
@@ -24,7 +28,7 @@ function setUp(runnable = 0) {
   return { hosts, caller, world, serve, target, timed };
 }
 
-t.test('a query returns what has arrived, and why the rest is missing', async (t) => {
+t.test('a query returns the responses that arrived, and a reason for each missing component', async (t) => {
   const { hosts, world, serve, target, timed } = setUp();
   await hosts.run(async () => {
     await serve('quick', 5);
@@ -44,7 +48,7 @@ t.test('a query returns what has arrived, and why the rest is missing', async (t
   });
 });
 
-t.test('a dead component costs no timeout, and is found as soon as it is back', async (t) => {
+t.test('a dead component is reported as down immediately, and responds again right after a restart', async (t) => {
   const { hosts, world, serve, target, timed } = setUp();
   await hosts.run(async () => {
     hosts.host('a');
@@ -57,7 +61,7 @@ t.test('a dead component costs no timeout, and is found as soon as it is back', 
   });
 });
 
-t.test('load extends the timeout, and a timeout under load means busy', async (t) => {
+t.test('load extends the timeout, and a component that times out under load is reported as busy', async (t) => {
   const { hosts, world, serve, target } = setUp(12);
   await hosts.run(async () => {
     await serve('slow', 2_000);

@@ -13,7 +13,10 @@ export interface Host extends WireContext {
   readonly telemetry: Telemetry;
 }
 
-/** Hosts of a simulated network. `run` advances virtual time until the body is done. */
+/**
+ * A test fixture that runs wire clients and servers on the hosts of a simulated network. `run` advances
+ * virtual time until the body is done.
+ */
 export class Hosts {
   readonly simulation: Simulation;
 

@@ -1,3 +1,6 @@
+// Tests the RPC protocol between components on a simulated network, in virtual time. In most tests, host `a`
+// is the server and host `b` is the client.
+
 import type { Network } from '@kubelab/world';
 import t from 'tap';
 import { limits, type Message, noBytes, WireError, type WireService, type WireStream } from '../src/index.js';
@@ -6,7 +9,7 @@ import { Hosts } from './two-hosts.js';
 const message = (head: unknown, payload = noBytes): Message => ({ head, payload });
 const echo: WireService = { unary: { echo: (request) => request } };
 
-t.test('responses belong to their requests, with their payloads, in any order', async (t) => {
+t.test('responses that arrive out of order are matched to their requests', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
@@ -35,7 +38,7 @@ t.test('responses belong to their requests, with their payloads, in any order', 
   });
 });
 
-t.test('an error while describing a message of a peer has no effect on others', async (t) => {
+t.test('a request succeeds and is traced even if the describe() hook throws', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   const describe = () => {
@@ -49,7 +52,7 @@ t.test('an error while describing a message of a peer has no effect on others', 
   });
 });
 
-t.test('requests of unknown clients are refused before they are parsed', async (t) => {
+t.test('requests of unauthorized clients are refused before they are parsed', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   let describeCalls = 0;
@@ -74,7 +77,7 @@ t.test('requests of unknown clients are refused before they are parsed', async (
   });
 });
 
-t.test('a message that is too large or not msgpack fails alone; the connection continues', async (t) => {
+t.test('an oversized or unencodable message fails its request, but the connection stays usable', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   const large = new Uint8Array(limits.messageBytesMax);
@@ -96,7 +99,7 @@ t.test('a message that is too large or not msgpack fails alone; the connection c
   });
 });
 
-t.test('a request that cannot be encoded fails without affecting the others that wait', async (t) => {
+t.test('a request that cannot be encoded fails without affecting other queued requests', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   const circular: unknown[] = [];
@@ -189,7 +192,7 @@ t.test('a blocked link delivers nothing, and the keep-alive closes the connectio
     await t.rejects(client.request('echo', message(1), { deadlineMs: 30_000 }), { code: 'unavailable' });
     t.ok(hosts.simulation.nowMs - began <= limits.silenceMaxMs + 2 * limits.pingIntervalMs);
     b.links.clear();
-    t.equal((await client.request('echo', message(2))).head, 2, 'it dials again');
+    t.equal((await client.request('echo', message(2))).head, 2, 'the client reconnects after the link is healed');
   });
 });
 
@@ -262,7 +265,7 @@ t.test('the client reconnects with back-off to a server that drops its connectio
   });
 });
 
-t.test('a server that starts listening is found soon, however long clients have tried', async (t) => {
+t.test('a client that was refused for 4 s connects within 250 ms after the server starts', async (t) => {
   for (const seed of [1, 2, 3, 4, 5]) {
     const hosts = new Hosts(seed);
     const [a, b] = [hosts.host('a'), hosts.host('b')];
@@ -355,7 +358,7 @@ t.test('both sides report the same message with the same size, also for response
   });
 });
 
-t.test('aborting a request informs the server, and removes a waiting one', async (t) => {
+t.test('aborting a queued request drops it, and aborting a sent request cancels it on the server', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {
@@ -417,7 +420,7 @@ t.test('a connection is pinged often only while a caller waits for a response', 
       return sent - before;
     };
     await client.request('echo', message(0));
-    t.equal(await sentWithin(20_000), 0, 'nobody waits');
+    t.equal(await sentWithin(20_000), 0, 'no pings while the connection is idle');
 
     const stream = client.openStream('wait', message(0), { deadlineMs: 60_000 });
     t.ok((await sentWithin(15_000)) >= 9, 'frequent pings while a stream is open');

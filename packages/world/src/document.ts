@@ -1,9 +1,9 @@
 import { messageOf } from './helpers.js';
 
 /**
- * Numbered formats of kubelab's files. A JSON document carries its format as `{"format": 2, ...}`; without
- * that field it has format 1. A change needs the next number only if an earlier version would misread the
- * file; a field that earlier versions can ignore needs none.
+ * Reads and writes kubelab's versioned JSON files. A JSON document carries its format as `{"format": 2,
+ * ...}`; without that field it has format 1. Increment the format only if an earlier version would misread
+ * the file; adding a field that earlier versions can ignore does not change the format.
  */
 
 /** A newer version of kubelab wrote the document. It is intact and must not be changed. */
@@ -17,7 +17,9 @@ export class NewerFormatError extends Error {
   }
 }
 
-/** The content is not a JSON document of ours: truncated, or edited by hand. */
+/**
+ * The content is not a valid kubelab JSON document, for example because it was truncated or edited by hand.
+ */
 export class DamagedDocumentError extends Error {
   override readonly name = 'DamagedDocumentError';
 }

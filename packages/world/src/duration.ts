@@ -11,7 +11,10 @@ const unitNanos = new Map([
 /** Durations are signed integers of 64 bits, so only a negative one reaches this magnitude. */
 const nanosMax = 2n ** 63n;
 
-/** Parses a duration in Go's notation, such as `1h30m` or `-1.5s`. Returns Go's message for other text. */
+/**
+ * Parses a duration in Go's notation, such as `1h30m` or `-1.5s`. For invalid input, returns Go's error
+ * message as a string.
+ */
 export function durationNanos(text: string): bigint | string {
   const invalid = () => `time: invalid duration ${quote(text)}`;
   const unsigned = text.replace(/^[+-]/, '');
@@ -43,7 +46,7 @@ export function periodMs(text: string): number | undefined {
   return text.startsWith('-') ? undefined : durationMs(text);
 }
 
-/** Go's package time prints control characters and those beyond ASCII as bytes. */
+/** Quotes text as Go's time package does in errors: control and non-ASCII characters become hex escapes. */
 function quote(text: string): string {
   const asBytes = (run: string) =>
     Array.from(new TextEncoder().encode(run), (byte) => `\\x${byte.toString(16).padStart(2, '0')}`).join('');

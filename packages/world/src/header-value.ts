@@ -1,7 +1,7 @@
 /**
  * Encodes text as the value of an HTTP header. Go's clients and servers use UTF-8 bytes there. Node.js writes
  * one byte per character and throws at characters beyond Latin-1, so each UTF-8 byte becomes one character.
- * Control characters stay, and Node.js throws at them.
+ * Control characters are not removed, so Node.js still rejects them.
  */
 export function headerValue(text: string): string {
   return Buffer.from(text).toString('latin1');
@@ -22,8 +22,8 @@ export function survivesHeader(name: string): boolean {
 const closeReasonBytesMax = 123;
 
 /**
- * Cuts text to the length that the close frame of a WebSocket can hold (RFC 6455,
- * 5.5); ws throws at longer text.
+ * Cuts text to the length that the close frame of a WebSocket can hold (RFC 6455, 5.5); the ws library throws
+ * if the reason is longer.
  */
 export function closeReason(text: string): string {
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(closeReasonBytesMax));

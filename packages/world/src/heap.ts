@@ -59,7 +59,7 @@ export class Heap<T extends object> {
     this.#moved?.(item, at);
   }
 
-  /** Moves later parents down until `item` fits. Returns its position. */
+  /** Moves `item` towards the root until the heap order holds. Returns the item's new position. */
   #siftUp(start: number, item: T): number {
     let at = start;
     while (at > 0) {
@@ -73,7 +73,7 @@ export class Heap<T extends object> {
     return at;
   }
 
-  /** Moves earlier children up until `item` fits. */
+  /** Moves `item` towards the leaves until the heap order holds. */
   #siftDown(start: number, item: T): void {
     let at = start;
     for (;;) {

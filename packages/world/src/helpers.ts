@@ -5,7 +5,10 @@ export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Opens a value of unknown type for reading, without a copy. Only objects and lists have properties. */
+/**
+ * Returns an object or array typed as a record, so that its properties can be read. Returns an empty object
+ * for any other value.
+ */
 export function propertiesOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 }
@@ -54,17 +57,23 @@ export function bytesText(bytes: number): string {
 }
 
 /**
- * The time that each address of a name gets for its TCP handshake. After its default of 250 ms, Node.js gives
- * a slow address up for one that may not work at all (nodejs/node#54359).
+ * The TCP connect timeout for each IP address of a host name. After its default of 250 ms, Node.js abandons a
+ * slow address and tries the next address, which may not work at all (nodejs/node#54359).
  */
 export const addressAttemptMs = 2_500;
 
-/** Returns the command that allows ports from `lowest` on to all users, now and after each boot. */
+/**
+ * Returns the command that lets unprivileged users listen on port `lowest` and above, now and after each
+ * boot.
+ */
 export function lowPortsCommand(lowest: number): string {
   return `sudo sysctl -w net.ipv4.ip_unprivileged_port_start=${lowest} | sudo tee -a /etc/sysctl.d/99-kubelab.conf`;
 }
 
-/** Added to a Service port that kube-proxy may not bind. The result is above Linux's ephemeral ports. */
+/**
+ * Added to a Service port that kube-proxy lacks the privilege to bind. The result is above Linux's ephemeral
+ * ports.
+ */
 export const fallbackPortOffset = 61_000;
 
 export const lowPortsAdvice: string =

@@ -2,7 +2,7 @@ import type { Clock, Timer, World } from './world.js';
 
 /**
  * Measures the time during which this process was actually running, for timeouts on peers. A paused or
- * starved process cannot receive heartbeats, so the gap between two calls of look() counts as at most
+ * starved process cannot receive heartbeats, so the gap between two calls of `look` counts as at most
  * `checkEveryMs`. A timeout of 40 s then means 40 checks a second apart, and takes longer on a busy machine.
  */
 export class ObservedTime {
@@ -11,7 +11,7 @@ export class ObservedTime {
   #checkedAtMs: number;
   #observedMs = 0;
 
-  /** `checkEveryMs` is the longest gap between two calls of look() in a process that runs on time. */
+  /** `checkEveryMs` is the longest gap between two calls of `look` in a process that runs on time. */
   constructor(clock: Pick<Clock, 'monotonicMs'>, checkEveryMs: number) {
     this.#clock = clock;
     this.#checkEveryMs = checkEveryMs;
@@ -31,8 +31,9 @@ export class ObservedTime {
 const checksPerTimeout = 10;
 
 /**
- * Calls back when `timeoutMs` have been observed. Input that arrived while this process could not run is
- * read first, so a response that waits in a socket does not time out.
+ * Like setTimeout, but counts only the time during which this process was running (see ObservedTime). Input
+ * that arrived while this process could not run is read first, so a response that waits in a socket does not
+ * time out.
  */
 export function observedTimeout(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,

@@ -2,8 +2,8 @@ import { findProgramIn } from './find-program.js';
 import type { Disk } from './world.js';
 
 /**
- * Returns the path of `script` for terminalCommand. The usual folders come before those in `path`, a
- * command's own PATH. Rejects with an error that names the package if it is missing.
+ * Returns the path of `script` for terminalCommand. It searches the system folders first, then `path`, which
+ * is the PATH of the command to run. Rejects with an error that names the package if it is missing.
  */
 export async function findScript(disk: Pick<Disk, 'exists'>, path = ''): Promise<string> {
   const absoluteFolders = path.split(':').filter((folder) => folder.startsWith('/'));
@@ -40,7 +40,10 @@ export function terminalCommand(
   return ['/usr/bin/env', 'SHELL=/bin/sh', script, '-q', '-e', '-f', '-E', 'always', '-c', line, '/dev/null'];
 }
 
-/** The kernel then sends SIGWINCH to the terminal's foreground processes. */
+/**
+ * Returns the command line that resizes a terminal. The kernel then sends SIGWINCH to the terminal's
+ * foreground processes.
+ */
 export function resizeCommand(
   terminal: string,
   size: { readonly columns: number; readonly rows: number },

@@ -2,11 +2,17 @@ import type { World } from './world.js';
 
 /** kubelab's own timings let users see the effect of a failure within seconds. */
 const kubelab = {
-  /** Peers act on a refused connection. Otherwise they wait for the election timeout or for the Lease. */
+  /**
+   * If true, peers treat a refused connection as proof that a process has exited. Otherwise they wait for the
+   * election timeout or for the Lease to expire.
+   */
   noticesEndedProcesses: true,
   /** A member without a leader asks for pre-votes before its election timeout. */
   electsEarly: true,
-  /** Each renewal is a write that the store syncs to disk. Two failed renewals still leave time to retry. */
+  /**
+   * How often a leader renews its Lease. Each renewal is a write that the store syncs to disk. Two failed
+   * renewals still leave time to retry.
+   */
   leaseRenewMs: 5_000,
   /** How often a standby checks the leader election Lease. */
   leaseLookMs: 4_000,
@@ -23,7 +29,7 @@ const kubelab = {
   /** Interval of updates of mounted ConfigMaps and Secrets. */
   volumeSyncMs: 10_000,
   staticPodCheckMs: 2_000,
-  /** A container's first probe is repeated within its period while it is refused. */
+  /** A container's first probe is retried without waiting a full period if the connection is refused. */
   repeatsRefusedProbes: true,
   dnsTtlSeconds: 5,
 };
@@ -46,7 +52,10 @@ const kubernetes: typeof kubelab = {
   dnsTtlSeconds: 30,
 };
 
-/** The times that `--timings` selects, apart from those with flags (docs/design/failure-detection.md). */
+/**
+ * Returns the timeouts and intervals that `--timings` selects. Values that have a separate flag are not
+ * included (docs/design/failure-detection.md).
+ */
 export function timingsOf({ timings }: Pick<World, 'timings'>): Readonly<typeof kubelab> {
   return timings === 'kubernetes' ? kubernetes : kubelab;
 }

@@ -1,6 +1,6 @@
 /**
- * The reader of all files that users write (docs/reference/files.md). It imports no code, because the
- * dashboard uses it through `@kubelab/api/json`.
+ * Reads and decodes the files that users write, with errors that name the file and line
+ * (docs/reference/files.md). It imports no code, because the dashboard uses it through `@kubelab/api/json`.
  */
 import type { Disk } from './world.js';
 
@@ -48,8 +48,8 @@ export async function readUserFile(disk: Pick<Disk, 'readFile'>, path: string): 
 }
 
 /**
- * Returns the text of a file with certificates or keys. These are ASCII, and the remarks around them may have
- * any encoding (RFC 7468, 2). Rejects with DiskError or UserFileError.
+ * Returns the text of a file with certificates or keys. These are ASCII, and any explanatory text around them
+ * may have any encoding (RFC 7468, 2). Rejects with DiskError or UserFileError.
  */
 export async function readPemFile(disk: Pick<Disk, 'readFile'>, path: string): Promise<string> {
   const bytes = await readUserBytes(disk, path);

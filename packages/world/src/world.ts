@@ -20,14 +20,20 @@ export interface World {
   readonly isStrict?: boolean | undefined;
   /** Proxies apply endpoint changes this much later. */
   readonly endpointDelayMs?: number | undefined;
-  /** Selects the features of the cluster (packages/api/src/features.ts). Default: the oldest, not strict. */
+  /**
+   * Selects the features of the cluster (packages/api/src/features.ts). Default: the oldest supported
+   * version, with `isStrict` false.
+   */
   readonly kubernetesVersion?: KubernetesVersion | undefined;
 }
 
 export interface KubernetesVersion {
   /** 37 for Kubernetes 1.37. */
   readonly minor: number;
-  /** True if the user has named the version. Otherwise input that the oldest one accepts stays valid. */
+  /**
+   * True if the user chose the version explicitly. If false, input that the oldest supported version accepts
+   * also stays valid.
+   */
   readonly isStrict: boolean;
 }
 
@@ -116,6 +122,7 @@ export interface ListenOptions {
   readonly page?: ((path: string, peer: Identity) => Promise<Page | undefined>) | undefined;
 }
 
+/** The response to a plain HTTPS GET request, such as /metrics. */
 export interface Page {
   readonly status: number;
   readonly contentType: string;
@@ -212,7 +219,10 @@ export interface Disk {
     path: string,
     options?: { readonly create?: boolean; readonly truncate?: boolean; readonly mode?: number },
   ): Promise<DiskFile>;
-  /** With `enoughBytes`, the reading may stop once it has that many, so that it also ends for a device. */
+  /**
+   * With `enoughBytes`, reading may stop after that many bytes, so that an endless device such as /dev/zero
+   * cannot block the caller.
+   */
   readFile(path: string, enoughBytes?: number): Promise<Uint8Array>;
   /**
    * Returns a regular file's size, following links. Undefined for a folder, a pipe or a device, whose reading
@@ -245,11 +255,11 @@ export interface Disk {
    * lock after `waitMs`, it rejects with `inUse` and a message that names that holder. `holder` is the
    * caller's name in such messages.
    *
-   * The lock ends with its process, also after SIGKILL or a power cut, so nothing has to be cleaned
-   * up. A stopped process (SIGSTOP) keeps it. The lock works between all processes of one kernel that
-   * see the folder, including containers with a shared volume. It does not work between machines that
-   * share a folder over the network, against programs that do not take the lock, or after somebody
-   * deleted the folder's `lock.N`.
+   * The lock is released when its process exits, also after SIGKILL or a power cut, so nothing has to be
+   * cleaned up. A stopped process (SIGSTOP) keeps it. The lock works between all processes of one kernel that
+   * see the folder, including containers with a shared volume. It does not work between machines that share a
+   * folder over the network, against programs that do not take the lock, or after somebody deleted the
+   * folder's `lock.N`.
    */
   lock(path: string, options: { readonly holder: string; readonly waitMs: number }): Promise<FolderLock>;
 }
@@ -320,8 +330,8 @@ export interface SpawnOptions {
    */
   readonly detached?: boolean;
   /**
-   * Gives the child a pipe as stdin that stays open and empty until this process exits, so that the child
-   * notices. Otherwise stdin is /dev/null.
+   * Gives the child a pipe as stdin that stays open and empty until this process exits, so that the child can
+   * detect its parent's exit. Otherwise stdin is /dev/null.
    */
   readonly lifeline?: boolean;
   /**
@@ -398,8 +408,8 @@ export interface Processes {
   /** Like spawn, with streams to interact with the child. The child gets a session of its own. */
   interactive(options: InteractiveOptions): Promise<InteractiveProcess>;
   /**
-   * Runs the command to its end. Returns stdout and stderr, each cut at `outputBytesMax`. On timeout or abort
-   * it kills the child's process group.
+   * Runs the command until it exits. Returns stdout and stderr, each cut at `outputBytesMax`. On timeout or
+   * abort it kills the child's process group.
    */
   run(
     options: SpawnOptions & {

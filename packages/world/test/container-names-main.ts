@@ -6,7 +6,10 @@ import { connect } from 'node:net';
 import { codeOf } from '../src/helpers.js';
 import { installContainerNameLookup } from '../src/real/container-names.adapter.js';
 
-/** The last byte of each loopback address. 0 means NXDOMAIN. Other names never get a response. */
+/**
+ * The mock DNS zone: a value N resolves the name to 127.0.0.N. 0 means NXDOMAIN. Other names never get a
+ * response.
+ */
 const zone: Record<string, number> = {
   alive: 2,
   proxy: 0,

@@ -1,6 +1,9 @@
 import { createRealWorld } from '../src/index.js';
 
-/** Locks the folder, reports it on stdout, and holds the lock until the process is terminated. */
+/**
+ * The child process of folder-lock.test.ts. It locks the given folder, prints "locked", and holds the lock
+ * until the process is terminated.
+ */
 const [, , directory = ''] = process.argv;
 await createRealWorld({ host: 'holder' }).disk.lock(directory, { holder: 'the holder', waitMs: 0 });
 process.stdout.write('locked\n');

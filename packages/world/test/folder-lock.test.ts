@@ -141,7 +141,8 @@ t.test('a process with too many open files keeps its lock', async (t) => {
   );
   const directory = t.testdir();
   const lock = await disk.lock(directory, noWait);
-  // As Node.js reports a failed accept(2), each time that a client queries the holder.
+  // Emit the error that Node.js would report for a failed accept(2) whenever a client connects to the lock's
+  // socket.
   for (const _ of [1, 2])
     for (const server of servers)
       server.emit('error', Object.assign(new Error('accept EMFILE'), { code: 'EMFILE' }));

@@ -69,7 +69,7 @@ t.test("messages arrive completely, in order and asynchronously, with the sender
   send(client, 'a', 'b');
   send(client, 'c');
   send(server.connection, 'd');
-  t.strictSame(server.heard.messages, [], 'not in the turn in which they are sent');
+  t.strictSame(server.heard.messages, [], 'messages are not delivered synchronously');
   t.equal(client.bufferedBytes, 3);
   await runEventLoop();
   t.strictSame(server.heard.messages, ['ab', 'c']);
@@ -79,7 +79,7 @@ t.test("messages arrive completely, in order and asynchronously, with the sender
   t.equal(client.peer.commonName, 'server');
 });
 
-t.test('another CA, another network and an aborted call are refused', async (t) => {
+t.test('connect() fails with a different CA, from a different network, or with an aborted signal', async (t) => {
   const { network, listener } = await connectPair();
   const to = { ...connectOptions, address: listener.address };
   t.equal(await errorCodeOf(network.connect({ ...to, tls: tls('client', 'other') })), 'tls');

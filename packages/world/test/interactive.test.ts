@@ -85,7 +85,7 @@ t.test('kill also stops child processes of the command', async (t) => {
   t.equal(await readAll(child.stdout), '', 'the pipe is closed: the sleep is gone too');
 });
 
-t.test('the output of a released process ends, even if others still have the pipe', async (t) => {
+t.test('release() ends the output stream even if a background process still holds the pipe', async (t) => {
   const child = await start('setsid sleep 5 & echo $!; exit 0');
   await child.exited;
   const text = readAll(child.stdout);
@@ -121,7 +121,7 @@ t.test('a terminal does not depend on the PATH of its command', async (t) => {
   t.equal(await readAll(child.stdout), 'hi\r\n');
 });
 
-t.test('without the program script, the error names its package', async (t) => {
+t.test('if the script utility is missing, the error names the package to install', async (t) => {
   const disk = { exists: async (path: string) => path === '/opt/bin/script' };
   t.equal(await findScript(disk, '/sbin:/opt/bin'), '/opt/bin/script');
   await t.rejects(findScript(disk, '/sbin'), /needs the program script .*bsdutils.*util-linux-script/);
@@ -135,7 +135,7 @@ t.test('a killed terminal leaves no processes behind', async (t) => {
     if (text.includes('\n')) child.kill('SIGKILL');
   }
   await child.exited;
-  // Processes in the terminal end shortly after it.
+  // Poll, because the command may exit slightly later than its terminal.
   const isAlive = async () => {
     const reference = await world.processes.reference(Number(text.trim()));
     return reference !== undefined && (await world.processes.isAlive(reference));

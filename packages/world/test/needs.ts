@@ -2,7 +2,10 @@ import t from 'tap';
 
 export { missingPrograms } from './missing-programs.js';
 
-/** Exits if there is a reason to skip. Call it before any test, in a file that has its own process. */
+/**
+ * If `reason` is given, marks the whole test file as skipped and exits. Call it before any test, in a file
+ * that has its own process.
+ */
 export function skipFileIf(reason: string | undefined): void {
   if (reason === undefined) return;
   t.plan(0, `SKIP ${reason}`);

@@ -7,7 +7,7 @@ const advance = (simulation: Simulation, ms: number) => {
   return simulation.run({ untilMs: simulation.nowMs + ms });
 };
 
-t.test('a stall of the observer counts as one interval', async (t) => {
+t.test('ObservedTime counts a long stall of its process as a single check interval', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { clock } = simulation.world('observer');
   const time = new ObservedTime(clock, 1_000);
@@ -17,11 +17,11 @@ t.test('a stall of the observer counts as one interval', async (t) => {
   };
   t.equal(await observedAfter(300), 300);
   t.equal(await observedAfter(700), 1_000);
-  t.equal(await observedAfter(90_000), 2_000, 'the observer stalled');
+  t.equal(await observedAfter(90_000), 2_000, 'a stall of 90 s adds only 1 s');
   t.equal(await observedAfter(1_000), 3_000);
 });
 
-t.test('a timeout is extended if the observer itself was late', async (t) => {
+t.test('observedTimeout does not count the time during which its process was paused', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('observer');
   let expiredMs = 0;

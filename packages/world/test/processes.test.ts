@@ -3,7 +3,8 @@ import { createRealWorld } from '../src/index.js';
 
 const { processes, timers, random } = createRealWorld({ host: 'processes-test' });
 
-t.test('a process group outlives its leader, and gets signals if its record is of this boot', async (t) => {
+t.test('a process group can be signalled after its leader exits, but not by a reference from before a reboot', async (t) => {
+  // A unique sleep duration lets the test find this process by its command line.
   const seconds = `${1_000 + random.int(8_000)}.25`;
   const isSleepRunning = async () => {
     const options = { env: {}, workingDirectory: '/', timeoutMs: 5_000, outputBytesMax: 1_000 };
@@ -40,7 +41,7 @@ t.test('the `lifeline` option keeps stdin of the child open while its parent run
   t.strictSame(
     await withoutLifeline.exited,
     { exitCode: 0, signal: null },
-    'without a lifeline the input ends',
+    'without a lifeline, cat reads end of file and exits',
   );
   await timers.sleep(100);
   withLifeline.kill('SIGTERM');

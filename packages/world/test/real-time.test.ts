@@ -13,7 +13,7 @@ t.test('a timer of more than 24 days does not fire immediately', async (t) => {
   await t.rejects(slept, { message: 'enough' });
 });
 
-t.test('intervals of whole seconds wake up the process at the same moments', async (t) => {
+t.test('one-second intervals fire together, even if they were started at different times', async (t) => {
   const first: number[] = [];
   const second: number[] = [];
   const firstTimer = realTimers.setInterval(() => first.push(performance.now()), 1_000);

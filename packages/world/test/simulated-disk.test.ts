@@ -4,6 +4,7 @@ import { createSimulation, type Disk, type Simulation } from '../src/index.js';
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const seeds = Array.from({ length: 40 }, (_, seed) => seed);
 
+/** Runs `body` with the disk of host "a", and advances virtual time until it finishes. */
 async function drive<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>): Promise<T> {
   let isSettled = false;
   const done = body(simulation.world('a').disk).finally(() => {
@@ -42,7 +43,7 @@ t.test('synced data survive a power cut', async (t) => {
   t.strictSame(new Set(found), new Set(['safe']));
 });
 
-t.test('unsynced data are kept, lost or torn at sectors, without affecting synced data', async (t) => {
+t.test('a power cut may keep, lose or tear unsynced writes, but never changes synced data', async (t) => {
   const tail = `${'x'.repeat(512)}${'y'.repeat(512)}`;
   const head = 'h'.repeat(512);
   const found = await afterCrash(async (disk) => {
@@ -107,7 +108,7 @@ t.test('truncating shortens or pads with zeros, and removed bytes stay removed',
 });
 
 t.test(
-  'writes to a full or failing disk fail, reads continue, and later everything works again',
+  'writes to a full or failing disk fail until the fault is cleared, while reads still work',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const faults = simulation.diskFaults('a');

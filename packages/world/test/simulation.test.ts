@@ -57,7 +57,7 @@ async function faultyRun(seed: number): Promise<{ hash: string; received: string
   return { hash: simulation.hash(), received };
 }
 
-t.test('the same seed always gives the same run, another seed another one', async (t) => {
+t.test('the same seed always gives the same run, and a different seed gives a different run', async (t) => {
   const first = await faultyRun(7);
   t.strictSame(await faultyRun(7), first);
   t.not((await faultyRun(8)).hash, first.hash);
@@ -77,7 +77,7 @@ t.test('timers fire in the order of their time, then of their creation', async (
   t.equal(simulation.nowMs <= 100, true);
 });
 
-t.test('a cancelled timer does not fire, also if a run ended before it was due', async (t) => {
+t.test('a cancelled timer does not fire, even if it is cancelled between two calls of run()', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { timers } = simulation.world('a');
   const fired: string[] = [];
@@ -90,7 +90,7 @@ t.test('a cancelled timer does not fire, also if a run ended before it was due',
   t.strictSame(fired, ['kept']);
 });
 
-t.test('an interval repeats until it is cancelled; after a pause, missed ones run in order', async (t) => {
+t.test('an interval repeats until it is cancelled; a tick that is due during a pause runs on resume', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { timers, clock } = simulation.world('a');
   const fired: number[] = [];
@@ -125,7 +125,7 @@ t.test('datagrams get lost, duplicated and reordered', async (t) => {
   );
 });
 
-t.test('messages arrive late but in order', async (t) => {
+t.test('on a slow and lossy link, reliable messages arrive late but in order', async (t) => {
   const simulation = createSimulation({ seed: 3 });
   const { client, received } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { delayMs: 100, jitterMs: 50, lossRate: 0.5, reorderRate: 1 });
@@ -157,7 +157,7 @@ t.test(
   },
 );
 
-t.test('both ends close a connection that stalls for long, and nobody connects meanwhile', async (t) => {
+t.test('a link that stays blocked breaks its connections at both ends, and new connections time out', async (t) => {
   const simulation = createSimulation({ seed: 3 });
   const { client, closed } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { blocked: true });
@@ -181,7 +181,7 @@ t.test('both ends are informed of a close once', async (t) => {
   t.strictSame(closed.toSorted(), ['client 1000', 'server 1000']);
 });
 
-t.test('child processes exit by signal or by themselves, but not after a power cut', async (t) => {
+t.test('child processes exit by signal or by themselves, and a power cut removes them', async (t) => {
   const simulation = createSimulation({ seed: 3 });
   simulation.processes('a').define('serve', { exitCode: 0 });
   simulation.processes('a').define('work', { exitCode: 3, runMs: 20 });
@@ -205,7 +205,7 @@ t.test('child processes exit by signal or by themselves, but not after a power c
   });
 });
 
-t.test('a connection that a client keeps does not keep a crashed server in memory', async (t) => {
+t.test('a crashed server is garbage-collected even if a client still references its connection', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const listening = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
   const serve = async () => {

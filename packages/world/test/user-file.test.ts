@@ -26,7 +26,7 @@ t.test('other encodings and huge files are refused with the cause', async (t) =>
   });
 });
 
-t.test('errors of a parser get the name of the file, and those of JSON quote nothing', async (t) => {
+t.test('JSON errors name the file and line, and never quote the file\'s content', async (t) => {
   const refusal = (json: string) => {
     try {
       return parseUserFile('a.json', Buffer.from(json), parseJsonText);
@@ -38,7 +38,7 @@ t.test('errors of a parser get the name of the file, and those of JSON quote not
   t.equal(refusal('{\n"password":\nsecret\n}\n'), 'a.json, line 3: not valid JSON');
 });
 
-t.test('certificates are read in UTF-16, and with remarks in any encoding', async (t) => {
+t.test('certificates are read in UTF-16, and with surrounding text in any encoding', async (t) => {
   const pem = 'crème\n-----BEGIN CERTIFICATE-----';
   for (const bytes of [Buffer.from(pem, 'latin1'), Buffer.from(`\uFEFF${pem}`, 'utf16le')])
     t.match(await readPemFile({ readFile: async () => bytes }, 'ca.crt'), /^cr.me\n-----BEGIN CERTIFICATE/);

@@ -28,10 +28,14 @@ export interface HandlerDependencies {
   readonly externalHost: string;
   readonly health: HealthChecks;
   readonly flow: FlowControl;
+  /** Injected API faults. */
   readonly faults: ApiFaults;
   readonly metrics: Metrics;
+  /** Prometheus metrics of the requests. */
   readonly apiMetrics: ApiMetrics;
+  /** Serves metrics.k8s.io, for `kubectl top` and the autoscaler. */
   readonly usage: MetricsApi;
   readonly log: Logger;
+  /** Serves /version, /statusz and /flagz. */
   readonly about: AboutPages;
 }

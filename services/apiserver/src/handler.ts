@@ -57,14 +57,15 @@ import {
   withTimeout,
 } from './request-steps.js';
 
-/** Subresources whose objects are requests. Like reviews, they are not stored and have no tables. */
+/** Subresources whose body describes an action. Like reviews, they are not stored and have no tables. */
 const requestSubresources = ['binding', 'eviction', 'token'];
 
 /**
- * Creates the handler behind HTTPS, WebSocket and in-process calls. If a step throws, the following ones
- * are skipped, and the error is returned as a Status.
+ * Creates the handler behind HTTPS, WebSocket and in-process calls. If a step throws, the following ones are
+ * skipped, and the error is returned as a Status.
  *
- * A step that seldom has to wait is awaited only if it does, because each `await` delays every request.
+ * Steps that are usually synchronous are awaited only when necessary, because each `await` delays every
+ * request.
  */
 export function createHandler(dependencies: HandlerDependencies): ApiHandler {
   const memory = new BodyMemory();
@@ -229,7 +230,7 @@ async function subresourceCall(
   const known = kind.subresources.find((candidate) => candidate.name === subresource);
   if (known === undefined && kind.custom !== undefined) throw statusErrors.notFound(kind, request.name);
   if (known === undefined) return notServed(request.world, request.call);
-  // A proxied program decides about methods that map to no verb, such as OPTIONS.
+  // The proxy subresource also forwards methods that map to no verb, such as OPTIONS.
   if (!known.verbs.includes(verb) && subresource !== 'proxy')
     throw kind.custom === undefined ? methodNotAllowed() : statusErrors.methodNotAllowed(kind, verb);
   const options = connectOptions(request);

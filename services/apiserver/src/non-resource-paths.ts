@@ -37,13 +37,14 @@ export async function nonResource(
 ): Promise<ApiReply> {
   const { custom, apiServices } = dependencies;
   const { world } = dependencies.context;
-  // Pauses only when due. The OpenAPI documents have hundreds of pieces, and on a busy server a pause after
-  // each would add up to a minute.
+  // Yields to the event loop only when the time slice is used up. The OpenAPI documents are built in hundreds
+  // of steps, and on a busy server, yielding after each step would add up to a minute.
   const pace = new Pace(pacingContext(dependencies.apiObjects.storage));
   const turn = async () => {
     if (pace.due) await pace.rest();
   };
-  // A metrics-server replaces all versions of its group, also if it serves only one.
+  // An installed metrics-server replaces all built-in versions of metrics.k8s.io, even if it serves only one
+  // version.
   const usage = apiServices.find('/apis/metrics.k8s.io/v1beta1') ? [] : dependencies.usage.groupVersions;
   const response =
     health(dependencies.health, call, path) ??

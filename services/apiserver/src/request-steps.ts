@@ -87,7 +87,7 @@ const reviewBytesMax = 256 * 1024;
  * unauthorized bodies are not read.
  */
 export async function withBody(call: ApiCall, info: RequestInfo, share: BodyShare): Promise<ApiCall> {
-  // Proxied programs get the body as a stream.
+  // The proxy subresource streams the body to its target instead.
   if (!info.resource || info.subresource === 'proxy') return call;
   const isReview = info.kind !== undefined && reviewKinds.includes(info.kind);
   const bytesMax = isReview ? reviewBytesMax : bodyBytesMax;

@@ -80,9 +80,15 @@ export interface ApiserverConfig extends ComponentConfig {
   readonly compactionIntervalMs?: number;
   /** Number of changes by clients whose traces are sampled each second, regardless of the sampling rate. */
   readonly tracedChangesPerSecond?: number;
-  /** Calls webhooks for admission and conversion. The default uses HTTPS. Simulated worlds have their own. */
+  /**
+   * Calls webhooks for admission and conversion. The default uses HTTPS. Simulations pass their own
+   * implementation.
+   */
   readonly callWebhook?: AdmissionOptions['callWebhook'];
-  /** Certificate for requests to extension servers, and the CA by which they recognize it. Default: `tls`. */
+  /**
+   * Certificate for requests to extension servers, and the CA with which they verify the certificate.
+   * Default: `tls`.
+   */
   readonly frontProxy?: TlsMaterial | undefined;
   /**
    * Keys and issuer of tokens. Without them, this instance creates its own key,
@@ -96,7 +102,7 @@ export interface ApiserverConfig extends ComponentConfig {
    * `kubernetes`.
    */
   readonly isReader?: boolean;
-  /** The flags of its command line, for /flagz. */
+  /** The command-line flags, for /flagz. */
   readonly flags?: object;
 }
 
@@ -145,7 +151,10 @@ function createStorage(world: World, config: ApiserverConfig, store: Store) {
   return { metrics, storage, flow };
 }
 
-/** Creates ApiObjects with its admission, the custom resources, and the checks of stored objects. */
+/**
+ * Creates ApiObjects with its admission, the custom resources, and the controllers that run inside the
+ * apiserver.
+ */
 function createObjectLayer(
   world: World,
   config: ApiserverConfig,
@@ -203,7 +212,10 @@ function createBootstrap(
   });
 }
 
-/** Lets the first requests of components wait for their roles. After a 403 they would back off. */
+/**
+ * Delays components' requests at startup until the default RBAC roles exist. Otherwise the components would
+ * get 403 and back off.
+ */
 function waitingForRoles(bootstrap: Bootstrap, handler: ApiHandler): ApiHandler {
   return (call) =>
     bootstrap.pending === undefined || call.user.groups.includes(masters)

@@ -3,7 +3,9 @@ import { connectStore, type Store } from '@kubelab/store';
 import { currentOf, derived, type MayChange, type WireContext } from '@kubelab/wire';
 import { type Address, identityOf, readPemFile, type TlsMaterial, type World } from '@kubelab/world';
 
-/** The store: kubelab's own, or a real etcd (3.4 or newer), without TLS if its URLs begin with `http://`. */
+/**
+ * How the apiserver connects to its store: kubelab's built-in etcd, or a real etcd (3.4 or newer), without TLS if its URLs begin with `http://`.
+ */
 export type StoreConfig = { readonly servers: MayChange<readonly Address[]> } & (
   | { readonly type: 'kubelab' | 'etcd'; readonly tls: TlsMaterial }
   | { readonly type: 'etcd'; readonly plain: true }
@@ -18,7 +20,10 @@ export interface StoreFlags {
   readonly keyFile: string;
 }
 
-/** Throws FlagError for invalid values. Certificates that are not set are those of the apiserver. */
+/**
+ * Throws FlagError for invalid values. If a certificate flag is not set, the apiserver's certificate
+ * (`componentTls`) is used.
+ */
 export async function readStoreFlags(
   world: Pick<World, 'disk'>,
   flags: StoreFlags,

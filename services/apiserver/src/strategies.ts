@@ -33,10 +33,13 @@ import type { Strategy } from './objects/strategy.js';
 import type { Storage } from './storage/storage.js';
 
 const defaultStrategy: Strategy = {};
-/** Loaded on demand, to keep the start short. */
+/** Loaded on demand, to keep startup fast. */
 const loadPodCertificates = () => import('./objects/strategies/pod-certificate.js');
 
-/** Returns the strategy of a kind. */
+/**
+ * Returns a function that finds a kind's strategy: its specific rules for create, update and delete, as in
+ * kube-apiserver's registry.
+ */
 export function strategies(dependencies: {
   readonly services: ServiceAllocator;
   readonly storage: Storage;

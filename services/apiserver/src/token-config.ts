@@ -14,7 +14,10 @@ export interface TokenFlags {
   readonly tokenFile: string;
 }
 
-/** Throws FlagError for invalid values. Its message never contains the content of a file. */
+/**
+ * Builds the configuration of ServiceAccount tokens and static tokens from the flags. Throws FlagError for
+ * invalid values. The error message never contains the content of a file.
+ */
 export async function readTokenFlags(world: Pick<World, 'disk'>, flags: TokenFlags): Promise<TokenConfig> {
   const { issuer, tokenFile } = flags;
   if (issuer !== '' && !/^https:\/\/[^?#]+$/.test(issuer))

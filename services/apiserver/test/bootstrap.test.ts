@@ -1,3 +1,5 @@
+// Tests apiserver startup on an empty store, where the default RBAC roles do not exist yet.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { minorOf } from '@kubelab/api';
 import { connectApiserver } from '@kubelab/client';
@@ -11,7 +13,7 @@ import { openTestStore } from './test-store.js';
 
 const world = createRealWorld({ host: 'test' });
 
-t.test('the first requests of a component are authorized when the roles exist', async (t) => {
+t.test('requests that arrive during startup wait until the default roles exist', async (t) => {
   const store = await openTestStore(world);
   store.away = true;
   const server = await startServer(store);
@@ -30,6 +32,7 @@ t.test('the first requests of a component are authorized when the roles exist', 
 
 t.test('an apiserver creates the roles if the instance that initialized the store has exited', async (t) => {
   const store = await openTestStore(world);
+  // Simulate an apiserver that wrote the format record and exited before it created the roles.
   t.equal(await claimStoreFormat(store, minorOf(world)), true);
   t.equal(await claimStoreFormat(store, minorOf(world)), false);
   const server = await readyServer(store);

@@ -2,8 +2,8 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
 /**
- * Runs other tests of the apiserver with a real etcd for each. kubectl-etcd.long.test.ts
- * does the same for kubectl's tests.
+ * Runs the apiserver test files below again, each against a real etcd instead of the default test store.
+ * kubectl-etcd.long.test.ts does the same for kubectl's tests.
  */
 t.jobs = 2;
 for (const name of [

@@ -1,3 +1,6 @@
+// Tests fault injection in the apiserver: failed, delayed and lost responses, paused ("held") or lagging
+// watches, and stale lists. Healing a fault removes it.
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';
@@ -24,7 +27,10 @@ function inject(t: Test, fault: Omit<ApiFault, 'kind'>) {
 const create = (name: string, instance = server) =>
   instance.call('POST', configMaps, { body: { metadata: { name } } });
 const exists = async (name: string) => (await server.call('GET', `${configMaps}/${name}`)).code === 200;
-/** A consistent list also waits until all watches have got the earlier changes. */
+/**
+ * Returns the current revision. This consistent list also waits until all watches have received the earlier
+ * changes.
+ */
 const revision = async () => String((await server.call('GET', configMaps)).at('metadata.resourceVersion'));
 
 function wireArguments({ world, identities, apiserver }: TestServer, user = 'admin') {
@@ -85,7 +91,7 @@ async function testRequests(t: Test): Promise<void> {
     }
   });
 
-  await t.test('409 fails writes before they are applied, and no reads', async (t) => {
+  await t.test('an injected 409 rejects writes before they are applied, and does not affect reads', async (t) => {
     inject(t, { effect: 'fail', code: 409 });
     t.match((await create('refused')).json, { code: 409, reason: 'Conflict', details: { name: 'refused' } });
     t.equal((await server.call('GET', `${configMaps}/refused`)).code, 404);
@@ -177,7 +183,7 @@ async function testTransports(t: Test): Promise<void> {
 }
 
 async function testWatches(t: Test): Promise<void> {
-  await t.test('an open watch is held from the named object on, and ends with 410', async (t) => {
+  await t.test('holdWatch pauses a watch at the named object, and ends it with 410 when healed', async (t) => {
     const watch = await startWatch(server, { resourceVersion: await revision() });
     const fault = inject(t, { effect: 'holdWatch', name: 'h2' });
     for (const name of ['h1', 'h2', 'h3']) await create(name);
@@ -188,7 +194,7 @@ async function testWatches(t: Test): Promise<void> {
     t.match(watch.events[1]?.object, { code: 410, reason: 'Expired' });
   });
 
-  await t.test('a watch is held until its last hold is healed', async (t) => {
+  await t.test('a watch stays paused until every holdWatch fault is healed', async (t) => {
     const watch = await startWatch(server, { resourceVersion: await revision() });
     const first = inject(t, { effect: 'holdWatch' });
     inject(t, { effect: 'holdWatch' }).heal();

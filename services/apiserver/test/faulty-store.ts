@@ -13,8 +13,8 @@ import {
 } from '@kubelab/store';
 
 /**
- * A store in which tests can cause failures. Several apiservers may share it, and it closes
- * when the last one has closed it.
+ * A store in which tests can cause failures. Several apiservers may share it, so the underlying store closes
+ * only after every apiserver has called close().
  */
 export class FaultyStore implements Store {
   /** Whether watch events contain the trace context of the write. A real etcd cannot store it. */
@@ -41,7 +41,7 @@ export class FaultyStore implements Store {
     this.#onClosed = options.closed;
   }
 
-  /** Registers one more user, so that the store closes one close() later. */
+  /** Increments the reference count. Each call needs a matching close(). */
   use(): this {
     this.#users += 1;
     return this;

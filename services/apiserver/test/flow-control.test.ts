@@ -88,7 +88,7 @@ t.test('priority levels share seats: they lend unused ones, and get them back', 
     );
   const busy = borrowedLimits(demands({ 'global-default': 1_000 }), 600);
   t.ok((busy.get('global-default') ?? 0) > 300, `${busy.get('global-default')}`);
-  t.equal(busy.get('workload-low'), 24, 'it lends 90 percent');
+  t.equal(busy.get('workload-low'), 24, 'the idle workload-low level lends 90 percent of its seats');
   const everybody = Object.fromEntries([...limits.keys()].map((name) => [name, 1_000]));
   const fair = borrowedLimits(demands(everybody), 600);
   for (const [name, { nominal }] of limits)
@@ -189,7 +189,7 @@ t.test('waiting requests start when their priority level becomes exempt', async 
 });
 
 t.test(
-  'a long response keeps its seats until it was read, but not for longer than a request may take',
+  'a streamed response holds its seats until it is read or the request times out',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('apiserver-0');

@@ -1,3 +1,6 @@
+// Starts an in-process apiserver for tests, with a store and certificates. `call` sends it requests, by
+// default as the cluster admin.
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -47,7 +50,7 @@ export interface CallOptions {
   readonly user?: UserInfo;
   readonly signal?: AbortSignal;
 }
-/** A response. Tests read its JSON by path. */
+/** An API response. `at('metadata.name')` returns a field of the JSON body. */
 export interface ApiResult {
   readonly code: number;
   readonly headers: Readonly<Record<string, string>>;
@@ -57,6 +60,7 @@ export interface ApiResult {
   at(path: string): unknown;
 }
 
+/** Returns the value at a dotted path, such as "spec.containers.0.name". */
 export function pick(value: unknown, path: string): unknown {
   return valueAt(value, ...path.split('.'));
 }
@@ -76,7 +80,10 @@ type Settings = Versioned &
     >
   >;
 
-/** Starts an apiserver with its own ports, and with its own store or that of another apiserver. */
+/**
+ * Starts an apiserver on free ports. Opens a new store unless the caller passes the store of another
+ * apiserver.
+ */
 export async function startServer(
   shared?: FaultyStore,
   name = 'apiserver-0',
@@ -184,6 +191,7 @@ export async function eventually(what: string, condition: () => boolean | Promis
   throw new Error(`never: ${what}`);
 }
 
+/** Starts an apiserver and waits until it is ready. */
 export async function readyServer(
   store?: FaultyStore,
   name?: string,

@@ -1,3 +1,5 @@
+// Runs a real kubectl binary against the apiserver.
+
 import { spawn, spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +29,10 @@ function findKubectls(): string[] {
   return [...found].sort();
 }
 
-/** Debian 12's kubectl 1.20 lacks commands of the script. Google's Cloud SDK has only recent versions. */
+/**
+ * Debian 12's kubectl 1.20 lacks some of the commands in `script`. Google's Cloud SDK has only recent
+ * versions.
+ */
 function isSupported(path: string): boolean {
   if (path.includes('google-cloud-sdk')) return true;
   const { stdout } = spawnSync(path, ['version', '--client', '-o', 'json'], { timeout: commandTimeoutMs });
@@ -83,7 +88,8 @@ spec: { containers: [{ name: c, image: "nginx:1" }] }
 `;
 
 /**
- * Commands with a pattern for their output. They run in this order, and later ones depend on earlier ones.
+ * kubectl commands, each with a pattern for its output. NS and FILE stand for the test namespace and the
+ * manifest path. They run in this order, and later ones depend on earlier ones.
  */
 const script: readonly (readonly [command: string, expected: RegExp])[] = [
   ['create namespace NS', /namespace\/NS created/],
@@ -123,7 +129,10 @@ const script: readonly (readonly [command: string, expected: RegExp])[] = [
   ['delete -n NS deploy web made', /deployment.apps "web" deleted/],
 ];
 
-/** Commands to run with the versions between the oldest and the newest, in kubectl-etcd.long.test.ts. */
+/**
+ * When several kubectl versions are tested (kubectl-etcd.long.test.ts), the oldest and the newest run the
+ * whole script. The versions in between run only these commands.
+ */
 const shortScriptPattern =
   /^(create -n NS deployment|create namespace|create serviceaccount|apply -n NS -f|get -n NS deploy,svc|auth can-i create)/;
 

@@ -1,3 +1,6 @@
+// Tests the parts of the apiserver that limit and measure load: request timeouts, watch event queues, shared
+// revision reads and metrics.
+
 import { Metrics } from '@kubelab/telemetry';
 import t from 'tap';
 import { EventQueue, queueMax } from '../src/endpoints/event-queue.js';
@@ -6,7 +9,7 @@ import { requestTimeout, withRequestTimeout } from '../src/request/request-timeo
 import { RevisionCheck } from '../src/storage/revision-check.js';
 import { admin, eventually, readyServer } from './harness.js';
 
-t.test('a request may set a shorter timeout, in the format of Go', async (t) => {
+t.test('a request may set a shorter timeout, as a Go duration', async (t) => {
   const cases: readonly (readonly [string, number | RegExp])[] = [
     ['', 60_000],
     ['10s', 10_000],
@@ -51,7 +54,7 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
   t.strictSame(seen, ['read early', 'taken first', 'read large', 'read behind', 'taken last']);
 });
 
-t.test('concurrent reads share one request for the revision, which is never outdated', async (t) => {
+t.test('concurrent reads share a revision request, but never a request that was already in flight', async (t) => {
   const responses: ((revision: number) => void)[] = [];
   const check = new RevisionCheck(() => new Promise((resolve) => responses.push(resolve)));
   const first = check.current();
@@ -78,6 +81,7 @@ t.test('metrics: cumulative buckets, escaped labels, a bound on series', async (
     `# HELP s Seconds.\n# TYPE s histogram\ns_bucket{${label},le="1"} 1\ns_bucket{${label},le="2"} 2\ns_bucket{${label},le="+Inf"} 3\ns_sum{${label}} 5\ns_count{${label}} 3\n`,
   );
   const many = metrics.counter('c', 'Many.', ['n']);
+  // A metric keeps at most 2,000 series. The remaining 3,000 values are counted under "other".
   for (let at = 0; at < 5_000; at += 1) many.add({ n: String(at) });
   t.match(metrics.text(), /c\{n="other"\} 3000\n/);
 });

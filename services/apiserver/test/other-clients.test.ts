@@ -10,7 +10,9 @@ import { createLinks } from '@kubelab/wire';
 import t from 'tap';
 import { pick, readyServer } from './harness.js';
 
-// Own process: the watchdog of a hosted program kills the process group of its host.
+// Own process: this file tests clients that connect with a kubeconfig, including an external program that a
+// component runs ("hosts"). That program's watchdog kills the host's process group, so other test files must
+// not share this process.
 const server = await readyServer();
 t.teardown(() => server.stop());
 const { world, directory, apiserver } = server;
@@ -38,7 +40,7 @@ function kubeconfigWith(user: object, cluster: object = {}): string {
   return path;
 }
 
-/** Returns the user's name, or the code of the refusal. */
+/** Returns the user's name, or the HTTP status code if the request is rejected. */
 async function userOf(kubeconfig: string): Promise<unknown> {
   const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
   const { code, body } = await (await connect(kubeconfig)).request({

@@ -11,7 +11,10 @@ const { certPem } = await createAuthority('sample', {
 export interface Sample {
   readonly name?: string;
   readonly status?: object;
-  /** Kubernetes' columns (pkg/printers/internalversion). Those after the bar appear only with `-o wide`. */
+  /**
+   * The expected table columns, from Kubernetes' pkg/printers/internalversion. Columns after the "|" appear
+   * only with `-o wide`.
+   */
   readonly headers?: string;
   readonly cells?: readonly unknown[];
   readonly [field: string]: unknown;
@@ -46,7 +49,10 @@ const condition = (type: string) => ({
 });
 const deviceRequest = { name: 'gpu', exactly: { deviceClassName: 'gpu.example.com' } };
 
-/** Samples by kind, or by `group/version kind` if two kinds have the same name. */
+/**
+ * One valid object of every built-in kind, for tests that cover all kinds. Keyed by kind, or by
+ * `group/version kind` if two kinds have the same name.
+ */
 export const samples: Readonly<Record<string, Sample>> = {
   ConfigMap: { headers: 'Name Data Age', data: { a: '1' }, cells: ['sample', 1] },
   Endpoints: {

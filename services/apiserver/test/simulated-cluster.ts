@@ -23,7 +23,10 @@ const limitMs = 3_600_000;
 const eventsPerSecondMax = 20_000;
 
 let identity: Promise<TlsMaterial> | undefined;
-/** Creates one certificate for all apiservers of a test file. Nothing connects to them. */
+/**
+ * Creates one certificate for all apiservers of a test file. Tests call the handler directly, so the
+ * certificate is never verified.
+ */
 async function testTls(): Promise<TlsMaterial> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-apiserver-'));
   const subject = { commonName: 'apiserver-0', organizations: ['kubelab:apiservers'] };
@@ -99,7 +102,7 @@ export class SimulatedCluster {
     return createInProcessTransport(this.world, this.apiserver.handler, user);
   }
 
-  /** Returns a logger that keeps what is logged as an error. */
+  /** Returns a logger that appends error messages to `errors`. */
   failureLog(component: string): Logger {
     const { log } = silentTelemetry(this.world, component, `${component}-0`);
     return { ...log, error: (fields: object, message: string) => this.#recordError(fields, message) };

@@ -6,10 +6,12 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { FaultyStore } from './faulty-store.js';
 
-/** Tests use an in-memory store. With `etcd`, they use a real etcd, as in etcd.long.test.ts. */
+/**
+ * Tests use an in-memory store. With KUBELAB_TEST_STORE=etcd, they use a real etcd, as in etcd.long.test.ts.
+ */
 const chosen = process.env.KUBELAB_TEST_STORE ?? 'memory';
 
-/** Opens the solo store of etcd-raft: the real server with one member and no files. */
+/** Opens kubelab's etcd implementation (etcd-raft) in memory, with a single member. */
 export function openMemoryStore(world: World): Store {
   return openSoloStore(world, silentTelemetry(world, 'etcd-raft', 'solo'));
 }

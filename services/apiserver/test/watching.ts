@@ -9,7 +9,10 @@ interface ReceivedEvent {
   readonly object: unknown;
 }
 
-/** Starts a watch and collects its events in `events` until it ends or is stopped. */
+/**
+ * Test helper: watches the ConfigMaps in the default namespace and collects the events in `events`, until the
+ * watch ends or is stopped.
+ */
 export async function startWatch(
   server: TestServer,
   query: Record<string, string>,

@@ -6,13 +6,16 @@ import type { ChaosEngine } from './engine.js';
 
 const origins: readonly FaultOrigin[] = ['command', 'page', 'object', 'scenario'];
 /**
- * Limit of changes that wait for a follower. A follower that reads too slowly is
+ * Maximum number of fault records queued for a streaming client. A client that reads too slowly is
  * disconnected and has to start again.
  */
 const pendingMax = 10_000;
 const flagsMax = 64;
 
-/** Serves chaosMethods (packages/chaos), only to members of kubelab:operators. */
+/**
+ * The RPC service that injects, heals, lists and streams faults (`chaosMethods` in packages/chaos). Only
+ * members of the group kubelab:operators may call it.
+ */
 export function chaosService(engine: ChaosEngine): WireService {
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   return {

@@ -12,7 +12,7 @@ import {
 import type { Address, TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 
-/** The timeout is short, because a running component responds to its debug service immediately. */
+/** The timeout is short, because a running component responds to debug calls immediately. */
 const deadlineMs = 5_000;
 
 export interface ComponentState {
@@ -31,7 +31,10 @@ interface Component {
   end(): Promise<void>;
 }
 
-/** Calls the debug services of the cluster's components. Calls reject with WireError. */
+/**
+ * The chaos engine's client for the debug service of each component, through which the engine reads status
+ * and sets faults. Calls reject with WireError.
+ */
 export class ComponentCalls {
   readonly addresses: Addresses;
   readonly #components: PerEntry<Address, Component>;

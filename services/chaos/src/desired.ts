@@ -5,6 +5,7 @@ import type { AppliedFaults } from './state-file.js';
 
 /** The faults that one component should have at the moment. */
 export interface DesiredFaults extends ProcessHold {
+  /** Whether the component's certificate should be expired. */
   readonly isExpired: boolean;
   readonly links: ReadonlyMap<string, readonly WireFault[]>;
   readonly disk: DiskFault | undefined;
@@ -44,7 +45,7 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
       case 'down':
       case 'asleep':
       case 'certificate':
-        break; // See below.
+        break; // Handled after the loop, by `processHoldOf` and `isExpired`.
       case 'kill':
       case 'restart':
       case 'crash':
@@ -72,7 +73,7 @@ export interface DebugCall {
 
 /**
  * Returns the calls that change a component's faults from the actual to the desired ones, or an empty list if
- * they match. Ignores links that are not in `owned`, because somebody else set their faults. Pure.
+ * they match. Ignores links that are not in `owned`, because the engine did not set their faults. Pure.
  */
 export function reconcileCalls(
   desired: DesiredFaults,
@@ -98,7 +99,10 @@ export function reconcileCalls(
   return calls;
 }
 
-/** Whether a fault concerns the component's own World, not a link or the process. */
+/**
+ * Whether the component should have a disk, clock or DNS fault. These faults are injected through its
+ * `World`.
+ */
 export function hasWorldFault({ disk, skewMs, dns }: DesiredFaults): boolean {
   return disk !== undefined || skewMs !== 0 || dns.length > 0;
 }

@@ -1,3 +1,6 @@
+// Resolves a fault as the user wrote it, such as "kill the etcd leader", to effects on named component
+// instances.
+
 import { ApiError, parseLabelSelector } from '@kubelab/api';
 import {
   type Effect,
@@ -19,14 +22,13 @@ import { areLinked, whyNotLinked } from './wire-links.js';
 
 /** The cluster's components, to which the names in a fault refer. */
 export interface ClusterView {
-  /** All instances, including the engine. */
+  /** The names of all component instances, including the chaos engine. */
   readonly names: readonly string[];
-  /**
-   * The current Raft leader, and the active instance of each elected kind.
-   * Undefined: there is none at the moment.
-   */
+  /** The current etcd leader, or undefined if etcd has no leader. */
   readonly leader?: string | undefined;
+  /** For each component kind with leader election, the instance that currently leads. */
   readonly active: ReadonlyMap<string, string>;
+  /** Facts that were looked up in the running cluster for this fault. */
   readonly site?: LookupResults | undefined;
 }
 
@@ -45,7 +47,10 @@ export function effectsOf(fault: Fault, cluster: ClusterView): readonly Effect[]
   );
 }
 
-/** Says where a fault does less than its name suggests. Call it after effectsOf(). Pure. */
+/**
+ * Returns warnings for the user if the fault will have less effect than its name suggests. Call it after
+ * effectsOf(). Pure.
+ */
 export function warningsOf(fault: Fault, cluster: ClusterView): readonly string[] {
   return faultTypeOf(fault.kind).warnings?.(fault, resolverOf(cluster)) ?? [];
 }
@@ -60,7 +65,10 @@ function resolverOf(cluster: ClusterView): Resolver {
   };
 }
 
-/** Rejects an invalid selector early: a component would refuse its whole list of faults because of it. */
+/**
+ * Rejects an invalid selector early: a component receives all its faults as one list, and one invalid
+ * selector would make it reject the whole list.
+ */
 function requireSelectors(fault: TrafficFault): void {
   if (!('from' in fault)) return;
   for (const end of ['from', 'to'] as const) {
@@ -84,7 +92,7 @@ function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = fals
   return linked;
 }
 
-/** Rejects the engine itself as a target, because it has to heal the fault. */
+/** Resolves a target, but rejects the chaos engine, which must keep running to heal the fault. */
 function targetsExceptEngine(target: string, cluster: ClusterView): readonly string[] {
   const names = resolveTargets(target, 'target', cluster);
   const self = names.find((name) => kindOf(name) === 'chaos');

@@ -1,4 +1,5 @@
-// Fault objects in a cluster of startCluster(), which has no chaos-0.
+// Supports Fault objects in the in-process test clusters of startCluster(), which run no separate chaos
+// process (chaos-0).
 import { deepEqual } from '@kubelab/api';
 import {
   describeFault,
@@ -15,7 +16,7 @@ import type { FaultEngine } from './fault-controller.js';
 
 export { FaultController, type FaultObject, faultKind } from './fault-controller.js';
 
-/** The interval at which hits are copied to the record of an active fault. */
+/** How often an active fault's hit count is copied to its record. */
 const pollMs = 100;
 /** The number of past faults that are kept. */
 const finishedMax = 200;
@@ -34,7 +35,10 @@ export type ApplyFault = (
   fault: Exclude<TrafficFault, { readonly kind: 'podLink' }>,
 ) => Promise<AppliedFault>;
 
-/** The engine for components in this process. They never restart, so it saves and repeats nothing. */
+/**
+ * A fault engine for components that run in the same process. These components never restart, so the engine
+ * neither persists nor reapplies faults.
+ */
 export class EmbeddedEngine implements FaultEngine {
   readonly #world: World;
   readonly #apply: ApplyFault;

@@ -27,7 +27,10 @@ import { withActivity } from './traffic.js';
 const checkIntervalMs = 500;
 /** heal() reports components that are not healed within this time. The engine continues to heal them. */
 const healTimeoutMs = 20_000;
-/** A rejection waits this long for the fault to be undone. Later checks handle unresponsive components. */
+/**
+ * How long a failed injection waits for its rollback before it reports the error. Later checks handle
+ * unresponsive components.
+ */
 const undoTimeoutMs = 1_000;
 
 export interface EngineDependencies extends ResolveDependencies, Pick<InjectionDependencies, 'killPods'> {
@@ -42,16 +45,16 @@ export interface EngineDependencies extends ResolveDependencies, Pick<InjectionD
 export interface InjectOptions {
   readonly origin: FaultOrigin;
   readonly reason?: string | undefined;
-  /** The value of FaultRecord.object. */
+  /** Identifies the Fault object that requested the injection, if there is one. */
   readonly object?: string;
   /** Flags of the command that do not apply to the fault. */
   readonly ignoredFlags?: readonly string[];
 }
 
 /**
- * Injects faults, keeps them active while they last, and heals them. A fault is written to
- * disk before it is applied. If the engine is killed, the next one continues with the
- * active faults and heals the others.
+ * Injects faults, keeps them active while they last, and heals them. A fault is written to disk before it is
+ * applied. If the engine is killed, it resumes the active faults after its restart, and heals those that have
+ * expired or were being healed.
  */
 export class ChaosEngine {
   readonly #dependencies: EngineDependencies;
@@ -81,7 +84,7 @@ export class ChaosEngine {
     });
   }
 
-  /** Starts with the state that an earlier engine left. */
+  /** Starts the engine with the faults that were saved before its last exit. */
   static async start(dependencies: EngineDependencies): Promise<ChaosEngine> {
     const engine = new ChaosEngine(dependencies, await dependencies.file.read());
     await engine.#resume();
@@ -89,7 +92,7 @@ export class ChaosEngine {
     return engine;
   }
 
-  /** Stops without healing anything. The next engine continues. */
+  /** Stops without healing anything. A restarted engine resumes the faults. */
   stop(): void {
     this.#stopped = true;
     this.#stopFollowing();
@@ -163,7 +166,10 @@ export class ChaosEngine {
     return this.find(record.id) ?? record;
   }
 
-  /** Heals one fault. Without an id it heals all faults, including those that others set on any component. */
+  /**
+   * Heals one fault. Without an id it heals all faults, including faults that were set directly on a
+   * component, bypassing the engine.
+   */
   async heal(id?: string): Promise<HealResponse> {
     const chosen = this.#store.unfinished.filter(({ record }) => id === undefined || record.id === id);
     if (id !== undefined && chosen.length === 0) {
@@ -318,7 +324,8 @@ export class ChaosEngine {
     const logError = (error: unknown) =>
       log.error({ error }, 'the state of the components could not be checked');
     this.#checkTimer = world.timers.setTimeout(() => {
-      // While the check waits for an unresponsive component, a restarted one must still get its faults back.
+      // While the check waits for an unresponsive component, faults must still be reapplied to other
+      // components that restart.
       this.#checkTimer = world.timers.setInterval(
         () => void this.#reconciler.updateIdle().catch(logError),
         checkIntervalMs,
@@ -336,7 +343,8 @@ export class ChaosEngine {
 
   async #reconcileAll(): Promise<void> {
     if (this.#store.needsSave) await this.#store.trySave();
-    // Read first: the updates below do not undo a fault whose healing begins later.
+    // Read the entries before reconciling. A fault whose healing begins during this pass has not been undone
+    // yet, and must not be marked as healed.
     const entries = this.#store.unfinished.filter(({ record }) => record.state === 'active');
     const problems = new Map<string, string>();
     const reconcile = async (name: string) => {
@@ -378,9 +386,9 @@ export class ChaosEngine {
   }
 
   /**
-   * Returns whether the component responds and, if it was killed or restarted,
-   * whether it has started since then. A fault does not wait for a component that another fault holds, unless
-   * its effect continues without that process, as firewall rules do.
+   * Returns whether the component responds and, if it was killed or restarted, whether it has started since
+   * then. If another fault keeps the component from running, healing does not wait for that component, unless
+   * the effect outlives the process, as firewall rules do.
    */
   async #hasRecovered(
     effect: Effect,
@@ -403,12 +411,15 @@ export class ChaosEngine {
     const state = await calls.state(effect.at).catch(ignoreWireError);
     if (state === undefined) return false;
     const isOneTime = effect.kind === 'kill' || effect.kind === 'restart';
-    // A kubelet keeps its faults over a restart, so it must have reported that this one is gone.
+    // Node faults survive a kubelet restart, so the kubelet must confirm that it has removed this fault.
     if (effect.kind === 'node') return this.#store.get(id)?.activities?.[effect.at] === undefined;
     return !isOneTime || (state.ready && world.clock.nowMs() - state.uptimeMs >= injectedAtMs);
   }
 
-  /** If the fault is being healed, also renews the certificate, unless another fault keeps it expired. */
+  /**
+   * Returns whether the component's certificate is still expired. If the fault is being healed, also renews
+   * the certificate, unless another fault keeps it expired.
+   */
   async #awaitsRenewal(name: string, ending: boolean): Promise<boolean> {
     const { processes } = this.#dependencies;
     const effects = this.#store.active.flatMap((entry) => entry.effects);

@@ -79,8 +79,8 @@ export interface FaultControllerDependencies {
 }
 
 /**
- * Applies faults that are API objects: injects them when they are due, and heals
- * them when their object is deleted.
+ * The controller for Fault custom resources. It injects each fault when it is due, and heals the fault when
+ * its object is deleted.
  */
 export class FaultController {
   readonly #dependencies: FaultControllerDependencies;
@@ -189,7 +189,8 @@ export class FaultController {
       records: this.#recordsOf(object),
       nowMs: world.clock.nowMs(),
     });
-    // A refused fault must not be injected later, when a pod happens to match.
+    // Do not retry a one-time fault that was rejected. Otherwise it would strike unexpectedly when a matching
+    // pod appears later.
     const { phase: lastPhase, injections } = object.status ?? {};
     if (
       lastPhase === 'Failed' &&
@@ -253,8 +254,8 @@ export class FaultController {
   }
 
   /**
-   * Adds the finalizer before anything is broken, so that the object stays until the fault is healed. Returns
-   * whether the object had to be changed.
+   * Adds the finalizer before the fault is injected, so that the object stays until the fault is healed.
+   * Returns whether the object had to be changed.
    */
   async #addFinalizer({ metadata }: FaultObject): Promise<boolean> {
     const finalizers = metadata.finalizers ?? [];

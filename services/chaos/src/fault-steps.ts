@@ -1,11 +1,14 @@
 import { describeHits, type FaultRecord, isTrafficFault, podKey } from '@kubelab/chaos';
 import type { Tracer } from '@kubelab/telemetry';
 
-/** Returns a listener of the engine that records faults for incident reports. */
+/**
+ * Returns a listener for the chaos engine. The listener records the injection and the end of each fault as
+ * steps in the timeline of incident reports.
+ */
 export function faultStepRecorder(tracer: Tracer): (record: FaultRecord) => void {
   /**
-   * The injection time of each unfinished fault. The engine announces a record at each change, but the
-   * injection must be recorded only once.
+   * The injection time of each unfinished fault. The engine calls the listener on every change of a fault,
+   * but the injection must be recorded only once.
    */
   const injectionTimes = new Map<string, number>();
   return ({ id, fault, text, state, targets, error, report, hits, pods, nodes }) => {

@@ -17,11 +17,14 @@ const finishedMax = 200;
 const activeMax = 100;
 
 /**
- * The engine's state. A new fault becomes visible only when it is on disk. Other changes take effect in
- * memory first, so that a full disk cannot keep a fault from expiring.
+ * Holds the chaos engine's faults and persists them to disk. A new fault becomes visible only when it is on
+ * disk. Other changes take effect in memory first, so that a full disk cannot keep a fault from expiring.
  */
 export class FaultStore {
-  /** The faults that are set on each component, by its name. Call save() after a change. */
+  /**
+   * The faults that the engine has applied and must later undo, by component name. Call save() after a
+   * change.
+   */
   readonly owned: Map<string, AppliedFaults>;
   readonly #entries: Map<string, FaultEntry>;
   readonly #file: StateStorage;
@@ -47,6 +50,7 @@ export class FaultStore {
     return this.all.filter(isActive);
   }
 
+  /** The active faults, and the faults that are still being healed. */
   get unfinished(): FaultEntry[] {
     return this.all.filter(isUnfinished);
   }

@@ -1,4 +1,4 @@
-// Applies a stored fault for the first time, and decides whether it is accepted.
+// Performs the initial injection of a fault, and decides whether it succeeded, partly succeeded or failed.
 import { type Effect, isStrict, nodeFaultMethods, type PodSelection } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import type { ComponentCalls } from './component-calls.js';
@@ -19,7 +19,7 @@ export interface InjectionDependencies {
 }
 
 export interface Injection {
-  /** Without the one-time effects that failed, which are not retried. */
+  /** The fault's effects, except failed one-time effects (such as a kill), which are not retried. */
   readonly effects: readonly Effect[];
   readonly targets: readonly string[];
   /** Why the injection is only partial. */
@@ -36,7 +36,8 @@ export function applyFault(dependencies: InjectionDependencies, entry: FaultEntr
 async function applyLasting(reconciler: Reconciler, { record, effects }: FaultEntry): Promise<Injection> {
   const reconcileAll = (names: readonly string[]) => Promise.all(names.map((name) => reconciler.keep(name)));
   const names = instancesOf(effects.filter((effect) => !isHelper(record.fault, effect)));
-  // Helpers come first, so that no kube-proxy acknowledges data for a pod that is already cut off.
+  // First update the components that only help to enforce the fault (see `isHelper`). Otherwise a kube-proxy
+  // could acknowledge data for a pod that is already isolated.
   await reconcileAll(instancesOf(effects).filter((name) => !names.includes(name)));
   const results = await reconcileAll(names);
   const problems = results.filter((problem) => problem !== undefined);

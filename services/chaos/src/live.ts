@@ -37,7 +37,8 @@ export interface LiveDependencies {
 }
 
 /**
- * Starts the parts that run together with the engine: the verdict, the reports of faults, and the scenarios.
+ * Starts the services that run alongside the chaos engine: the live verdict (a test workload that
+ * continuously checks the cluster's correctness), fault reports, scenarios and exercises.
  */
 export function startLive(dependencies: LiveDependencies): {
   readonly services: WireService[];
@@ -82,7 +83,7 @@ export function startLive(dependencies: LiveDependencies): {
   };
 }
 
-/** Notifies the verdict of every change, and adds a report to each fault that has ended. */
+/** Notifies the verdict whenever a fault changes, and adds a report to each fault that has ended. */
 function reportFaults({ engine, context }: LiveDependencies, verdict: LiveVerdict): () => void {
   const reported = new Set(
     engine.list().flatMap(({ id, healedAtMs }) => (healedAtMs === undefined ? [] : [id])),

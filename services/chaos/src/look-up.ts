@@ -74,7 +74,10 @@ export async function lookUp(
   };
 }
 
-/** A node's name needs no API, so nodes can fail during an outage of the control plane. */
+/**
+ * Resolves one target. A node name is resolved without an API request, so that node faults can be injected
+ * while the control plane is down.
+ */
 async function resolveTarget(
   client: Client,
   target: string,
@@ -102,7 +105,8 @@ async function findPods(client: Client, set: PodSet): Promise<FaultPod[]> {
   const scheduled = items.filter(
     ({ spec, status }) => spec?.nodeName && !['Succeeded', 'Failed'].includes(status?.phase ?? ''),
   );
-  // A former primary on a lost node keeps its labels while it is terminating.
+  // Selectors skip terminating pods. For example, a database's former primary on a failed node still has its
+  // "primary" label.
   const current = scheduled.filter(
     ({ metadata }) => name !== undefined || metadata.deletionTimestamp === undefined,
   );
@@ -133,7 +137,10 @@ function isFacts(value: unknown): value is NodeFacts {
   return Array.isArray(ranges) && Array.isArray(pods);
 }
 
-/** Returns no peers if the Service cannot be read. The fault's type turns that into an error or a warning. */
+/**
+ * Returns the addresses and ports of a Service and its endpoints. If the Service cannot be read, the list is
+ * empty, which the fault type reports as an error or a warning.
+ */
 async function peersOf(client: Client, service: ClusterService): Promise<Peer[]> {
   const { namespace, name } = services[service];
   const pairs = (addresses: readonly string[] = [], ports: readonly { readonly port: number }[] = []) =>

@@ -1,4 +1,5 @@
-// How other active faults affect a fault (composition.ts of packages/chaos). Pure.
+// Pure functions that detect when concurrent faults block or contradict each other. The rules for combining
+// faults are in composition.ts of packages/chaos.
 import { type Effect, kindOf } from '@kubelab/chaos';
 import type { FaultEntry } from './state-file.js';
 
@@ -25,7 +26,8 @@ function conflictOf(affected: FaultEntry, cause: FaultEntry): string | undefined
       if (cause.effects.some(isOpposite))
         return `${cause.record.id} shifts the clock of ${at} in the opposite direction, and the offsets add up`;
     }
-    // A node that is down or frozen as a whole has no traffic that could escape a fault.
+    // A stopped kube-proxy cannot enforce a traffic fault. That needs no warning if the whole node is down or
+    // frozen, because its pods then send no traffic.
     if (kind !== 'traffic' || kindOf(at) !== 'kube-proxy' || cause.record.nodes !== undefined) continue;
     if (blockingFaultOf(at, [cause]) !== undefined)
       return `${id} may not affect pods on the node of ${at} until ${cause.record.id} is healed, because ${at} applies it`;

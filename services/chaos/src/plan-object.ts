@@ -17,7 +17,7 @@ export interface PlanInput {
 }
 
 export interface ObjectPlan {
-  /** The number of the injection that is due, or undefined. */
+  /** The zero-based index of the injection that is due now (a schedule can repeat a fault), or undefined. */
   readonly inject: number | undefined;
   /** The delay until the next check. */
   readonly afterMs: number | undefined;
@@ -35,10 +35,13 @@ export function injectionKey(uid: string, number: number): string {
   return `${uid}/${number}`;
 }
 
-/** Decides what to do for a fault object at this moment. Pure. */
+/**
+ * Decides for the Fault controller whether a Fault object is due for injection, when to check it again, and
+ * which status to report. Pure.
+ */
 export function planObject({ uid, createdAtMs, schedule, status, records, nowMs }: PlanInput): ObjectPlan {
   const numbers = records.map(({ object = '' }) => Number(object.slice(uid.length + 1)));
-  // The engine forgets old injections, but the status keeps their number.
+  // The engine drops old records, so the injection count in the object's status can be higher.
   const injections = Math.max(status.injections ?? 0, ...numbers.map((number) => number + 1));
   const record = records.find(({ object }) => object === injectionKey(uid, injections - 1));
   const current = phaseOf(record, status);
@@ -61,8 +64,8 @@ function phaseOf(
   record: FaultRecord | undefined,
   status: FaultObjectStatus,
 ): { readonly phase: FaultPhase; readonly message: string } {
-  // An engine never forgets an active fault. Without a record, the engine was replaced, as in a restart of
-  // envtest, and the fault ended with it.
+  // The engine never drops the record of an active fault. A missing record therefore means that the engine
+  // was replaced (for example, envtest restarted), which ended the fault.
   if (record === undefined && status.phase === 'Injected')
     return { phase: 'Healed', message: 'the fault is no longer in effect' };
   if (record === undefined) return { phase: status.phase ?? 'Pending', message: status.message ?? '' };

@@ -2,10 +2,12 @@ import { dialWire, noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 import { isRecord, propertiesOf } from '@kubelab/world/helpers';
 
+/** 'down' means stopped, and 'asleep' means paused. */
 export type ProcessState = 'running' | 'down' | 'asleep' | 'unknown';
 
 export interface ProcessRequest {
   readonly name: string;
+  /** Whether the action on a kubelet also applies to the rest of its node, such as the pods. */
   readonly wholeNode: boolean;
   /** With wholeNode: affects only the kubelet and its pods. */
   readonly sparesProxy?: boolean;
@@ -23,13 +25,16 @@ export interface ProcessControl {
   kill(name: string): Promise<void>;
   restart(name: string): Promise<void>;
   /**
-   * Stops the process and keeps it down. `killed`: without time to shut down. With wholeNode, it kills the
-   * pods even if the kubelet is already down.
+   * Stops the process and keeps it down. If `killed` is set, the process gets no time to shut down. With
+   * wholeNode, it kills the pods even if the kubelet is already down.
    */
   down(request: ProcessRequest & { readonly killed: boolean }): Promise<void>;
   /** Pauses the process. If it is down, its replacement is paused before it does any work. */
   asleep(request: ProcessRequest): Promise<void>;
-  /** Freezes or resumes the pods of a kubelet that is down or paused, and stays so. */
+  /**
+   * Freezes or resumes the pods of a kubelet that is stopped or paused. The state of the kubelet itself does
+   * not change.
+   */
   setPods(name: string, state: 'frozen' | 'running'): Promise<void>;
   /** Starts a stopped process, or resumes a paused one. */
   running(request: ProcessRequest): Promise<void>;
@@ -94,7 +99,7 @@ export function supervisorControl(
     restart: (name) => control('restart', { name, wholeNode: false }),
     down: async ({ killed, ...request }) => {
       if (killed && request.wholeNode) return control('kill', request);
-      // A stop would wake a paused process for its graceful shutdown.
+      // Kill the process first, because a stop would resume a paused process for its graceful shutdown.
       if (killed && request.from === 'asleep') await control('kill', request);
       await control('stop', request);
     },

@@ -72,7 +72,10 @@ export class Reconciler {
     await Promise.all(idle.map((name) => this.keep(name)));
   }
 
-  /** Replaces a process. The replacement of a stopped or paused one is held too. Rejects with WireError. */
+  /**
+   * Kills or restarts a component's process. If another fault has stopped or paused the component, the
+   * component stays stopped or paused. Rejects with WireError.
+   */
   replaceProcess(name: string, action: 'kill' | 'restart' | 'expire' | 'renew'): Promise<void> {
     const { processes } = this.#dependencies;
     return this.#runSerially(name, async () => {
@@ -91,7 +94,7 @@ export class Reconciler {
     });
   }
 
-  /** Replaces the component's list of faults (traffic.ts). Rejects with WireError. */
+  /** Replaces the component's list of traffic faults (traffic.ts). Rejects with WireError. */
   setList(
     name: string,
     faults = () => trafficFaultsFor(name, this.#dependencies.store.active),
@@ -158,8 +161,8 @@ export class Reconciler {
   }
 
   /**
-   * Records what has to be undone later. That needs no write: the stored fault implies it, and the write that
-   * finishes the fault includes it.
+   * Records what has to be undone later. This needs no disk write: after a restart, the constructor derives
+   * the same data from the stored fault, and the data is saved when the fault finishes.
    */
   #recordApplied(name: string, desired: DesiredFaults): void {
     const before = this.#owned.get(name) ?? noFaults;
@@ -200,7 +203,7 @@ export class Reconciler {
       await this.#stopOrPause(name, desired, state);
       if (affectsPods && desired.pods === 'running') await processes.setPods(name, 'running');
     } else if (state !== 'running') {
-      // This includes a kubelet's pods, but not its kube-proxy, which may have other faults.
+      // Resuming a kubelet also resumes its pods, but not the node's kube-proxy, which may have other faults.
       await processes.running({ name, wholeNode: false });
     }
     this.#recordPods(name, desired.pods);

@@ -2,9 +2,9 @@ import { type Effect, isTrafficFault, trafficEffects } from '@kubelab/chaos';
 import type { FaultEntry } from './state-file.js';
 
 /**
- * Adapts a fault to the current components, and returns undefined if no change is needed. Effects on removed
- * components, and on links to them, are dropped, so that they never reach a later component with the same
- * name. Only traffic faults extend to new components. Pure.
+ * Updates a fault after components were added to or removed from the cluster. Returns undefined if no change
+ * is needed. Effects on removed components, and on links to them, are dropped, so that they never reach a
+ * later component with the same name. Only traffic faults extend to new components. Pure.
  */
 export function reconfigured(entry: FaultEntry, names: readonly string[]): FaultEntry | undefined {
   const { record, effects, ending } = entry;

@@ -27,12 +27,15 @@ interface Resolved {
   readonly warnings: readonly string[];
 }
 
-/** Throws WireError. */
+/** Parses a fault from a request. Throws WireError if the fault is invalid. */
 export function readFault(value: unknown): Fault {
   return withWireErrors(() => parseFault(value));
 }
 
-/** Binds a fault to the components, nodes and pods that its targets mean at this moment. */
+/**
+ * Resolves a fault's targets, such as "leader" or a label selector, to the components, nodes and pods that
+ * currently match.
+ */
 export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault: Fault): Promise<Resolved> {
   const lookups = faultTypeOf(fault.kind).lookups?.(fault);
   const site = lookups && (await lookUp(lookups));
@@ -87,7 +90,10 @@ async function rolesFor(
   return { leader, active };
 }
 
-/** Returns the first instance that reports this role. A former leader may not have noticed the change yet. */
+/**
+ * Returns the first instance that reports this role. The result can be stale, because a former leader may
+ * still report itself as the leader.
+ */
 async function instanceWithRole(
   calls: ComponentCalls,
   kind: string,

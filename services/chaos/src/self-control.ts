@@ -15,8 +15,8 @@ const holdDeadlineMs = 3_000;
 const resumePollMs = 20;
 
 /**
- * Calls a held component, whose own wire port is at `address`. Returns undefined if nothing listens on its
- * second port.
+ * Calls a held component on its hold port, which is the RPC port in `address` plus `holdPortOffset`. Returns
+ * undefined if nothing responds there.
  */
 export async function callHeldComponent(
   context: WireContext,
@@ -46,8 +46,8 @@ export async function callHeldComponent(
 
 /**
  * Asks components to kill, stop or pause themselves (packages/component, self-control.adapter.ts), for
- * clusters whose processes are started by docker only. A held component listens on a second port, for the
- * request to continue.
+ * clusters that run in Docker and have no supervisor. A held component listens on its hold port for the
+ * request to resume.
  */
 export function selfControl(context: WireContext, tls: TlsMaterial, calls: ComponentCalls): ProcessControl {
   const queryHeld = async (
@@ -77,7 +77,8 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     }
   };
   const requestAction = async (name: string, action: string, wholeNode = false) => {
-    // A container that Docker has paused fails here, and so never gets a request for a rejected fault.
+    // Check first that the component responds. Otherwise a container that Docker has paused would apply the
+    // action later, after the fault was reported as rejected.
     await calls.call(name, 'debug.status', {}, actionDeadlineMs);
     await calls.call(name, 'debug.process', { action, wholeNode }, actionDeadlineMs);
   };
@@ -85,7 +86,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     if ((await queryHeld(name, 'debug.process', { action, wholeNode }, actionDeadlineMs)) === undefined)
       throw new WireError('unavailable', `${name} did not respond to the request to ${action}`);
   };
-  /** Resolves when the helper process has released the second port, which the next hold needs. */
+  /** Resolves when the helper process has released the hold port, which the next stop or pause needs. */
   const resume = async (name: string): Promise<void> => {
     const { clock, timers } = context.world;
     const untilMs = clock.monotonicMs() + holdDeadlineMs;
@@ -93,7 +94,10 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     while ((await heldState(name)) === 'asleep' && clock.monotonicMs() < untilMs)
       await timers.sleep(resumePollMs);
   };
-  /** A stopped component gets `ifStopped` on its second port. A paused one has to wake up for the request. */
+  /**
+   * Stops or pauses a component. If the component is already stopped, the action `ifStopped` is sent to its
+   * hold port instead. A paused component is resumed first, so that it can handle the request.
+   */
   const hold = async (
     { name, wholeNode }: ProcessRequest,
     action: 'stop' | 'pause',

@@ -26,16 +26,25 @@ export interface ChaosConfig extends ComponentConfig {
   /** The addresses of the debug services of all other components. */
   readonly components: Addresses;
   readonly apiservers: MayChange<readonly Address[]>;
-  /** The supervisor, which starts and stops processes. Undefined: components do it themselves. */
+  /**
+   * The supervisor, which starts and stops processes. If undefined, components are asked to stop or pause
+   * themselves.
+   */
   readonly supervisor: Address | undefined;
   readonly dataDirectory: string;
   /** The folder of the failure labs (examples/labs). The folder `exercises` is next to it. */
   readonly labsDirectory: string;
-  /** Sends a request to a Service. The default uses HTTP. Simulated worlds replace it. */
+  /**
+   * Probes a Service and returns the error, if any. The default sends an HTTP GET; simulations pass a
+   * replacement.
+   */
   readonly httpFailure?: typeof httpFailure;
-  /** Issues certificates for the webhooks of scenarios. Simulated worlds replace it. */
+  /** Issues certificates for the webhooks of scenarios. Simulations pass a replacement. */
   readonly certify?: ScenarioDependencies['certify'];
-  /** The load that the verdict puts on the store. Default 50. */
+  /**
+   * The rate of test operations that the live verdict (the continuous consistency check) sends to etcd.
+   * Default 50.
+   */
   readonly verdictOperationsPerSecond?: number;
 }
 

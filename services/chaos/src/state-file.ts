@@ -3,18 +3,27 @@ import { type FaultActivity, type FaultRecord, parseFault } from '@kubelab/chaos
 import { DamagedDocumentError, DiskError, decodeDocument, encodeDocument, type World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 
-/** A fault with its effects. `ending`: it is being healed. */
+/** A fault with its effects. `ending` is true while the fault is being healed. */
 export interface FaultEntry {
   readonly record: FaultRecord;
   readonly effects: readonly Effect[];
   readonly ending: boolean;
-  /** The warnings from the injection. The record also has those that components report. */
+  /**
+   * The warnings from the injection. `record.warnings` additionally contains the warnings that components
+   * report.
+   */
   readonly warnings?: readonly string[];
-  /** For traffic faults: the last report of each component, whose hits the record includes. */
+  /**
+   * For traffic faults: the last activity report of each component. `record.hits` already includes the hits
+   * of these reports.
+   */
   readonly activities?: Readonly<Record<string, FaultActivity>>;
 }
 
-/** Whether the fault should be in effect. Healing waits for the end of the injection. */
+/**
+ * Whether the fault should be in effect. A fault that is healed during its injection stays active until the
+ * injection completes.
+ */
 export function isActive({ record, ending }: FaultEntry): boolean {
   return record.state === 'injecting' || (record.state === 'active' && !ending);
 }
@@ -25,15 +34,15 @@ export function isUnfinished({ record }: FaultEntry): boolean {
 
 /** The faults that the engine set on one component and that are not confirmed to be gone yet. */
 export interface AppliedFaults {
-  /** The other ends of disturbed links. */
+  /** The peers to which this component's network links have a fault. */
   readonly links: readonly string[];
   /** Whether the disk, the clock or DNS has a fault. */
   readonly world: boolean;
   /** Whether the component has a list of faults for requests, packets or pods. */
   readonly traffic?: boolean;
   /**
-   * Set if the process was stopped or paused. `wholeNode`: its pods may be affected too. `pods` is then their
-   * confirmed state, and absent if that is unknown.
+   * Set if the process was stopped or paused. With `wholeNode`, the node's pods may be affected too, and
+   * `pods` is their last confirmed state, if known.
    */
   readonly process: { readonly wholeNode: boolean; readonly pods?: PodsState | undefined } | null;
 }
@@ -46,6 +55,7 @@ export interface EngineState {
   /** The number of the next fault's id. */
   readonly next: number;
   readonly entries: readonly FaultEntry[];
+  /** The faults that the engine has applied and must remove, by component name. */
   readonly owned: Readonly<Record<string, AppliedFaults>>;
 }
 
@@ -54,7 +64,10 @@ const format = 1;
 
 export type StateStorage = Pick<StateFile, 'read' | 'write'>;
 
-/** Stores the engine's state on disk, so that a restarted engine can heal the faults of a killed one. */
+/**
+ * Stores the engine's state on disk, so that a restarted engine can heal the faults that were injected before
+ * the restart.
+ */
 export class StateFile {
   readonly #world: World;
   readonly #path: string;

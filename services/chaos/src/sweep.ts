@@ -10,7 +10,7 @@ interface SweepDependencies {
   readonly resetList: (name: string) => Promise<void>;
   /** Whether the component has a fault that was injected since the healing began. */
   readonly hasFault: (name: string) => boolean;
-  /** The engine's own instance, which is left out. */
+  /** The name of the chaos engine's instance, which is skipped. */
   readonly name: string;
 }
 
@@ -53,7 +53,7 @@ export async function healUntrackedFaults(
   return (await Promise.all(calls.names.filter((name) => name !== self).map(heal))).flat();
 }
 
-/** A kubelet of an earlier release stores no faults. */
+/** Kubelets of earlier releases do not implement the call, and have no stored faults to remove. */
 function ignoreUnimplemented(error: unknown): void {
   if (!(error instanceof WireError) || error.code !== 'unimplemented') throw error;
 }

@@ -1,4 +1,4 @@
-// The engine inside a command, for faults that must also work in a cluster without chaos-0.
+// Runs the chaos engine inside the CLI process, for faults that must also work in a cluster without chaos-0.
 import { type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 import { type Addresses, ComponentCalls } from './component-calls.js';
@@ -11,8 +11,8 @@ const pollMs = 50;
 
 export interface TemporaryEngine extends Pick<ChaosEngine, 'inject' | 'heal'> {
   /**
-   * Waits up to 10 s until the faults that were healed or rejected are undone, and stops. Returns commands
-   * that repair the components that still have faults.
+   * Waits up to 10 s until the faults that were healed or rejected are undone, and then stops the engine.
+   * Returns commands that repair the components that still have faults.
    */
   close(): Promise<string[]>;
 }

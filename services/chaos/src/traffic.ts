@@ -1,4 +1,5 @@
-// The fault lists of apiservers, kube-proxies and kubelets: how they are set, and how their hits add up.
+// Apiservers, kube-proxies and kubelets apply traffic faults themselves. This file sends each component its
+// list of faults, and adds up the hits (how often a fault affected traffic) that the components report.
 import {
   type DesiredFault,
   type Fault,
@@ -22,8 +23,12 @@ const setDeadlineMs = 20_000;
 
 type ListedFault = DesiredFault<Fault | NodeDisturbance>;
 
+/** The component kinds that apply faults, with their RPC methods. */
 const carriers = [...Object.values(trafficCarriers), { component: 'kubelet', methods: nodeFaultMethods }];
-/** A placeholder in faults whose `ends` replace both sets of pods. */
+/**
+ * Fills the required `from` and `to` of a `podLink` fault. They are ignored, because `ends` specifies both
+ * sides.
+ */
 const placeholderPods = { namespace: 'default' };
 
 /** Returns the faults of these entries that the component should have. Pure. */
@@ -48,9 +53,9 @@ export function trafficFaultsFor(name: string, entries: readonly FaultEntry[]): 
 }
 
 /**
- * Gives a component exactly these faults. The component is queried for its hits first, because it forgets
- * those of a fault that is removed, and because a missing fault shows that it has restarted. Rejects with
- * WireError.
+ * Replaces a component's fault list. The current list is read first for two reasons: the component discards
+ * the hit count of a removed fault, and a missing fault reveals that the component has restarted. Rejects
+ * with WireError.
  */
 export async function syncTrafficFaults(
   calls: ComponentCalls,
@@ -69,7 +74,10 @@ export async function syncTrafficFaults(
   await report(await call(carrier.methods.set, { faults: faults() }, setDeadlineMs));
 }
 
-/** Adds a component's report to an entry and its hits. Returns undefined if nothing changes. Pure. */
+/**
+ * Stores a component's activity report in a fault entry and updates the hit count. Returns undefined if
+ * nothing changes. Pure.
+ */
 export function withActivity(
   entry: FaultEntry,
   name: string,
@@ -82,13 +90,16 @@ export function withActivity(
   if (current === undefined) return { ...entry, activities: others };
   const activities = { ...entry.activities, [name]: current };
   const hits = (record.hits ?? 0) + Math.max(0, current.hits - (before?.hits ?? 0));
-  // A node fault also stops the kubelet's messages, so its dropped packets do not tell whether it had an
-  // effect.
+  // Hits are not counted for node faults. These also block the kubelet's messages, so dropped packets alone
+  // do not show whether the fault had an effect.
   const countsHits = isTrafficFault(record.fault) || (record.fault.kind === 'isolate' && 'pods' in record);
   return { ...entry, activities, record: { warnings: [], ...record, ...(countsHits ? { hits } : {}) } };
 }
 
-/** Includes the fault's cuts in a kube-proxy, which block connections before a kubelet sees their packets. */
+/**
+ * Sums a fault's activity, including its derived kube-proxy faults (`ID_N`), which block connections before
+ * the packets reach a kubelet.
+ */
 function activityOf(faultId: string, reported: readonly FaultActivity[]): FaultActivity | undefined {
   const found = reported.filter(({ id }) => id === faultId || id.startsWith(`${faultId}_`));
   if (found.length === 0) return undefined;

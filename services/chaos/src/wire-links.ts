@@ -1,7 +1,10 @@
 import { isObserver, kindOf } from '@kubelab/chaos';
 import { instanceNamed } from '@kubelab/topology';
 
-/** Returns whether two components have a link over packages/wire on which faults can be set. */
+/**
+ * Returns whether two components communicate over kubelab's RPC protocol (packages/wire), so that a link
+ * fault between them has an effect.
+ */
 export function areLinked(from: string, to: string): boolean {
   if (from === to || isObserver(from) || isObserver(to)) return false;
   return calls(from, to) || calls(to, from);
@@ -11,7 +14,7 @@ function calls(client: string, server: string): boolean {
   return instanceNamed(client)?.description.calls.includes(kindOf(server) ?? '') === true;
 }
 
-/** Explains why there is no such link, and suggests an alternative. */
+/** Explains why a link fault cannot be set between two components, and suggests an alternative. */
 export function whyNotLinked(from: string, to: string): string {
   const pair = `${from} and ${to}`;
   for (const end of [from, to]) {

@@ -44,12 +44,12 @@ interface Component {
   readonly world: World;
   readonly links: Links;
   readonly faults: WorldFaults;
-  /** The hits of each fault of traffic, by its id. */
+  /** How often each traffic fault has affected traffic, by fault ID. */
   readonly hits: Map<string, number>;
   role: string;
 }
 
-/** Stands in for the list of faults of an apiserver, a kubelet or a kube-proxy. */
+/** Fakes the RPC service that sets and lists the faults of an apiserver, a kubelet or a kube-proxy. */
 function trafficService(name: string, hits: Map<string, number>): WireService {
   const nodeMethods = name.startsWith('node-') ? nodeFaultMethods : podFaultMethods;
   const methods = name.startsWith('apiserver') ? apiFaultMethods : nodeMethods;
@@ -72,18 +72,21 @@ function trafficService(name: string, hits: Map<string, number>): WireService {
 }
 
 /**
- * Runs the real engine in a simulated network, with components that consist only of the real debug service.
+ * Runs the real chaos engine in a simulated network, with components that consist only of the real debug
+ * service.
  */
 export class SimulatedCluster {
   readonly simulation: Simulation;
   readonly components = new Map<string, Component>();
   readonly states = new Map<string, ProcessState>();
+  /** The components whose certificate has expired. */
   readonly expired = new Set<string>();
-  /** By node. Absent: its pods run. */
+  /** The state of each node's pods. A node whose pods are running has no entry. */
   readonly pods = new Map<string, 'frozen' | 'killed'>();
   readonly killedPods: string[] = [];
-  /** The faults of the engine's own machine. */
+  /** The disk and clock faults of the host that runs the engine. */
   engineFaults: WorldFaults = { disk: undefined, skewMs: 0 };
+  /** A test hook that runs before the supervisor stops a component. */
   beforeDown: ((name: string) => void) | undefined;
   beforeControl: ((name: string) => void) | undefined;
   /** The number of writes after which the engine's disk is full. */
@@ -188,7 +191,7 @@ export class SimulatedCluster {
     });
   }
 
-  /** Kills the engine as by SIGKILL: nothing of it continues, and only the data on disk remains. */
+  /** Kills the engine as by SIGKILL: only the data on disk remains. */
   crashEngine(): void {
     this.#engine?.stop();
     this.#engine = undefined;

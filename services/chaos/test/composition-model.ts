@@ -1,9 +1,13 @@
 // The oracle of composition.test.ts: what each fault does according to the manual. It uses no engine code.
 import type { SimulatedCluster } from './cluster.js';
 
-/** Observable properties, such as `node-1 process`. A healthy cluster has none. */
+/**
+ * The observable effects of faults. A key names a component and a property, and the value is the effect's
+ * size, as in `{ 'node-1 skew': 500 }`. A healthy cluster has no facts.
+ */
 export type Facts = Readonly<Record<string, number>>;
 
+/** A fault, and the facts that it should cause. */
 export interface Sample {
   readonly fault: object;
   /** In a key, `ID` stands for the fault's ID. */
@@ -11,6 +15,7 @@ export interface Sample {
 }
 
 export const names = ['apiserver-0', 'dns-0', 'node-1', 'kube-proxy-1'];
+/** The values of `process` and `pods` facts. If faults overlap, the higher value wins. */
 const paused = 1;
 const down = 2;
 
@@ -88,10 +93,14 @@ export function observedFacts({ states, pods, expired, components }: SimulatedCl
   return observable(all);
 }
 
+/** Whether a component is stopped, paused or has an expired certificate. */
 export const isHeld = (facts: Facts, name: string): boolean =>
   Boolean(facts[`${name} process`] || facts[`${name} expired`]);
 
-/** Whether the fact describes a process from outside, so that its restart cannot interrupt it. */
+/**
+ * Whether a fact is about the state of a process, its pods or its certificate. Unlike in-process faults, such
+ * a fact is not reset by a restart.
+ */
 export const isExternal = (key: string): boolean => /process|pods|expired/.test(key);
 
 function observable(facts: Facts): Facts {

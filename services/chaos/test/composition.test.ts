@@ -1,4 +1,6 @@
-// To try more seeds, or to replay one: FAULT_SEEDS=1-500 npx tap services/chaos/test/composition.test.ts
+// Model-based test of overlapping faults: injects and heals random faults in a simulated cluster, and
+// compares the effects with composition-model.ts. To try more seeds, or to replay one: FAULT_SEEDS=1-500 npx
+// tap services/chaos/test/composition.test.ts
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { WireError } from '@kubelab/wire';
@@ -18,7 +20,10 @@ import {
 const [firstSeed = 1, lastSeed = firstSeed] = (process.env.FAULT_SEEDS ?? '1-8').split('-').map(Number);
 const stepsPerSeed = 20;
 const settleMsMax = 15_000;
-/** A process that is paused within this time of its start has done no work. */
+/**
+ * A process may run for this long between being started and being paused again, because it does no work
+ * during startup.
+ */
 const startupMs = 100;
 const fromCommand = { origin: 'command' } as const;
 
@@ -39,6 +44,7 @@ class Run {
     try {
       const { id } = await this.#assertFaultsPersist(this.cluster.engine.inject(fault, fromCommand));
       this.accepted.set(id, sample);
+      // In the model, the value 2 means killed.
       this.#werePodsKilled ||= sample.facts['node-1 pods'] === 2;
       this.steps.push(`${id}: ${JSON.stringify(fault)}`);
       return id;
@@ -86,7 +92,7 @@ class Run {
     }
   }
 
-  /** Fails if a held process or its pods run during `work`, or right after it. */
+  /** Fails if a stopped or paused process, or its pods, run during `work`, or right after it. */
   async #assertFaultsPersist<T>(work: Promise<T>): Promise<T> {
     const held = Object.keys(expectedFacts(this.accepted)).filter(isExternal);
     let isOver = false;
@@ -169,7 +175,7 @@ t.test('after any sequence of steps, the effect equals that of the accepted faul
   }
 });
 
-t.test('every pair of process faults combines, and healing the first leaves the second', async (t) => {
+t.test('every pair of process faults combines, and healing one leaves the other in effect', async (t) => {
   const processSamples = samples.filter(({ facts }) => Object.keys(facts).every(isExternal));
   for (const first of processSamples) {
     const violation = await violationOf(1, async (run) => {

@@ -67,6 +67,7 @@ const converged: ClusterObjects = {
   endpoints: [endpoints(['127.64.1.9'])],
 };
 
+/** Each case has a title, changes to the converged cluster, and the problems that should be reported. */
 const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegExp[]])[] = [
   ['everything matches its spec', {}, []],
   [

@@ -27,6 +27,7 @@ const cluster = {
   active: new Map([['scheduler', 'scheduler-1']]),
 };
 const effectsFor = (fault: object) => effectsOf(parseFault(fault), cluster);
+/** Returns the links that a fault affects, each as `FROM>TO`. */
 const linksOf = (fault: object) =>
   effectsFor(fault).flatMap((effect) => (effect.kind === 'link' ? [`${effect.at}>${effect.to}`] : []));
 
@@ -55,7 +56,7 @@ t.test('targets are resolved to instances at the moment of the injection', async
 });
 
 t.test(
-  'a partition blocks its links at both ends; a one-way partition only at the first group',
+  'a partition blocks both directions; a one-way partition blocks only traffic from the first group',
   async (t) => {
     const groups = [['leader'], ['etcd-raft']];
     t.strictSame(linksOf({ kind: 'partition', groups }).sort(), [
@@ -72,7 +73,7 @@ t.test(
       kind: 'partition',
       groups: [['etcd-raft-0'], ['etcd-raft-1'], ['etcd-raft-2', 'apiserver-0']],
     });
-    t.equal(three.length, 2 * (3 + 2), 'three pairs of members, and the apiserver with two of them');
+    t.equal(three.length, 2 * (3 + 2), 'both directions of 3 member-to-member links and 2 apiserver-to-member links');
   },
 );
 
@@ -103,7 +104,7 @@ t.test('a link fault with * affects all linked components except those that heal
   t.match(effect, { fault: { blocked: true, kinds: ['AppendEntries'] } });
 });
 
-t.test('impossible faults are refused with an alternative', async (t) => {
+t.test('impossible faults are rejected with a suggested alternative', async (t) => {
   const rows: readonly (readonly [object, RegExp])[] = [
     [{ kind: 'kill', target: 'etcd-raft-7' }, /no etcd-raft-7; the components are etcd-raft-0/],
     [{ kind: 'pause', target: 'chaos-0' }, /heals the faults.*killed or restarted/],
@@ -163,6 +164,6 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
   t.strictSame(
     reconcileCalls(desiredFaultsOf('x', []), { links: foreign, skewMs: 7 }, untouched),
     [],
-    'foreign faults are kept',
+    'faults that the engine did not set are left unchanged',
   );
 });

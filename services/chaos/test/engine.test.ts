@@ -30,7 +30,7 @@ function isHealthy(cluster: SimulatedCluster): boolean {
 
 const stateOf = (cluster: SimulatedCluster, { id }: FaultRecord) => cluster.engine.find(id)?.state;
 
-t.test('a fault of any kind works when inject() returns, and has ended when heal() returns', async (t) => {
+t.test('a fault of any kind is in effect when inject() returns, and is removed when heal() returns', async (t) => {
   await inCluster(async (cluster) => {
     const component = (name: string) => cluster.of(name);
     component('etcd-raft-1').role = 'leader';
@@ -83,7 +83,7 @@ t.test('a fault of any kind works when inject() returns, and has ended when heal
   });
 });
 
-t.test('a kill fault ends when its target has restarted; for pods it ends immediately', async (t) => {
+t.test('a kill fault is healed once its target has restarted; a podKill fault is healed immediately', async (t) => {
   await inCluster(async (cluster) => {
     const kill = await cluster.engine.inject({ kind: 'kill', target: 'etcd-raft-0' }, fromCommand);
     t.equal(stateOf(cluster, kill), 'active');
@@ -99,7 +99,7 @@ t.test('a kill fault ends when its target has restarted; for pods it ends immedi
   });
 });
 
-t.test('a fault ends after its duration, and leaves another fault of the same link', async (t) => {
+t.test('a fault expires after its duration without removing another fault on the same link', async (t) => {
   await inCluster(async (cluster) => {
     const { links } = cluster.of('etcd-raft-0');
     const link = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1' };
@@ -174,7 +174,7 @@ t.test('a restarted engine continues active faults, and ends those that expired 
       await cluster.until(() => cluster.states.get('node-1') === 'running');
       await cluster.until(() => cluster.of('etcd-raft-0').links.isFaulty('etcd-raft-1'));
       const next = await cluster.engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand);
-      t.equal(next.id, 'f3', 'ids continue');
+      t.equal(next.id, 'f3', 'fault IDs continue after the restart');
       t.strictSame((await cluster.engine.heal()).notHealed, []);
       t.ok(isHealthy(cluster));
     }, seed);
@@ -182,7 +182,7 @@ t.test('a restarted engine continues active faults, and ends those that expired 
 });
 
 t.test(
-  'an engine that is killed in the middle of its work leaves nothing that a later one cannot heal',
+  'after a crash at any point of an injection, the restarted engine can heal everything',
   async (t) => {
     for (let afterMs = 0; afterMs <= 60; afterMs += 3) {
       await inCluster(async (cluster) => {
@@ -200,7 +200,7 @@ t.test(
   },
 );
 
-t.test('heal without an id also heals faults of others, and names unreachable components', async (t) => {
+t.test('heal without an id also heals faults set outside the engine, and names unreachable components', async (t) => {
   await inCluster(async (cluster) => {
     cluster.of('etcd-raft-0').links.set('etcd-raft-1', { blocked: true });
     cluster.of('node-1').faults.skewMs = 5;
@@ -283,7 +283,7 @@ t.test('an expired certificate is renewed when its fault ends, also by a restart
   });
 });
 
-t.test('a certificate fault ends when somebody else renews the certificate', async (t) => {
+t.test('a certificate fault ends when the certificate is renewed outside the engine', async (t) => {
   await inCluster(async (cluster) => {
     const record = await cluster.engine.inject({ kind: 'certificate', target: 'node-1' }, fromCommand);
     cluster.expired.delete('node-1');
@@ -321,7 +321,7 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
   });
 });
 
-t.test('a fault between pods ends with its last hits, also while a kube-proxy is down', async (t) => {
+t.test('healing a pod partition records its final hit count, even while a kube-proxy is down', async (t) => {
   await inCluster(async (cluster) => {
     const { engine } = cluster;
     await cluster.start('kube-proxy-2');

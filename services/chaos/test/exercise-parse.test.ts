@@ -5,7 +5,7 @@ import { parseExercise } from '../src/exercise/parse.js';
 import { missingComponents } from '../src/exercise/set-up.js';
 import { parseScenario } from '../src/scenario/parse.js';
 
-/** Returns the YAML of an exercise, with one line per field. */
+/** Returns the YAML of a troubleshooting exercise, with one line per field. */
 function exerciseWith(changes: Readonly<Record<string, string>>): string {
   const fields = {
     title: 'A test',
@@ -25,7 +25,7 @@ function exerciseWith(changes: Readonly<Record<string, string>>): string {
 const applyStep = (kind: string, metadata: string) =>
   `[{ apply: { apiVersion: v1, kind: ${kind}, metadata: ${metadata} } }]`;
 
-t.test("objects and conditions are in the exercise's namespaces", async (t) => {
+t.test("an exercise lists its objects' namespaces, and conditions default to the exercise namespace", async (t) => {
   t.match(parseExercise(exerciseWith({ steps: applyStep('Secret', '{ name: a, namespace: exercise-b }') })), {
     summary: { symptom: 'It is broken.\n\nHelp!', level: 1, runsInTab: true },
     namespaces: ['exercise', 'exercise-b'],
@@ -73,7 +73,7 @@ t.test('an error is reported with its line', async (t) => {
 });
 
 t.test(
-  "a teacher's folder adds and replaces exercises, and an invalid file does not hide the others",
+  "a custom folder adds and overrides exercises, and invalid files are reported separately",
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const { disk } = simulation.world('chaos-0');

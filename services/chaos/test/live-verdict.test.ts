@@ -45,7 +45,10 @@ async function startMember(simulation: Simulation): Promise<void> {
   });
 }
 
-/** Runs the verdict with one real etcd member, in virtual time, without a working apiserver. */
+/**
+ * Runs the live verdict (the continuous consistency check) with one real etcd member, in virtual time,
+ * without a working apiserver.
+ */
 async function withEtcdMember(
   body: (verdict: LiveVerdict, simulation: Simulation, telemetry: Telemetry) => Promise<void>,
 ) {
@@ -79,7 +82,7 @@ const faultFrom = (injectedAtMs: number, healedAtMs: number) => ({
   healedAtMs,
 });
 
-t.test('a write counts as retained only once the store is checked past the end of the fault', async (t) => {
+t.test('a fault\'s report waits until the etcd operations are checked past the end of the fault', async (t) => {
   await withEtcdMember(async (verdict, simulation) => {
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();
@@ -91,7 +94,7 @@ t.test('a write counts as retained only once the store is checked past the end o
   });
 });
 
-t.test('if the store does not recover, the report counts the outage until its end', async (t) => {
+t.test('if etcd does not recover, the outage is measured until the report\'s deadline', async (t) => {
   await withEtcdMember(async (verdict, simulation) => {
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();
@@ -103,7 +106,7 @@ t.test('if the store does not recover, the report counts the outage until its en
   });
 });
 
-t.test('etcd members are polled for their state only while somebody needs it', async (t) => {
+t.test('while the verdict is off, etcd members are polled only during and shortly after a fault', async (t) => {
   await withEtcdMember(async (verdict, simulation, { messages }) => {
     const { clock, timers } = simulation.world('chaos-0');
     const pollCount = () => messages.recent().filter(({ kind }) => kind === 'debug.raft').length;

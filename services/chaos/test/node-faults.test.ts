@@ -14,7 +14,7 @@ function resolve(given: object, facts: Partial<NodeFacts> = {}) {
   return { effects: effectsOf(fault, cluster), warnings: warningsOf(fault, cluster) };
 }
 
-t.test('a power-off spares a kube-proxy that serves other nodes', async (t) => {
+t.test('a power-off does not kill a kube-proxy that serves other nodes', async (t) => {
   const killed = (sharesNetwork: boolean) =>
     resolve(powerOff, { sharesNetwork }).effects.flatMap(({ kind, at }) => (kind === 'down' ? at : []));
   t.strictSame(killed(false), ['node-1', 'kube-proxy-1']);
@@ -39,7 +39,7 @@ t.test('a one-way partition drops what the first group sends, at both ends', asy
 });
 
 t.test(
-  'where the runtime cannot apply a fault, it is rejected, but the older `wholeNode` forms only warn',
+  'a fault that the runtime cannot apply is rejected, but only causes a warning with `wholeNode`',
   async (t) => {
     const unsupported = { cutProblem: 'no means', freezeProblem: 'no means' };
     for (const fault of [
@@ -62,13 +62,14 @@ t.test(
   },
 );
 
-t.test('no process dies before the network is cut, whenever the engine is killed', async (t) => {
+t.test('a power-off disconnects the node before killing processes, even if the engine crashes midway', async (t) => {
   for (let crashAtMs = 0; crashAtMs <= 60; crashAtMs += 3) {
     const cluster = new SimulatedCluster(crashAtMs + 1, names);
     await cluster.run(async () => {
       await cluster.startAll();
       const { hits: onNode } = cluster.of('node-1');
       const deaths: string[] = [];
+      // Records whether the node was already disconnected ("silent") when each process was killed.
       cluster.beforeDown = (name) => deaths.push(`${name} ${onNode.has('f1') ? 'silent' : 'connected'}`);
       void cluster.engine.inject(powerOff, fromCommand);
       await cluster.until(() => cluster.engine.list().length > 0, 1);

@@ -1,8 +1,12 @@
+// Tests how the controller of fault objects decides when to inject a scheduled fault, and which status to
+// report.
+
 import type { FaultRecord } from '@kubelab/chaos';
 import t from 'tap';
 import { type PlanInput, planObject } from '../src/plan-object.js';
 
 const once = { startAfterMs: 0, everyMs: undefined, times: 1 };
+/** The engine's record of injection `number` (counted from 0) of the object with the UID `u`. */
 const record = (number: number, state: FaultRecord['state'], injectedAtMs = 1_000): FaultRecord => ({
   id: `f${number + 1}`,
   text: 'kill leader',
@@ -19,6 +23,8 @@ const plan = (situation: Partial<PlanInput>) =>
 t.test('scheduled faults are injected when they are due, once each time', async (t) => {
   const later = { ...once, startAfterMs: 5_000 };
   const every = { startAfterMs: 5_000, everyMs: 60_000, times: 3 };
+  // Each row has a title, the input, the number of the injection that is due, and the delay until the next
+  // injection.
   const rows: readonly (readonly [string, Partial<PlanInput>, number | undefined, number | undefined])[] = [
     ['at once', {}, 0, undefined],
     ['not yet', { schedule: later, nowMs: 2_000 }, undefined, 3_000],

@@ -1,3 +1,6 @@
+// Tests the chaos engine and the live verdict (the continuous consistency check) while components are added
+// to and removed from the cluster.
+
 import { debugService } from '@kubelab/component';
 import { startEtcdRaft } from '@kubelab/etcd-raft';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -23,7 +26,7 @@ const tlsOf = (commonName: string, group: string): TlsMaterial => ({
   identity: { commonName, organizations: [group] },
 });
 
-t.test('faults end with their targets, and do not reach a new component with the same name', async (t) => {
+t.test('a fault is dropped when its target is removed, and does not affect a replacement of the same name', async (t) => {
   const names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
   const cluster = new SimulatedCluster(1, names);
   await cluster.run(async () => {
@@ -41,7 +44,7 @@ t.test('faults end with their targets, and do not reach a new component with the
       ['healed', 'healed', 'active'],
     );
     t.strictSame(cluster.of('etcd-raft-0').links.list(), {});
-    t.notOk(cluster.components.has('etcd-raft-2'), 'the removed one is not started');
+    t.notOk(cluster.components.has('etcd-raft-2'), 'healing does not start the removed member');
     await cluster.start('etcd-raft-2');
     cluster.setNames(names);
     await cluster.wait(2_000);
@@ -56,7 +59,7 @@ t.test('faults end with their targets, and do not reach a new component with the
     t.strictSame(
       (await cluster.engine.heal()).notHealed,
       [],
-      'also if it was removed while the engine was down',
+      'healing succeeds if the target was removed while the engine was down',
     );
   });
   await cluster.stop();
@@ -81,7 +84,7 @@ function startMember(simulation: Simulation, name: string, all: readonly string[
   });
 }
 
-t.test('the verdict of the store continues while all members are replaced', async (t) => {
+t.test('the linearizability check continues while all etcd members are replaced', async (t) => {
   const cluster = new SimulatedCluster(1, []);
   const { simulation } = cluster;
   const world = simulation.world('chaos-0');
@@ -135,14 +138,14 @@ t.test('the verdict of the store continues while all members are replaced', asyn
   }, 120_000);
 });
 
-t.test('learners count neither for a majority nor against it', async (t) => {
+t.test('learners are ignored when computing the leader\'s majority', async (t) => {
   const voters = ['a', 'b', 'c'];
   const view = (name: string, role: string) => ({ name, role, term: 1, leader: 'a', voters });
   t.equal(leaderOf([view('a', 'leader'), view('b', 'follower')], 5), 'a');
   t.equal(leaderOf([view('a', 'leader'), view('d', 'learner'), view('e', 'learner')], 5), undefined);
 });
 
-t.test('the watch of a removed apiserver is judged up to its last event', async (t) => {
+t.test('the watch of a removed apiserver is checked for gaps up to its last event', async (t) => {
   const ledger = new WatchLedger();
   const event = (resourceVersion: number) =>
     ({ type: 'MODIFIED', name: 'a', content: '', resourceVersion }) as const;

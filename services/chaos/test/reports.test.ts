@@ -1,3 +1,5 @@
+// Tests the failover report, which summarizes the measured impact of a fault.
+
 import type { FaultRecord } from '@kubelab/chaos';
 import { Recorder } from '@kubelab/checker';
 import type { Incident } from '@kubelab/history/incidents';
@@ -47,7 +49,7 @@ t.test('the leader is the member that a majority follows, not one that claims to
     member('b', 'follower', 4, ''),
     member('c', 'follower', 4, ''),
   ];
-  t.equal(leaderOf(cutOff, 3), undefined, 'the followers have left the leader');
+  t.equal(leaderOf(cutOff, 3), undefined, 'no follower recognizes the leader');
   const two = [member('a', 'leader', 4, 'a'), member('b', 'leader', 5, 'b'), member('c', 'follower', 5, 'b')];
   t.equal(leaderOf(two, 3), 'b');
   t.equal(leaderOf(two.slice(0, 2), 3), undefined, 'no majority responds for the newest leader');
@@ -142,7 +144,7 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   t.end();
 });
 
-t.test('a metric is 0 if nothing happened; an unfinished one meets no expectation', (t) => {
+t.test('a metric is 0 without a disruption; without a recovery it is null and fails any expectation', (t) => {
   const none = {
     operations: new OperationLog(),
     raft: new RaftLog(),
@@ -167,7 +169,7 @@ t.test('a metric is 0 if nothing happened; an unfinished one meets no expectatio
   t.end();
 });
 
-t.test('pods that are not running again are reported', (t) => {
+t.test('a loss of ready pods that never recovers is reported', (t) => {
   const readiness = new ReadinessLog();
   readiness.set(0, new Map([['ReplicaSet default/web', 2]]));
   readiness.set(20, new Map([['ReplicaSet default/web', 1]]));

@@ -1,3 +1,6 @@
+// Tests the outline of a lab, which describes each step in a plain sentence. Checks and sleeps are marked as
+// routine, unless they have an incident role such as `symptom`.
+
 import { readdirSync, readFileSync } from 'node:fs';
 import t from 'tap';
 import { outlineOf } from '../src/scenario/outline.js';

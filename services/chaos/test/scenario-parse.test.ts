@@ -125,13 +125,13 @@ for (const [text, wanted] of conditions)
     t.end();
   });
 
-t.test('other texts are refused as conditions', (t) => {
+t.test('malformed conditions are rejected', (t) => {
   for (const text of ['', 'readyish', 'leader runs', 'pods web ready', 'pods web ready three', 'uptime <= 3'])
     t.equal(parseCondition(text), undefined, text);
   t.end();
 });
 
-t.test('steps keep their order and their lines, with the defaults of kubectl', (t) => {
+t.test('steps are parsed in order, with line numbers, default namespaces and short resource names', (t) => {
   const { title, steps } = parseScenario(
     [
       'title: all of them',
@@ -173,7 +173,7 @@ t.test('steps keep their order and their lines, with the defaults of kubectl', (
   t.end();
 });
 
-t.test('every lab can be parsed, and has a page that explains its purpose', (t) => {
+t.test('every lab can be parsed, and has a README that explains its purpose', (t) => {
   const root = join(dirname(fileURLToPath(import.meta.url)), '../../../../examples/labs');
   const names = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   t.equal(names.length, 19);
@@ -200,7 +200,7 @@ t.test('every lab can be parsed, and has a page that explains its purpose', (t) 
   t.end();
 });
 
-t.test('inline objects have the values of a manifest, and words stay text where text is allowed', (t) => {
+t.test('inline objects are parsed like manifests, but yes/no/on/off remain strings in string fields', (t) => {
   const { title, look, steps } = parseScenario(`---
 title: no
 look:
@@ -276,7 +276,7 @@ t.test('a scenario and its files are read in UTF-16, and errors name the file an
   );
 });
 
-t.test('mistakes in the steps of outages are reported with their line', async (t) => {
+t.test('invalid store, rewrite, certificate, wait and lesson fields get a specific error', async (t) => {
   for (const [step, message] of [
     ['store: shrink', /line 3: store needs compact/],
     ['rewrite: { configMap: a, kibibytes: 5000, times: 1 }', /kibibytes must be .* to 900/],

@@ -37,8 +37,8 @@ function report(state: VerdictState): VerdictReport {
 }
 
 /**
- * Returns the last event of a scenario. The verdict's state is `during` while it runs
- * and `atEnd` after it was stopped.
+ * Runs a scenario that expects a certain verdict (the result of the consistency checks), and returns its last
+ * event. The fake verdict's state is `during` while it runs and `atEnd` after it was stopped.
  */
 async function outcome(expected: string, during: VerdictState, atEnd: VerdictState) {
   const { events } = await runScenario(
@@ -100,13 +100,13 @@ async function runScenario(text: string, during: VerdictState, atEnd: VerdictSta
   return { events, proceeds: run.proceed() };
 }
 
-t.test('the final verdict decides, whatever the steps reported', async (t) => {
+t.test('a violation in the final verdict fails the run, unless the scenario expects a violation', async (t) => {
   t.match(await outcome('clean', 'clean', 'clean'), { done: true, passed: 1, failed: 0 });
   t.match(await outcome('clean', 'clean', 'violated'), { done: true, passed: 1, failed: 1 });
   t.match(await outcome('violated', 'violated', 'violated'), { done: true, passed: 1, failed: 0 });
 });
 
-t.test('step by step: a scenario explains and waits before each lesson', async (t) => {
+t.test('in stepwise mode, a step with a lesson shows the lesson and waits for the user', async (t) => {
   const text =
     'steps:\n  - sleep: 1s\n  - sleep: 2s\n    lesson: { explain: next we sleep, ask: how long, answer: 2 s }\n';
   const { events, proceeds } = await runScenario(text, 'clean', 'clean', true);
@@ -131,7 +131,7 @@ t.test('a `component` condition reports why the component does not respond', asy
   t.match(await stepResultOf('component node-2 answers'), { state: 'failed', text: /node-2 is silent/ });
 });
 
-t.test('a condition compares the hits of the last fault', async (t) => {
+t.test('a condition compares the hit count of the last fault', async (t) => {
   const text =
     'steps: [{ fault: { kind: api, effect: loseAnswer } }, { expect: hits == 2 }, { expect: hits > 2 }]';
   const { events } = await runScenario(text, 'clean', 'clean');
@@ -141,7 +141,7 @@ t.test('a condition compares the hits of the last fault', async (t) => {
   ]);
 });
 
-t.test('only the command line runs a failover test, by default without the verdict', async (t) => {
+t.test('a failover test parses only with isFailoverTest, and enables the verdict only if a step needs it', async (t) => {
   const text = 'client: {}\nnamespace: shop\nsteps:\n  - delete: pod/a\n';
   const options = { isFailoverTest: true };
   t.throws(() => parseScenario(text), /line 1: this is a failover test/);

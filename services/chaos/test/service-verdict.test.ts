@@ -12,6 +12,9 @@ const service: Service = {
   spec: { ports: [{ port: 80, nodePort: 30_080 }] },
 };
 
+/**
+ * Creates the Service availability checker with a fake API. `nodes` holds the addresses of the Ready nodes.
+ */
 function createVerdict(more: Partial<ServiceVerdictDependencies> = {}) {
   const simulation = createSimulation({ seed: 1 });
   const nodes = new Set<string>();
@@ -48,7 +51,7 @@ t.test(
     t.strictSame(
       await statusAfter(1_000),
       { asked: false, failed: false, isWell: false },
-      'it is not up yet',
+      'nothing is counted before the first successful request',
     );
     nodes.add('10.0.0.1');
     t.strictSame(await statusAfter(1_000), { asked: true, failed: false, isWell: true });
@@ -81,7 +84,7 @@ t.test('ten seconds without a response are a violation if the Service has ready 
   );
   t.ok(verdict.status().failed > 500);
   down.add('10.0.0.2');
-  t.equal(await outageAfter(9_000), undefined, 'a short outage');
+  t.equal(await outageAfter(9_000), undefined, 'an outage below 10 s is not a violation');
   down.delete('10.0.0.2');
   await outageAfter(1_000);
   down.add('10.0.0.2');
@@ -90,6 +93,6 @@ t.test('ten seconds without a response are a violation if the Service has ready 
   readyEndpoints = 2;
   t.ok(((await outageAfter(12_000)) ?? 0) > 10_000, 'both proxies are stopped');
   down.clear();
-  t.ok(((await outageAfter(5_000)) ?? 0) > 10_000, 'a violation stays');
+  t.ok(((await outageAfter(5_000)) ?? 0) > 10_000, 'the violation is still reported after the recovery');
   await verdict.stop();
 });

@@ -1,6 +1,9 @@
 import type { LookupResults, NodeFacts } from '@kubelab/chaos';
 
-/** Every target selects the pod db-0 or its node, node-1. */
+/**
+ * Fakes the lookups with which the chaos engine resolves fault targets to pods, nodes and IP ranges. Every
+ * target resolves to the pod db-0 or its node, node-1.
+ */
 export function testSite(facts: Partial<NodeFacts>): LookupResults {
   return {
     pods: (target) =>

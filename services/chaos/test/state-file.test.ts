@@ -4,13 +4,13 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { StateFile } from '../src/state-file.js';
 
-/** See e2e/test/format-1.test.ts. */
+/** A chaos state file that the first release wrote. See e2e/test/format-1.test.ts. */
 const released = fileURLToPath(
   new URL('../../../../e2e/fixtures/format-1/chaos-0/faults.json', import.meta.url),
 );
 const world = createRealWorld({ host: 'state-file-test' });
 
-t.test('faults of the first release are read, and written with their format', async (t) => {
+t.test('a state file from the first release is read, and written back with its format version', async (t) => {
   const directory = t.testdir();
   copyFileSync(released, `${directory}/faults.json`);
   const file = new StateFile(world, directory);
@@ -21,7 +21,7 @@ t.test('faults of the first release are read, and written with their format', as
   t.strictSame(await file.read(), state);
 });
 
-t.test('a state file of a newer version is left alone; a damaged one may be removed', async (t) => {
+t.test('a newer format is rejected as too new; a damaged file is rejected with advice to remove it', async (t) => {
   const directory = t.testdir();
   const file = new StateFile(world, directory);
   writeFileSync(`${directory}/faults.json`, '{"format":2,"faults":[]}');

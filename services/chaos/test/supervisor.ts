@@ -3,6 +3,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { SimulatedCluster } from './cluster.js';
 
 const restartDelayMs = 700;
+/** Maps the chaos engine's process states to the states that the supervisor reports. */
 const stateNames = { running: 'running', asleep: 'paused', down: 'stopped', unknown: 'restarting' } as const;
 
 /** Models the supervisor of `kubelab up`, which executes each request without knowing about faults. */

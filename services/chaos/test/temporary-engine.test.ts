@@ -9,6 +9,7 @@ const options = { origin: 'command' } as const;
 const pause = { kind: 'pause', target: 'etcd-raft-0' };
 const partition = { kind: 'partition', groups: [['etcd-raft-1'], ['etcd-raft-2']], oneWay: true };
 
+/** Runs `body` with the chaos engine that the CLI embeds, in a simulated cluster whose chaos-0 is down. */
 function withoutChaos(body: (engine: TemporaryEngine, cluster: SimulatedCluster) => Promise<void>) {
   const cluster = new SimulatedCluster(1, members);
   return cluster.run(async () => {

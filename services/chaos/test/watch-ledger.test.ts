@@ -8,7 +8,10 @@ const event = (resourceVersion: number, content = `v${resourceVersion}`): SeenEv
   content,
 });
 
-/** The events that two watches report for writes 11 to 15, and the expected problem. */
+/**
+ * Watch `a` delivers the resourceVersions 11 to 15 correctly. Each case defines what watch `b` delivers, and
+ * the problems that the ledger should count.
+ */
 const cases: readonly {
   readonly name: string;
   readonly second: (ledger: WatchLedger) => void;
@@ -116,15 +119,15 @@ t.test('a watch need not report events from before its start', (t) => {
   t.end();
 });
 
-t.test('memory is bounded: judged events are dropped, and a long-lost watch is not judged', (t) => {
+t.test('memory is bounded: a watch that lags far behind is checked only against recent events', (t) => {
   const ledger = new WatchLedger();
   ledger.begin('a', 0);
   ledger.begin('b', 0);
   for (let at = 1; at <= 30_000; at += 1) ledger.event('a', event(at));
-  t.ok(ledger.counts().forgotten > 0, 'the forgotten watch is counted');
+  t.ok(ledger.counts().forgotten > 0, 'the lagging watch is counted as incompletely checked');
   for (let at = 1; at <= 30_000; at += 1) if (at !== 29_000) ledger.event('b', event(at));
   ledger.finish();
-  t.equal(ledger.counts().gaps, 1, 'the gap of the remaining watch is found');
+  t.equal(ledger.counts().gaps, 1, 'a gap among the retained events is found');
   t.equal(ledger.resumeFrom('b'), 30_000);
   t.end();
 });

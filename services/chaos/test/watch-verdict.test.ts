@@ -47,7 +47,7 @@ t.test(
       world: simulation.world('chaos-0'),
       namespace: 'verdict',
       gaps,
-      // The other apiserver responds half a second later.
+      // apiserver-0 is down for 7 s, but the shared transport fails over after half a second.
       transport: fakeApiserver(simulation, () => !between(2_000, 2_500)),
       apiservers: { 'apiserver-0': { host: 'apiserver-0', port: 1 } },
       connect: () => fakeApiserver(simulation, () => !between(2_000, 9_000)),
@@ -64,7 +64,7 @@ t.test(
   },
 );
 
-t.test('an added apiserver gets watches, and those of a removed one end', async (t) => {
+t.test('watches are opened for an added apiserver and closed for a removed apiserver', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const listOf = (...hosts: string[]) => Object.fromEntries(hosts.map((host) => [host, { host, port: 1 }]));
   const apiservers = new Changing(listOf('a'));

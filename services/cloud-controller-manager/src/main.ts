@@ -75,7 +75,8 @@ void runComponent({
           : { world, directory: resolve(flags['disk-dir']), instance: config.name },
       ingressHost: flags['ingress-host'],
       ingressNodePorts: readNodePorts(flags['ingress-node-ports']),
-      // Only a node with a network of its own can be cut off.
+      // Node health checks are needed only if each node has a separate network, and can therefore be
+      // partitioned.
       checksNodes: network === 'interface',
       hasStandby: flags['has-standby'],
     });

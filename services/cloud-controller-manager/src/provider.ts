@@ -5,18 +5,18 @@ import type { ControllerClient } from '@kubelab/wire/csi';
  * The environment-specific part of the controllers, like a provider of k8s.io/cloud-provider. Each part is
  * optional; the controllers of absent parts do not run.
  *
- * A provider stores nothing itself but its disks. After a restart, it rebuilds its state from the cluster's
- * Services and Nodes.
+ * A provider has no persistent state except its disks. After a restart, it rebuilds its state from the
+ * cluster's Services and Nodes.
  */
 export interface CloudProvider {
-  /** Its provider IDs begin with `NAME://`. */
+  /** The scheme of the Nodes' provider IDs, as in `NAME://...`. */
   readonly name: string;
   readonly loadBalancers?: LoadBalancers;
   readonly instances?: Instances;
   readonly disks?: Disks;
 }
 
-/** Volumes that every node can attach. Their driver knows a node by the name of its Node. */
+/** Volumes that every node can attach. The CSI node ID is the Node's name. */
 export interface Disks {
   /** The name of the CSI driver. */
   readonly driver: string;
@@ -31,8 +31,8 @@ export interface Disks {
 
 export interface LoadBalancers {
   /**
-   * Returns whether the addresses in the Service's status belong to this provider. False: another controller,
-   * or a user, has written them. It is called for every Service that has addresses before the first
+   * Returns whether the addresses in the Service's status belong to this provider. If not, another controller
+   * or a user has written them. This method is called for every Service that has addresses before the first
    * `ensure`, so a provider learns here which addresses are taken.
    */
   recognizes(service: Service): boolean;
@@ -43,8 +43,8 @@ export interface LoadBalancers {
    */
   ensure(service: Service, nodes: readonly Node[]): Promise<readonly LoadBalancerIngress[]>;
   /**
-   * Returns why no load balancer can serve this TCP port, if none can. A load balancer with several ports
-   * works as long as one of them is served.
+   * Returns why this TCP port cannot be served, or undefined if the port is available. A load balancer with
+   * several ports works as long as one of them is served.
    */
   whyUnserved?(port: number): Promise<string | undefined>;
   /** Releases everything that belongs to the Service. Idempotent, also if it never had a load balancer. */
@@ -55,8 +55,8 @@ export interface Instances {
   /** Returns undefined if the provider does not know the machine of this node. */
   metadata(node: Node): Promise<InstanceMetadata | undefined>;
   /**
-   * False only if the machine is gone for good: its Node is then deleted. A machine that is off exists, and
-   * so does one that never belonged to this provider.
+   * Returns false only if the machine was permanently removed; its Node is then deleted. Returns true for
+   * machines that are powered off or never belonged to this provider.
    */
   exists(node: Node): Promise<boolean>;
   /** Calls the listener when machines are added or removed, until the returned function is called. */
@@ -69,7 +69,7 @@ export interface InstanceMetadata {
   readonly instanceType?: string;
   readonly zone?: string;
   readonly region?: string;
-  /** Absent: the kubelet's own addresses stay. */
+  /** If absent, the Node keeps the addresses that the kubelet reported. */
   readonly addresses?: readonly NodeAddress[];
 }
 

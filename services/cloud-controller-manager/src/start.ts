@@ -28,11 +28,11 @@ export interface CloudControllerManagerConfig extends ComponentConfig, MachineOp
   readonly ingressNodePorts?: IngressNodePorts | undefined;
   /** Ingresses avoid the pods of `nodes` whose kubelet does not respond. Default: false. */
   readonly checksNodes?: boolean;
-  /** Another instance can take over. Default: false. */
+  /** Whether another instance can take over. Default: false. */
   readonly hasStandby?: MayChange<boolean>;
 }
 
-/** Returns the controllers for the parts that a provider has. */
+/** Returns the controllers for the features that a cloud provider supports. */
 export function controllersFor(cloud: CloudProvider): readonly CloudController[] {
   return [
     ...(cloud.loadBalancers === undefined ? [] : [serviceController]),
@@ -41,7 +41,7 @@ export function controllersFor(cloud: CloudProvider): readonly CloudController[]
   ];
 }
 
-/** Starts the controllers. If there are several instances, only the holder of the Lease works. */
+/** Starts the controllers. If there are several instances, only the holder of the Lease runs them. */
 export async function startCloudControllerManager(
   world: World,
   config: CloudControllerManagerConfig,
@@ -55,6 +55,7 @@ export async function startCloudControllerManager(
   const queueMetrics = new QueueMetrics(world, telemetry.metrics);
   const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
   let servesIngresses = false;
+  // Ingress traffic flows through the leader, so a short Lease lets a standby take over quickly.
   const isUrgent = () => servesIngresses && currentOf(config.hasStandby ?? false);
   const hurryIfUrgent = () => {
     if (isUrgent()) elector.hurry();

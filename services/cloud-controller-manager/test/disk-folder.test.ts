@@ -5,8 +5,9 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { connectDisks } from '../src/machine/disks/connect.js';
 
-t.test('the driver keeps its disks in a folder, whose path may be too long for a socket', async (t) => {
+t.test('the CSI driver creates, attaches, clones and deletes disks, even under a very long path', async (t) => {
   const top = mkdtempSync(`${tmpdir()}/kubelab-disks-`);
+  // On Linux, the path exceeds the length limit of Unix socket addresses.
   const directory = `${top}/${process.platform === 'linux' ? 'long'.repeat(30) : 'd'}`;
   const stopping = new AbortController();
   t.teardown(() => {
@@ -26,10 +27,11 @@ t.test('the driver keeps its disks in a folder, whose path may be too long for a
     csi.controllerPublishVolume({ volumeId: 'a', nodeId, volumeCapability });
   const results = await Promise.allSettled(nodes.map(publish));
   const [winner = '', ...others] = nodes.filter((_, at) => results[at]?.status === 'fulfilled');
-  t.strictSame(others, [], 'of three that attach at once, one succeeds');
+  t.strictSame(others, [], 'only one of three concurrent attach calls succeeds');
   const device = diskPaths(directory, 'a').device(winner);
   writeFileSync(`${device}/file`, 'text');
   chmodSync(`${device}/file`, 0o640);
+  // gRPC code 9 is FAILED_PRECONDITION: the disk is still attached.
   await t.rejects(csi.deleteVolume({ volumeId: 'a' }), { code: 9 });
   await csi.controllerUnpublishVolume({ volumeId: 'a', nodeId: winner });
   t.notOk(existsSync(device));

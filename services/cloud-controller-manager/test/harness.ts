@@ -24,7 +24,7 @@ export class CloudCluster extends SimulatedCluster {
     return cluster;
   }
 
-  /** `more` are controllers that every provider has. */
+  /** Starts the controllers for the provider's features, and any additional controllers. */
   run(cloud: CloudProvider, more: readonly CloudController[] = []): void {
     const { world } = this;
     const log = this.failureLog('cloud-controller-manager');

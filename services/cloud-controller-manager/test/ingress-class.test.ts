@@ -46,7 +46,7 @@ t.test('the class kubelab is the default until there is another default class', 
   t.strictSame(cluster.errors, []);
 });
 
-t.test('an Ingress gets an event if a port that kubectl shows is not served', async (t) => {
+t.test('an Ingress gets an event if port 80 cannot be bound', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.addNode('node-1');
   const tryPort = async (_: string, port: number) => (port < 443 ? 'notAllowed' : undefined);
@@ -69,7 +69,7 @@ t.test('an Ingress gets an event if a port that kubectl shows is not served', as
   ]);
 });
 
-t.test('a default class that the user deletes is created again only at the next start', async (t) => {
+t.test('a deleted kubelab IngressClass is recreated only when the controller restarts', async (t) => {
   const cluster = await CloudCluster.start(t);
   await cluster.create(ingressClassKind, nginx(true));
   run(cluster);

@@ -10,7 +10,8 @@ const telemetry = silentTelemetry(world, 'cloud-controller-manager', 'test');
 const { log } = telemetry;
 
 /**
- * Creates a front whose apiserver has no objects, or never responds. `watches` are the requests for changes.
+ * Creates an `IngressFront`, the Ingress controller's reverse proxy, with a fake apiserver that returns empty
+ * lists or never responds. `watches` collects the watch requests.
  */
 function frontAt(host: string, responds: boolean) {
   const watches: ApiRequest[] = [];
@@ -49,7 +50,7 @@ t.test('stopping the controllers aborts a start that waits for the apiserver', a
   t.equal(await started, undefined);
 });
 
-t.test('a failed start leaves nothing behind', async (t) => {
+t.test('if listening fails, the watch on Secrets is stopped', async (t) => {
   // A documentation address, which this machine does not have.
   const { front, watches } = frontAt('198.51.100.7', true);
   await t.rejects(front.start(), { code: 'EADDRNOTAVAIL' });

@@ -1,3 +1,6 @@
+// Tests the Ingress features for clusters whose nodes are containers: fixed NodePorts, fast leader failover
+// and node health checks.
+
 import {
   type EndpointSlice,
   endpointSliceKind,
@@ -26,7 +29,7 @@ function run(cluster: CloudCluster, nodePorts?: IngressNodePorts): void {
 }
 
 t.test(
-  'the Service of an older cluster gets the NodePorts of Ingresses as soon as they are free',
+  'an existing Ingress Service gets the configured NodePorts as soon as they are free',
   async (t) => {
     const cluster = await CloudCluster.start(t);
     await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
@@ -97,7 +100,7 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
   await cluster.act(() => second.stop());
 });
 
-t.test('requests avoid the pods of an unresponsive node, unless there are no others', async (t) => {
+t.test('requests avoid the pods of an unresponsive node, unless there are no other pods', async (t) => {
   const get = (node: string): Node => ({
     apiVersion: 'v1',
     kind: 'Node',

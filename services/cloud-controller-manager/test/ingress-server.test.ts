@@ -21,7 +21,10 @@ const echoRequest: RequestListener = async (request, response) => {
   response.end(`${request.method} ${request.url} ${request.headers.upgrade} ${await text(request)};`);
 };
 
-/** Starts a server in front of a backend. Returns its port for HTTP. */
+/**
+ * Starts an Ingress server with one backend, and returns the HTTP port. For the path `/retry`, the first
+ * backend refuses connections.
+ */
 async function start(
   t: { teardown(after: () => void): void },
   serve = echoRequest,
@@ -94,7 +97,7 @@ t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
   t.match(received, /GET \/c undefined ;/, 'the connection stays open');
 });
 
-t.test('headers pass at once in both directions, before any body', async (t) => {
+t.test('headers are forwarded immediately in both directions, before any body', async (t) => {
   const port = await start(t, (request, response) => {
     response.writeHead(200, { 'content-type': 'text/event-stream' }).flushHeaders();
     request.pipe(response);
@@ -124,7 +127,7 @@ t.test('requests and responses may have 64 KiB of headers', async (t) => {
   t.strictSame(await sendRequest(66_000), [431, undefined]);
 });
 
-t.test('connections that cannot be accepted do not affect others', async (t) => {
+t.test('the server keeps serving after accept() errors', async (t) => {
   const listening = t.capture(Server.prototype, 'listen', Server.prototype.listen);
   const port = await start(t);
   const [, ...servers] = listening(); // The first listener is the backend.
@@ -135,7 +138,7 @@ t.test('connections that cannot be accepted do not affect others', async (t) => 
   t.match(await text(client), /GET \/a/);
 });
 
-t.test('a strict cluster does not retry a refused request', async (t) => {
+t.test('in strict mode, a refused connection is not retried on another backend', async (t) => {
   const url = `http://${host}:${await start(t, echoRequest, true)}/retry`;
   const status = async () => (await fetch(url, { method: 'HEAD' })).status;
   t.strictSame([await status(), await status()], [502, 200]);

@@ -9,13 +9,13 @@ const loadBalancers = { range: '127.160.0.0/16' };
 const taint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' };
 const other = { key: 'example.com/mine', effect: 'NoSchedule' };
 
-/** Marks a node as lost, as the node lifecycle controller does. */
+/** Marks a node as unreachable, as the node lifecycle controller does. */
 function markUnreachable(cluster: CloudCluster, name: string): Promise<Node> {
   const conditions = [{ type: 'Ready', status: 'Unknown' }];
   return cluster.patch(nodeKind, name, { status: { conditions } }, 'status');
 }
 
-t.test('a node gets its provider ID, and keeps everything else', async (t) => {
+t.test('a node gets its provider ID, and its other fields are unchanged', async (t) => {
   const cluster = await CloudCluster.start(t);
   const { metadata, spec } = await cluster.addNode('node-1');
   cluster.run(machineProvider({ loadBalancers, nodes: ['node-1'] }));
@@ -59,7 +59,7 @@ t.test(
 );
 
 t.test(
-  'only nodes that the cluster started and later left out are deleted, once they are lost',
+  'a Node is deleted only if it was removed from the provider\'s list and is not Ready',
   async (t) => {
     const cluster = await CloudCluster.start(t);
     for (const name of ['node-1', 'node-2', 'by-hand']) await cluster.addNode(name);
@@ -82,7 +82,7 @@ t.test(
   },
 );
 
-t.test("the list of nodes is followed, and nodes that are not kubelab's are left alone", async (t) => {
+t.test("changes to the node list apply without a restart, and externally joined nodes are ignored", async (t) => {
   const cluster = await CloudCluster.start(t);
   for (const name of ['node-1', 'node-2', 'joined']) await cluster.addNode(name);
   await markUnreachable(cluster, 'joined');

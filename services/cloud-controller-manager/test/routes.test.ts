@@ -11,7 +11,10 @@ function ingress(name: string, spec: Spec, creationTimestamp = '2026-01-01T00:00
 
 const backend = (name: string) => ({ service: { name, port: { number: 80 } } });
 
-/** Each path has the form `TYPE PATH`, and leads to a Service with this text as its name. */
+/**
+ * Builds an Ingress rule from paths such as `Prefix /foo`. Each backend Service is named `HOST TYPE PATH`, so
+ * that a test can see which rule matched.
+ */
 function rule(host: string | undefined, ...paths: readonly string[]) {
   return {
     ...(host === undefined ? {} : { host }),
@@ -29,9 +32,8 @@ const find = (table: RouteTable, url: string) => {
   return table.find(url.slice(0, slash), url.slice(slash))?.service;
 };
 
-t.test('examples of paths from the documentation of Kubernetes', async (t) => {
-  // type, path of the rule, path of the request, whether it matches
-  // (concepts/services-networking/ingress, "Examples")
+t.test('paths match as in the examples of the Kubernetes documentation', async (t) => {
+  // From kubernetes.io (concepts/services-networking/ingress, "Examples")
   const rows: readonly (readonly [type: string, path: string, request: string, matches: boolean])[] = [
     ['Prefix', '/', '/any/path', true],
     ['Exact', '/foo', '/foo', true],
@@ -56,7 +58,7 @@ t.test('examples of paths from the documentation of Kubernetes', async (t) => {
   }
 });
 
-t.test('the longest path matches, and an exact one before a prefix', async (t) => {
+t.test('the longest matching path wins, and Exact wins over Prefix', async (t) => {
   const paths = ['Prefix /', 'Prefix /aaa', 'Prefix /aaa/bbb', 'Exact /aaa'];
   const table = new RouteTable([ingress('a', { rules: [rule('h', ...paths)] })]);
   t.equal(find(table, 'h/aaa/bbb/c'), 'h Prefix /aaa/bbb');
@@ -66,7 +68,7 @@ t.test('the longest path matches, and an exact one before a prefix', async (t) =
 });
 
 t.test(
-  'an exact host beats a wildcard, which stands for one label; others get rules without a host',
+  'an exact host wins over a single-label wildcard, which wins over a rule without a host',
   async (t) => {
     const hosts = ['www.Example.com', '*.example.com', undefined];
     const table = new RouteTable([ingress('a', { rules: hosts.map((host) => rule(host, 'Prefix /')) })]);
@@ -78,7 +80,7 @@ t.test(
 );
 
 t.test(
-  'requests without a matching path use the default backend of their Ingress, then a general one',
+  'an unmatched path uses the host\'s default backend, or else that of an Ingress without rules',
   async (t) => {
     const table = new RouteTable([
       ingress('a', { rules: [rule('a', 'Prefix /x')], defaultBackend: backend('rest of a') }),

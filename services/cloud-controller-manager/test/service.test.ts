@@ -8,7 +8,7 @@ const range = '127.160.0.0/16';
 const finalizer = 'service.kubernetes.io/load-balancer-cleanup';
 
 t.test(
-  'each Service has an address of its own, with finalizer and Events, until it is deleted',
+  'each LoadBalancer Service gets a unique address, a finalizer and Events, and can be deleted',
   async (t) => {
     const cluster = await CloudCluster.start(t);
     await cluster.addNode('node-1');
@@ -37,7 +37,7 @@ t.test(
 );
 
 t.test(
-  'addresses survive a restart, and are released if the type changes while nobody watches',
+  'addresses survive a restart, and are released if the type changed while the controller was down',
   async (t) => {
     const cluster = await CloudCluster.start(t);
     await cluster.addNode('node-1');
@@ -49,12 +49,12 @@ t.test(
     await cluster.balancer('c');
     const { resourceVersion } = (await cluster.get(serviceKind, 'b')).metadata;
     cluster.run(machineProvider({ loadBalancers: { range: '127.160.0.0/30' } }));
-    t.equal(await cluster.published('c'), before[0], 'the only free address');
+    t.equal(await cluster.published('c'), before[0], 'Service c gets the address that Service a released');
     t.equal(await cluster.addressOf('b'), before[1]);
     t.equal(
       (await cluster.get(serviceKind, 'b')).metadata.resourceVersion,
       resourceVersion,
-      'b is not written',
+      'Service b is not updated',
     );
     const a = await cluster.get<Service>(serviceKind, 'a');
     t.strictSame(a.status?.loadBalancer ?? {}, {});
@@ -148,7 +148,7 @@ t.test(
   },
 );
 
-t.test('the suggested command allows all ports of the Service', async (t) => {
+t.test('the suggested sysctl command allows all ports of the Service', async (t) => {
   const { loadBalancers } = machineProvider({ loadBalancers: { range, tryPort: async () => 'notAllowed' } });
   const service: Service = {
     apiVersion: 'v1',

@@ -7,7 +7,7 @@ const listen = (port: number, host: string) =>
     const server = createServer().listen(port, host, () => resolve(server));
   });
 
-t.test('a port is free, or another program uses it', async (t) => {
+t.test('tryPort distinguishes a free port, a port in use and an address that is not local', async (t) => {
   const server = await listen(0, '127.0.0.1');
   t.teardown(() => server.close());
   const address = server.address();
@@ -18,5 +18,5 @@ t.test('a port is free, or another program uses it', async (t) => {
   server.close();
   await new Promise((resolve) => server.once('close', resolve));
   t.equal(await tryPort('127.0.0.1', port, 'TCP'), undefined);
-  t.equal(await tryPort('127.0.0.1', port, 'TCP'), undefined, 'the socket was closed again');
+  t.equal(await tryPort('127.0.0.1', port, 'TCP'), undefined, 'the previous check has released the port');
 });

@@ -10,9 +10,12 @@ import type { DiskRecord } from '../src/machine/disks/folder.adapter.js';
 import { claimKind, storageClassKind, volumeKind } from '../src/volumes/kinds.js';
 import { CloudCluster } from './harness.js';
 
+/** An in-memory backend for the CSI disk driver. */
 class MemoryDisks implements DiskStore {
   readonly records = new Map<string, DiskRecord>();
+  /** The node to which each disk is attached. */
   readonly holders = new Map<string, string>();
+  /** Makes every detach fail, as on a paused node. */
   isFrozen = false;
   list = async () => [...this.records.keys()].sort();
   find = async (id: string) => this.records.get(id);
@@ -51,7 +54,7 @@ async function start(t: Parameters<typeof CloudCluster.start>[0]) {
     });
     const volumeName = `pvc-${metadata.uid}`;
     await cluster.advance(1_000);
-    // The controllers are loaded in real time.
+    // The controllers are imported lazily, which takes real time, not virtual time.
     while (connects === 0 && cluster.errors.length === 0) await sleep(5).then(() => cluster.advance(10));
     await cluster.advance(1_000);
     if (!disks.records.has(volumeName)) return volumeName;
@@ -82,7 +85,7 @@ async function start(t: Parameters<typeof CloudCluster.start>[0]) {
 t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted', async (t) => {
   const { cluster, disks, claim, attach, connects } = await start(t);
   t.match(await cluster.get(storageClassKind, 'disk'), { provisioner: driver, allowVolumeExpansion: true });
-  t.equal(connects(), 0, 'the driver waits for its first claim');
+  t.equal(connects(), 0, 'the driver is not loaded before the first PVC');
   const id = await claim('data');
   t.match(await cluster.get(volumeKind, id), {
     spec: { csi: { driver, volumeHandle: id }, claimRef: { name: 'data' } },
@@ -122,7 +125,7 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
   t.strictSame(cluster.errors, []);
 });
 
-t.test('a PVC with an unsupported request gets the reason, and no disk', async (t) => {
+t.test('a PVC with an unsupported request gets an Event with the reason, and no disk', async (t) => {
   const { cluster, disks, claim } = await start(t);
   await claim('small');
   for (const [name, more] of Object.entries({
@@ -156,7 +159,7 @@ t.test('a PVC with an unsupported request gets the reason, and no disk', async (
   t.equal(disks.records.size, 1);
 });
 
-t.test('disks follow the VolumeAttachments in the API, as after a restore', async (t) => {
+t.test('a disk whose real attachment differs from its VolumeAttachment is reattached', async (t) => {
   const { cluster, disks, claim, attach } = await start(t);
   const id = await claim('data');
   disks.holders.set(id, 'node-7');

@@ -11,7 +11,10 @@ import { isTrue } from './common/conditions.js';
 import type { ControllerContext } from './controller.js';
 import { apiServiceKind } from './kinds.js';
 
-/** A server can change its resources without a change of its APIService. */
+/**
+ * Discovery is repeated periodically, because an extension API server can change its resources without a
+ * change of its APIService.
+ */
 const rediscoverMs = 30_000;
 
 export interface KindHandlers {
@@ -30,7 +33,7 @@ interface Discovery {
 
 const isAggregated = (apiService: APIService | undefined) => apiService?.spec?.service !== undefined;
 
-/** Asks the aggregated APIs for their kinds. */
+/** Runs discovery against the aggregated APIs (APIServices that are backed by a Service). */
 export async function discoverAggregated(context: ControllerContext, call: CallContext): Promise<Discovery> {
   const apiServices = context.informer<APIService>(apiServiceKind).list().filter(isAggregated);
   apiServices.sort((a, b) => (a.spec?.versionPriority ?? 0) - (b.spec?.versionPriority ?? 0));
@@ -124,7 +127,7 @@ class AggregatedKinds {
 
   #replace(found: readonly KindInfo[]): void {
     const before = this.kinds;
-    // Informers are shared by the identity of their kind, so an unchanged kind keeps its object.
+    // Reuse the KindInfo object of an unchanged kind, because shared informers are keyed by that object.
     this.kinds = found.map((kind) => before.find((known) => deepEqual(known, kind)) ?? kind);
     for (const follower of this.#followers) {
       for (const kind of before.filter(isCollectable)) if (!this.kinds.includes(kind)) follower.went(kind);
@@ -135,7 +138,7 @@ class AggregatedKinds {
 
 const byInformer = new WeakMap<Informer<APIService>, AggregatedKinds>();
 
-/** All controllers of a run share one instance, as they share the informer of APIServices. */
+/** Returns the tracker of the kinds that aggregated APIs serve. All running controllers share one tracker. */
 export function aggregatedKinds(context: ControllerContext): AggregatedKinds {
   const apiServices = context.informer<APIService>(apiServiceKind);
   const shared = byInformer.get(apiServices) ?? new AggregatedKinds(context, apiServices);

@@ -7,7 +7,7 @@ export { runControllers } from '@kubelab/client';
 /** The dependencies of every controller. */
 export interface ControllerContext extends ControllerBase, ControllerRun {
   readonly options: ControllerOptions;
-  /** Reports the exit of other processes. Absent: nothing reports it. */
+  /** Detects that another component's process, such as a kubelet, has exited. Optional. */
   readonly watchProcess?: WatchProcess | undefined;
 }
 
@@ -24,12 +24,13 @@ export interface ControllerOptions {
   readonly localVolumeDir: string;
   /** The CA that is published in the ConfigMap kube-root-ca.crt. */
   readonly caPem: string;
-  /** Signs certificate requests. Absent: approved requests wait for another signer. */
+  /** Signs certificate requests. If not set, approved requests wait for another signer. */
   readonly signer?: AuthorityPem | undefined;
-  /** Signs the tokens that are stored in Secrets. Absent: no such tokens are created. */
+  /** Signs the tokens that are stored in Secrets. If not set, no such tokens are created. */
   readonly tokenKey?: SigningKey | undefined;
   /**
-   * If there are more terminated pods than this, some are removed. 0: keep all. Absent: Kubernetes' 12,500.
+   * If there are more terminated pods than this, some are removed. 0 disables the limit. The default is
+   * 12,500, as in Kubernetes.
    */
   readonly terminatedPodsMax?: number | undefined;
 }

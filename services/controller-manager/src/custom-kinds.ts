@@ -40,7 +40,10 @@ export function customKinds(context: ControllerContext): KindInfo[] {
     .flatMap((definition) => customKind(definition) ?? []);
 }
 
-/** Finds the custom or aggregated kind of an owner or dependent, whatever version its reference names. */
+/**
+ * Finds the custom or aggregated kind of an owner or dependent, regardless of the API version in the
+ * reference.
+ */
 export function findCustomKind(
   context: ControllerContext,
   group: string,

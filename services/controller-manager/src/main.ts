@@ -70,6 +70,8 @@ void runComponent({
       nodeRestartGraceMs: flags['node-restart-grace-period-ms'] || undefined,
       terminatedPodsMax: flags['terminated-pod-gc-threshold'],
     };
+    // If the user has configured an external controller-manager binary, run that instead of the built-in
+    // controllers.
     const program = programOf(flags);
     if (program !== undefined) {
       const { startProgram } = await import('./program.js');

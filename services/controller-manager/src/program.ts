@@ -8,13 +8,19 @@ import { nodeIpamController } from './controllers/nodes/node-ipam.js';
 import { externalLocalProvisioner } from './controllers/volumes/external-provisioner.js';
 import { type ControllerManagerConfig, leaseName } from './start.js';
 
-/** These controllers exist only in kubelab, so they run alongside the external program while it leads. */
+/**
+ * These controllers exist only in kubelab, so they run alongside an external controller-manager while that
+ * holds the leader Lease.
+ */
 const companions = [externalLocalProvisioner, nodeIpamController];
 
 /** Paths of key files, by the name of their kube-controller-manager flag. Empty paths are left out. */
 type KeyFiles = Readonly<Record<string, string>>;
 
-/** Runs another program in a controller-manager's place. */
+/**
+ * Runs an external binary, such as the real kube-controller-manager, instead of kubelab's built-in
+ * controllers.
+ */
 export async function startProgram(
   world: World,
   config: ControllerManagerConfig,
@@ -52,7 +58,7 @@ export async function startProgram(
   };
 }
 
-/** kube-controller-manager needs no flag for the root CA: it publishes the one in its kubeconfig. */
+/** kube-controller-manager needs no flag for the root CA: it publishes the CA from its kubeconfig. */
 function kubernetesFlags({ directory }: ProgramConfig, keyFiles: KeyFiles): Record<string, string> {
   return {
     ...Object.fromEntries(Object.entries(keyFiles).filter(([, path]) => path !== '')),

@@ -25,18 +25,20 @@ export interface ControllerManagerConfig extends ComponentConfig {
   /** The names of the controllers to run: `*` for all, `-name` to leave one out. */
   readonly controllers: readonly string[];
   readonly nodeMonitorGraceMs: number;
-  /** Default: 5,000. */
+  /**
+   * How long a kubelet that has exited may take to restart before its node is unreachable. Default: 5,000.
+   */
   readonly nodeRestartGraceMs?: number;
   readonly localVolumeDir: string;
-  /** Signs certificate requests. Absent: approved requests wait for another signer. */
+  /** Signs certificate requests. If not set, approved requests wait for another signer. */
   readonly signer?: AuthorityPem | undefined;
-  /** Signs the tokens that are stored in Secrets. Absent: no such tokens are created. */
+  /** Signs the tokens that are stored in Secrets. If not set, no such tokens are created. */
   readonly tokenKey?: SigningKey | undefined;
-  /** If there are more terminated pods than this, some are removed. 0: keep all. */
+  /** If there are more terminated pods than this, some are removed. 0 disables the limit. */
   readonly terminatedPodsMax?: number | undefined;
 }
 
-/** Throws for unknown names, and if no controller remains. */
+/** Resolves the --controllers flag. Throws for unknown names, and if no controller remains. */
 export function chooseControllers(words: readonly string[]): readonly Controller[] {
   const names = controllers.map((controller) => controller.name);
   const unknown = words.filter((word) => word !== '*' && !names.includes(word.replace(/^-/, '')));
@@ -49,8 +51,8 @@ export function chooseControllers(words: readonly string[]): readonly Controller
 }
 
 /**
- * Starts a controller-manager. If there are several, only the holder of the Lease
- * kube-controller-manager works.
+ * Starts a controller-manager. If there are several, only the holder of the Lease kube-controller-manager
+ * runs the controllers.
  */
 export async function startControllerManager(
   world: World,
@@ -81,7 +83,8 @@ export async function startControllerManager(
     ? undefined
     : await serveWire(context, { address: config.listen, tls, services });
   const address = server?.address ?? config.listen;
-  // In a foreign cluster, do not watch other processes: their loopback addresses may be on another machine.
+  // With an external cluster (--kubeconfig), do not monitor other components for exits: their loopback
+  // addresses may be on another machine.
   const watchesPeers = kubeconfig === undefined && timingsOf(world).noticesEndedProcesses;
   const watchable = watchesPeers ? watchableProcess(context, { name, address, tls }) : undefined;
   const base = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable?.watch };

@@ -47,6 +47,7 @@ const claim = (spec: object = {}, name = 'c') => ({
   },
 });
 
+/** Starts a cluster with two nodes, the CSI PV `v`, and the PVC `c` that is bound to it. */
 async function start(t: Parameters<typeof TestCluster.start>[0], accessModes = ['ReadWriteOnce']) {
   const controllers = ['attachdetach', 'persistentvolume-binder', 'pod-garbage-collector'];
   const cluster = await TestCluster.start(t, { controllers, nodes: ['node-1', 'node-2'] });
@@ -76,7 +77,7 @@ async function start(t: Parameters<typeof TestCluster.start>[0], accessModes = [
     await cluster.patch(volumeAttachmentKind, attachment?.metadata.name ?? '', { status }, 'status');
     await cluster.advance(1_000);
   };
-  /** Pod `a` runs on node-1 with the volume, and `b` wants it on node-2. */
+  /** Pod `a` runs on node-1 with the volume, and pod `b` on node-2 needs the same volume. */
   const contend = async () => {
     await run('a', 'node-1');
     await answer({ attached: true });
@@ -126,7 +127,7 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
   await cluster.advance(5_000);
   const name = attachmentName({ driver: 'disk.example', volumeHandle: 'x' }, 'node-1');
-  t.notOk(mayDetach(name, await cluster.get(nodeKind, 'node-1'), 3_600_000), 'not even after an hour');
+  t.notOk(mayDetach(name, await cluster.get(nodeKind, 'node-1'), 3_600_000), 'the volume is not detached even after an hour');
   await run('late', 'node-2');
   t.strictSame(await holders(), ['node-1']);
   t.strictSame(
@@ -140,7 +141,7 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
   t.strictSame(await holders(), ['node-2']);
 });
 
-t.test('a lost node keeps the volume of a terminating pod until it is out of service', async (t) => {
+t.test('a terminating pod\'s volume stays attached to an unreachable node until the out-of-service taint', async (t) => {
   const { cluster, contend, holders, reported } = await start(t);
   await contend();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
@@ -151,7 +152,7 @@ t.test('a lost node keeps the volume of a terminating pod until it is out of ser
   t.strictSame([await holders(), await reported()], [['node-2'], undefined]);
 });
 
-t.test('a lost node loses the volume six minutes after its pod is gone', async (t) => {
+t.test('a volume is force-detached from an unreachable node six minutes after its pod is deleted', async (t) => {
   const { cluster, contend, holders } = await start(t);
   await contend();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
@@ -170,7 +171,7 @@ t.test('the attachments of a deleted node are released', async (t) => {
   t.strictSame(await holders(), ['node-2']);
 });
 
-t.test('pods that arrive together get one attachment, unless the volume allows several nodes', async (t) => {
+t.test('when two nodes need a volume at once, ReadWriteOnce gets one attachment and ReadWriteMany two', async (t) => {
   for (const [mode, count] of [
     ['ReadWriteOnce', 1],
     ['ReadWriteMany', 2],

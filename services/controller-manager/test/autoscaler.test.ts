@@ -55,7 +55,7 @@ const cases: readonly (readonly [
   ['missing metrics count as busy when scaling down', [100, undefined, undefined], 3],
   ['no metrics at all', [undefined], 'did not receive metrics for targeted pods (pods might be unready)'],
 ];
-t.test('replicas by utilization (replica_calculator)', async (t) => {
+t.test('the recommended replica count is proportional to CPU utilization', async (t) => {
   for (const [what, usages, replicas] of cases) {
     const pods = usages.map((_, at) => pod(`p${at}`));
     const usage = new Map(
@@ -117,7 +117,7 @@ t.test('each container needs a request for the measured resource, including side
   }
 });
 
-t.test('behaviour: stabilization, policies and bounds', async (t) => {
+t.test('scaling is limited by stabilization windows, policies and maxReplicas', async (t) => {
   const plain = { maxReplicas: 20, minReplicas: 1, scaleTargetRef: { kind: 'Deployment', name: 'd' } };
   t.equal(decideReplicas(plain, newHistory(), { current: 1, desired: 18, nowMs: 0 }).replicas, 4);
   const spec = { ...plain, behavior: {} };
@@ -238,7 +238,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   t.strictSame(lab.errors, []);
 });
 
-t.test('metrics of pods, of other objects, and from outside the cluster', async (t) => {
+t.test('Pods, Object and External metrics are read from the custom and external metrics APIs', async (t) => {
   const queue = { name: 'queue', selector: { matchLabels: { name: 'a' } } };
   const ingress = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: 'main' };
   const api = '/apis/custom.metrics.k8s.io';
@@ -304,7 +304,7 @@ t.test('metrics of pods, of other objects, and from outside the cluster', async 
   t.equal(await replicas(), 3);
 });
 
-t.test('without a metrics API the autoscaler reports that, and keeps the size', async (t) => {
+t.test('without a metrics API the autoscaler sets ScalingActive to False and does not scale', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'horizontalpodautoscaling'],
     script: () => ({ readyAfterMs: 500 }),
@@ -320,7 +320,7 @@ t.test('without a metrics API the autoscaler reports that, and keeps the size', 
   );
 });
 
-t.test('a workload that its autoscaler has scaled to zero wakes up, and a paused one does not', async (t) => {
+t.test('the HPA scales up from zero only if the HPA itself scaled the workload to zero', async (t) => {
   let value = '0';
   let isCrashed = false;
   const lab = await TestCluster.start(t, {

@@ -74,7 +74,7 @@ const nameAt = (cluster: TestCluster, minutesAgo: number) =>
   `tick-${Math.floor(cluster.world.clock.nowMs() / minute) - minutesAgo}`;
 
 t.test(
-  'a cron job creates one job per minute, named by its time, and keeps the configured number',
+  'a cron job creates one job per minute, named by its time, and respects the history limit',
   async (t) => {
     const cluster = await start(t);
     await cluster.create(cronJobKind, cronJob({ successfulJobsHistoryLimit: 2 }));
@@ -114,7 +114,7 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
 });
 
 t.test(
-  'a manual job is left alone and blocks no run; a scheduled job missing in the status counts',
+  'concurrencyPolicy ignores a manual Job, but applies to a scheduled Job missing from the status',
   async (t) => {
     const scheduled = { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T00:00:00Z' };
     const manual = { 'cronjob.kubernetes.io/instantiate': 'manual' };
@@ -158,7 +158,7 @@ t.test('a suspended cron job starts nothing; afterwards only the latest missed r
   t.strictSame(await jobs(cluster), [nameAt(cluster, 0)]);
 });
 
-t.test('an invalid schedule or time zone is reported in an event', async (t) => {
+t.test('a schedule with an impossible date is reported in an Event', async (t) => {
   const cluster = await start(t);
   await cluster.create(cronJobKind, cronJob({ timeZone: 'Europe/Berlin', schedule: '59 23 31 2 *' }));
   await cluster.advance(2 * minute);
@@ -177,7 +177,7 @@ t.test('failed jobs have their own history limit', async (t) => {
 });
 
 t.test(
-  'missed runs: only the latest starts, none after the deadline, and over 100 are reported',
+  'only the latest missed run is due, even after 100 misses, and none is due past the deadline',
   async (t) => {
     const schedule = parseSchedule('* * * * *');
     const at = (text: string) => Date.parse(text);

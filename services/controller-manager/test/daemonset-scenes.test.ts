@@ -1,3 +1,6 @@
+// Tests single decisions of the DaemonSet controller. A `Scene` runs the controller against fixed objects and
+// records its writes.
+
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { daemonSetController } from '../src/controllers/workloads/daemonset.js';
@@ -17,13 +20,13 @@ import {
 
 const set = { ...head('DaemonSet', 'web'), spec: workload };
 const surge = { maxSurge: 1, maxUnavailable: 0 };
-/** The name is NODE-REVISION. */
+/** Builds a pod from a name of the form NODE-REVISION: `a-old` runs on node a and has the old revision. */
 function daemonPod(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
   const [node, revision = ''] = name.split('-');
   return podInState(state, name, { ...ownedBy(set), ...ofRevision(revision), ...metadata }, node);
 }
 
-/** Nodes a and b, and the node t, which takes no new pods. */
+/** Sets up the DaemonSet with the nodes a and b, and a node t that has a NoSchedule taint. */
 function sceneOf(spec: object, ...pods: Pod[]): Scene {
   const tainted = { ...head('Node', 't'), spec: { taints: [{ key: 'k', effect: 'NoSchedule' }] } };
   const revisions = revisionsOf(set, 'old', 'unused', 'spare', 'new');
@@ -44,6 +47,7 @@ const [aOld, bOld, aNew, bNew] = [
   daemonPod('a-new'),
   daemonPod('b-new'),
 ];
+/** `writes` lists the names of the deleted pods, and "create" for each created pod. */
 const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   [
     'an unavailable old pod goes first and uses up the limit',
@@ -105,7 +109,7 @@ for (const [title, rollingUpdate, pods, expected] of cases)
     t.equal(writes.join(' ').replaceAll('DELETE pods/', '').replaceAll('POST pods', 'create'), expected);
   });
 
-t.test('the status counts nodes, and the history keeps the revisions of pods', async (t) => {
+t.test('the status counts nodes, and revisions that pods still use are not pruned', async (t) => {
   const scene = sceneOf({ revisionHistoryLimit: 2 }, aOld, daemonPod('b-new', 'Running'), daemonPod('t-new'));
   t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
   t.strictSame(scene.status, {
@@ -119,10 +123,10 @@ t.test('the status counts nodes, and the history keeps the revisions of pods', a
     observedGeneration: 1,
   });
   await scene.put({ ...head('Node', 'a'), status: { phase: 'Running' } }).run();
-  t.equal(scene.status, undefined, "a node's status causes no work");
+  t.equal(scene.status, undefined, "a node status change triggers no reconciliation");
 });
 
-t.test('failed pods of a node are deleted after 0, 1, 2 and 4 s; a new spec ends the wait', async (t) => {
+t.test('failed pods of a node are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
   const failed = daemonPod('a-new', 'Failed');
   const scene = sceneOf({}, failed, bNew);
   const deletion = ['DELETE pods/a-new'];
@@ -147,7 +151,7 @@ t.test('failed pods of a node are deleted after 0, 1, 2 and 4 s; a new spec ends
   ]);
 });
 
-t.test("a daemon's tolerations replace equal ones of the template, and keep the others", async (t) => {
+t.test("default DaemonSet tolerations override matching template tolerations and preserve the rest", async (t) => {
   const forever = { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' };
   const others = [
     { ...forever, key: 'k' },

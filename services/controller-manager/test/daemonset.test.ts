@@ -112,7 +112,7 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
   t.ok(most >= 4 && most <= 5, `${most} at once`);
 });
 
-t.test('OnDelete waits for the user; a bad update stops at maxUnavailable', async (t) => {
+t.test('OnDelete replaces no pods; a rolling update to a broken image stops at maxUnavailable', async (t) => {
   const cluster = await start(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
   await cluster.create(daemonSetKind, daemonSet({ updateStrategy: { type: 'OnDelete' } }));
   await cluster.until('3 ready', async () => (await status(cluster))?.numberReady === 3);
@@ -167,7 +167,7 @@ t.test('during a surge, a node counts as updated only after its old pod is gone'
   t.strictSame([(await cluster.pods()).length, updatedNumberScheduled, numberReady], [5, 0, 3]);
 });
 
-t.test('a revision and a pod in the form of earlier releases start no rollout', async (t) => {
+t.test('a revision and a pod stored by an earlier kubelab release trigger no rollout', async (t) => {
   const env = [{ name: 'CPU', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } }];
   const containers = [{ name: 'main', image: 'node:1', env }];
   const before = async (cluster: TestCluster) => {

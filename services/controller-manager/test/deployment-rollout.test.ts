@@ -13,6 +13,7 @@ const image = (pod: Pod) => pod.spec?.containers[0]?.image;
 const withImage = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
+/** By default, pods become ready after a second, except those with the image `bad`. */
 const start = (
   t: Parameters<typeof TestCluster.start>[0],
   script: (pod: Pod) => PodScript = (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 1_000 }),
@@ -82,7 +83,7 @@ t.test('the status of a new Deployment is written exactly once', async (t) => {
 });
 
 t.test(
-  'the first set of a deployment is created with its size: its pods wait for no second write',
+  'the first ReplicaSet is created with all replicas, without a separate scaling request',
   async (t) => {
     const resized: string[] = [];
     const cluster = await TestCluster.start(t, {
@@ -126,7 +127,7 @@ t.test('a late request of a former leader does not resize a set that its success
   await t.rejects(late, /rejected our request/);
 });
 
-t.test('an invalid image stops the rollout, its deadline is reported, and undo restores', async (t) => {
+t.test('a broken image stalls the rollout until ProgressDeadlineExceeded, and a rollback recovers', async (t) => {
   const cluster = await start(t);
   await cluster.create(deploymentKind, deployment(4, { progressDeadlineSeconds: 20 }));
   await cluster.until('4 available', () => isDone(cluster));
@@ -272,10 +273,10 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
   await cluster.until('2', () => isDone(cluster));
   const adopted = await cluster.get<ReplicaSet>(replicaSetKind, 'web-manual');
   t.match(adopted.metadata.ownerReferences, [{ kind: 'Deployment', name: 'web', controller: true }]);
-  t.equal(adopted.spec?.replicas, 0, 'it is an old set now');
+  t.equal(adopted.spec?.replicas, 0, 'the adopted ReplicaSet is scaled down as an old revision');
 });
 
-t.test('if the name exists, another hash is used (collisionCount)', async (t) => {
+t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
   const cluster = await start(t);
   await cluster.create(deploymentKind, deployment(1));
   await cluster.until('1', () => isDone(cluster));

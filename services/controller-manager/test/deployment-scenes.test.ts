@@ -1,3 +1,6 @@
+// Tests single decisions of the Deployment controller. A `Scene` runs the controller against fixed objects
+// and records its writes.
+
 import { apiError, type Deployment, type ReplicaSet } from '@kubelab/api';
 import t from 'tap';
 import { deploymentController } from '../src/controllers/workloads/deployment.js';
@@ -29,7 +32,10 @@ const deployment = (
   metadata: Metadata = {},
 ): Deployment => ({ ...head('Deployment', 'web', metadata), spec: { ...workload, ...spec }, status });
 
-/** A set whose pods are available. The image `new` is the current one. */
+/**
+ * Builds a fully available ReplicaSet that is named after its image. The image `new` matches the Deployment's
+ * template.
+ */
 function setOf(
   image: string,
   revision: number,
@@ -64,7 +70,7 @@ t.test('maxSurge is rounded up, maxUnavailable down, and they are not both zero'
     );
 });
 
-t.test('scaling favours the larger set; in a tie the newer grows and the older shrinks', async (t) => {
+t.test('proportional scaling favours the larger ReplicaSet; in a tie the newer grows and the older shrinks', async (t) => {
   const cases: [old: number, current: number, spec: object, steps: string][] = [
     [8, 5, { replicas: 15, ...rolling(3) }, 'old=11 new=7'],
     [1, 1, { replicas: 3 }, 'new=2 old=1'],
@@ -92,7 +98,7 @@ t.test('scaling favours the larger set; in a tie the newer grows and the older s
     setOf('old', 1, 2),
     setOf('new', 2, 3, { 'desired-replicas': 3 }),
   ];
-  t.equal(stepsOf(spec, old, full), 'old=0', 'a complete new set ends the rollout');
+  t.equal(stepsOf(spec, old, full), 'old=0', 'the old ReplicaSet is scaled to zero once the new one is fully available');
   t.equal(stepsOf(spec, old, { ...full, status: { replicas: 3 } }), 'new=3 old=2');
 });
 
@@ -130,7 +136,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
   t.equal(progressingAfter(601, {}, { progressDeadlineSeconds: 2 ** 31 - 1 }), undefined);
 });
 
-t.test('a complete rollout stays complete when pods fail, and shows the failure of its set', async (t) => {
+t.test('a complete rollout stays complete when pods fail, and reports ReplicaFailure', async (t) => {
   const complete = {
     type: 'Progressing',
     status: 'True',
@@ -173,7 +179,7 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
   }
 });
 
-t.test('a reused set keeps a limited history of its revisions, and names stay valid', async (t) => {
+t.test('the revision-history annotation and the ReplicaSet name are truncated to their limits', async (t) => {
   const annotated = deployment({}, {}, { annotations: { note: 'x', [`${prefix}max-replicas`]: '9' } });
   const missing = (history: string) =>
     missingAnnotations(annotated, setOf('new', 30, 1, { 'revision-history': history }), [
@@ -193,7 +199,7 @@ t.test('a reused set keeps a limited history of its revisions, and names stay va
   t.equal(newSet(deployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);
 });
 
-t.test('Recreate waits for old pods that have not terminated, and for no others', async (t) => {
+t.test('Recreate waits for running old pods, but not for failed or unrelated pods', async (t) => {
   const old = setOf('old', 1, 0);
   const last = podInState('Ready', 'last', { ...deleting, ...ownedBy(old) });
   const scene = new Scene(
@@ -224,7 +230,7 @@ t.test('the oldest revisions are deleted, if they are known to have no pods', as
   t.strictSame(await new Scene(deploymentController, deployment(spec, {}, deleting), ...sets).run(), []);
 });
 
-t.test('a set that cannot be created is reported, and an empty one causes no Event', async (t) => {
+t.test('a failed ReplicaSet creation is reported; creating one with zero replicas records no Event', async (t) => {
   const scene = new Scene(deploymentController, deployment({ replicas: 0 }));
   scene.refusals.set('POST', apiError('Forbidden', 'quota'));
   await scene.run();

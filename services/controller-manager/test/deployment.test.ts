@@ -26,6 +26,7 @@ function deployment(
   };
 }
 
+/** Builds a ReplicaSet. A shorter name gives an earlier creation time, so `o` (old) is older than `new`. */
 function set(name: string, replicas: number, available = replicas): ReplicaSet {
   const status = { replicas, availableReplicas: available, readyReplicas: available };
   return {
@@ -41,7 +42,7 @@ const plan = (steps: { set: ReplicaSet; replicas: number }[]) =>
   Object.fromEntries(steps.map((step) => [step.set.metadata.name, step.replicas]));
 
 t.test(
-  'a rolling update goes up by the surge first, and down only as far as availability allows',
+  'a rolling update first scales up by maxSurge, and scales down only as far as availability allows',
   async (t) => {
     const d = deployment(4, { maxSurge: 1, maxUnavailable: 1 });
     t.strictSame(plan(planRollout(d, set('new', 0), [set('o', 4)], true)), { new: 1 });
@@ -104,7 +105,7 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
   ]);
 });
 
-t.test('surplus pods: less useful ones are deleted first, then younger ones', async (t) => {
+t.test('a scale-down deletes unscheduled pods first, then unready pods, then the newest', async (t) => {
   const pod = (name: string, more: Partial<Pod>, created = '2026-01-01T00:00:00Z'): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -127,7 +128,7 @@ t.test('surplus pods: less useful ones are deleted first, then younger ones', as
   );
 });
 
-t.test('an expected object that does not arrive is awaited for a limited time', async (t) => {
+t.test('expectations are satisfied by the observed events, or expire after a timeout', async (t) => {
   const expectations = new Expectations();
   expectations.expect('k', 2, ['x'], 0);
   t.ok(expectations.waitMs('k', 1) > 0);
@@ -156,10 +157,10 @@ t.test('a creation without a response counts as expected, because the object may
     },
   );
   t.equal(failure, lost);
-  t.equal(notMade, 7, 'the refused one and the six that were not tried');
+  t.equal(notMade, 7, 'one creation was rejected and six were not attempted');
 });
 
-t.test('in a burst, only the first pods continue the trace of its cause', async (t) => {
+t.test('only the first 16 pod creations of a burst carry the trace context', async (t) => {
   const trace = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`;
   const traced: number[] = [];
   const create = async (index: number, call: CallContext) => {

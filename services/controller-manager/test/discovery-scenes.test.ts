@@ -1,3 +1,6 @@
+// Tests how the namespace controller and the garbage collector handle an aggregated API. A `Scene` runs one
+// controller against fixed objects and records its writes.
+
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import type { Controller } from '../src/controller.js';
@@ -10,6 +13,7 @@ const apiService = (status: string) => ({
   spec: { group: 'a.io', version: 'v1', service: { name: 'a' } },
   status: { conditions: [{ type: 'Available', status }] },
 });
+/** An object of the aggregated API a.io/v1, whose owner does not exist. */
 const widget = {
   ...head('Secret', 'a', ownedBy(head('Secret', 'absent'))),
   apiVersion: 'a.io/v1',
@@ -27,7 +31,7 @@ function sceneOf(controller: Controller, object: KubeObject): Scene {
   return scene;
 }
 
-t.test('a namespace waits for an unavailable API, and then its objects are deleted', async (t) => {
+t.test('namespace deletion waits until an aggregated API is available, then deletes that API\'s objects', async (t) => {
   const scene = sceneOf(namespaceController, {
     ...head('Namespace', 'default', deleting),
     spec: { finalizers: ['kubernetes'] },
@@ -42,7 +46,7 @@ t.test('a namespace waits for an unavailable API, and then its objects are delet
   t.strictSame(await scene.put(apiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
 });
 
-t.test('objects of an aggregated API are owners and dependents once it is available', async (t) => {
+t.test('garbage collection covers owners and dependents in an aggregated API once the API is available', async (t) => {
   const scene = sceneOf(
     garbageCollector,
     head('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),

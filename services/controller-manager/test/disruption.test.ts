@@ -22,6 +22,9 @@ const budget = (spec: object): PodDisruptionBudget => ({
   metadata: { name: 'web', namespace: 'default' },
   spec: { selector: { matchLabels: labels }, ...spec },
 });
+/**
+ * Budgets for a Deployment with four healthy pods, with the expected disruptionsAllowed and desiredHealthy.
+ */
 const table: readonly (readonly [spec: object, allowed: number, desired: number])[] = [
   [{ maxUnavailable: 1 }, 1, 3],
   [{ maxUnavailable: '50%' }, 2, 2],
@@ -33,7 +36,7 @@ const table: readonly (readonly [spec: object, allowed: number, desired: number]
 const status = async (cluster: TestCluster) =>
   (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
 
-t.test('allowed disruptions by scale', async (t) => {
+t.test('disruptionsAllowed is computed from minAvailable or maxUnavailable and the replica count', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'disruption'],
     script: () => ({ readyAfterMs: 500 }),
@@ -58,7 +61,7 @@ t.test('allowed disruptions by scale', async (t) => {
   t.strictSame(cluster.errors, []);
 });
 
-t.test('an unready pod uses up the budget; pods without a controller have no scale', async (t) => {
+t.test('an unready pod uses up the budget; unmanaged pods do not count towards expectedPods', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'disruption'],
     script: () => ({ readyAfterMs: 500 }),

@@ -38,7 +38,7 @@ const slices = async (cluster: TestCluster) =>
 const sliceEndpoints = async (cluster: TestCluster) =>
   (await slices(cluster)).flatMap(({ endpoints }) => endpoints ?? []);
 
-t.test('ready pods serve; a terminating one still serves, but is not ready', async (t) => {
+t.test('ready pods become endpoints; a terminating pod\'s endpoint is serving but not ready', async (t) => {
   const cluster = await start(t);
   await cluster.create(serviceKind, service());
   await addPod(cluster, 'a');
@@ -67,7 +67,7 @@ t.test('ready pods serve; a terminating one still serves, but is not ready', asy
     serving: true,
   });
   await cluster.until('gone', async () => (await sliceEndpoints(cluster)).length === 1);
-  t.equal((await slices(cluster))[0]?.metadata.name, slice?.metadata.name, 'the slice stays');
+  t.equal((await slices(cluster))[0]?.metadata.name, slice?.metadata.name, 'the same slice is reused');
   t.strictSame(cluster.errors, []);
 });
 
@@ -78,7 +78,7 @@ t.test('Endpoints that differ from the last reconciled state are reconciled agai
   const addresses = async () =>
     (await cluster.get<Endpoints>(endpointsKind, 'web')).subsets?.[0]?.addresses ?? [];
   await cluster.until('1 ready', async () => (await addresses()).length === 1);
-  // Simulates an earlier write of the controller that it had not seen when it compared.
+  // Simulates a stale write that the controller's cache did not contain during the last reconciliation.
   await cluster.patch(endpointsKind, 'web', { subsets: null });
   await cluster.advance(1_000);
   t.equal((await addresses()).length, 1);
@@ -297,13 +297,13 @@ t.test('as few slices as possible are written', async (t) => {
   t.strictSame(
     plan(range(0, 9)),
     { create: [3, 1], update: [], remove: [] },
-    'too many for the room that is left: new slices',
+    'new slices are created if the additions do not fit into an existing slice',
   );
   t.strictSame(plan(range(0, 3)), { create: [], update: [], remove: ['b'] }, 'an empty slice is removed');
   t.strictSame(plan([]), { create: [], update: [['a', 0]], remove: ['b'] }, 'one empty slice stays');
 });
 
-t.test('Endpoints omit pods without the named port, and an ExternalName has none', async (t) => {
+t.test('Endpoints omit pods without the named port, and an ExternalName Service gets no Endpoints', async (t) => {
   const cluster = await start(t);
   const external = service({ type: 'ExternalName', externalName: 'x.example' });
   await cluster.create(serviceKind, { ...external, metadata: { name: 'external', namespace: 'default' } });

@@ -1,3 +1,6 @@
+// Tests single decisions of the EndpointSlice controller. A `Scene` runs the controller against fixed objects
+// and records its writes.
+
 import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { endpointSliceController } from '../src/controllers/services/endpointslice.js';
@@ -15,15 +18,18 @@ const groupOf = (addresses: string) => ({
   ports: [],
   endpoints: [...addresses].map((address) => ({ addresses: [address], targetRef: { name: address } })),
 });
+/** Builds a slice with one endpoint per letter of `addresses`. The letters are also the slice's name. */
 const slice = (addresses: string, metadata: Metadata = {}) => ({
   ...head('EndpointSlice', addresses, { labels: sliceLabels, ...ownedBy(service), ...metadata }),
   ...groupOf(addresses),
 });
 
 t.test(
-  'new endpoints go to a changed slice, then to the fullest one with room for all (KEP-752)',
+  'new endpoints go to a changed slice, then to the fullest slice that fits them all (KEP-752)',
   async (t) => {
     const textOf = ({ endpoints }: EndpointGroup) => endpoints.map(({ addresses }) => addresses).join('');
+    // Each letter is an endpoint and each word a slice of at most three endpoints. In the expected writes,
+    // `+def` creates a slice, `bc=bcd` updates a slice, and `-b` deletes a slice.
     for (const [existing, wanted, expected] of [
       ['a bc', 'abc', ''],
       ['a bc', 'abcd', 'bc=bcd'],
@@ -64,7 +70,7 @@ t.test('a slice is reused only if the Service owns it and the type of address is
   }
 });
 
-t.test('a write that the watch has not reported is awaited for two seconds', async (t) => {
+t.test('the controller waits up to two seconds for its last write to appear in the cache', async (t) => {
   const scene = new Scene(endpointSliceController, service, node);
   await scene.run();
   t.strictSame(

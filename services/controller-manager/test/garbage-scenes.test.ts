@@ -1,3 +1,6 @@
+// Tests single decisions of the garbage collector. A `Scene` runs the controller against fixed objects and
+// records its writes.
+
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
@@ -8,6 +11,10 @@ const owner = secret('owner');
 const waiting = secret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deleting });
 const blocking = ownedBy(owner, { blockOwnerDeletion: true });
 
+/**
+ * Each case has a title, the metadata of the dependent Secret `x`, other existing objects, and the
+ * propagation policy with which `x` is deleted. Without a policy, `x` must not be deleted.
+ */
 const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string][] = [
   ['an owner of an unknown kind is assumed to exist', ownedBy(owner, { kind: 'Unknown' }), []],
   [

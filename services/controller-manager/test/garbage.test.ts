@@ -49,6 +49,7 @@ const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) =
   );
   return cluster;
 };
+/** Returns the numbers of Deployments, ReplicaSets and pods. */
 const counts = async (cluster: TestCluster) => [
   (await cluster.list(deploymentKind)).length,
   (await cluster.list(replicaSetKind)).length,
@@ -162,7 +163,7 @@ t.test('foreground: dependents with another owner stay, and do not block the del
   t.strictSame(cluster.errors, []);
 });
 
-t.test('foreground: owners that own each other are eventually deleted', async (t) => {
+t.test('foreground: objects in an ownership cycle are eventually deleted', async (t) => {
   const cluster = await start(t);
   const first = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('one', []));
   const second = await cluster.create<ConfigMap>(configMapKind, ownedConfigMap('two', [first]));
@@ -287,7 +288,7 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
     answer: ({ path }) => {
       const isList = path.endsWith('/namespaces/team/tabs');
       if (isList) lists += 1;
-      // At first, the CRD still exists.
+      // Every list of the custom resource returns 404. From the third list on, the CRD returns 404 too.
       if (!isList && (lists < 3 || !path.endsWith('/tabs.example.com'))) return undefined;
       throw statusErrors.notFound({ group: 'example.com', resource: 'tabs' }, '');
     },
@@ -330,7 +331,7 @@ t.test("the system's namespaces and Service are recreated after their deletion",
   }
 });
 
-t.test('--controllers: all, some, all but some; unknown names are refused', async (t) => {
+t.test('--controllers accepts *, NAME and -NAME, and rejects unknown names', async (t) => {
   const names = (words: string[]) => chooseControllers(words).map(({ name }) => name);
   t.ok(names(['*']).length > 20);
   t.strictSame(names(['job', 'cronjob']).sort(), ['cronjob', 'job']);

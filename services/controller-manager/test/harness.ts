@@ -5,11 +5,11 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { type ControllerOptions, runControllers } from '../src/controller.js';
 import { controllers as every } from '../src/controllers/index.js';
 
-/** How the simulated kubelets treat a pod: when it becomes ready and how it ends. */
+/** How the simulated kubelets treat a pod: when it becomes ready and how it exits. */
 export interface PodScript {
   /** If undefined, the pod never becomes ready. */
   readonly readyAfterMs?: number;
-  /** The pod ends by itself after this time. */
+  /** The pod's containers exit after this time. */
   readonly exitAfterMs?: number;
   readonly exitCode?: number;
   /** The time that the pod takes to terminate. */
@@ -19,6 +19,7 @@ export interface PodScript {
 export interface ClusterSetup extends Versioned {
   readonly controllers: readonly string[];
   readonly nodes?: readonly string[];
+  /** Enables the simulated kubelets and scheduler, and defines how each pod behaves. */
   readonly script?: (pod: Pod) => PodScript;
   readonly options?: Partial<ControllerOptions>;
   /** Prepares the cluster before the controllers start. */
@@ -26,9 +27,12 @@ export interface ClusterSetup extends Versioned {
   readonly seed?: number;
   /** The address ranges of Services. Default: one IPv4 range. */
   readonly serviceCidr?: string;
-  /** Rejects requests of the controllers with 403 and the returned message. */
+  /** Called for each controller request. If it returns a message, the request fails with 403. */
   readonly refuse?: (request: ApiRequest) => string | undefined;
-  /** Handles requests of the controllers in place of another API server (metrics.k8s.io). */
+  /**
+   * Mocks an API such as metrics.k8s.io. Returns the response body, or undefined to pass the request to the
+   * apiserver.
+   */
   readonly answer?: (request: ApiRequest) => unknown;
 }
 
@@ -202,7 +206,7 @@ class FakeKubelet {
     this.#seen.add(what);
     this.#cluster.world.timers.setTimeout(() => {
       run().catch((error: unknown) => {
-        // The object was deleted or changed in the meantime. The next change is handled again.
+        // The object was deleted or changed in the meantime. The action is retried on the pod's next change.
         this.#seen.delete(what);
         if (!/not found|modified/.test(String(error)))
           this.#cluster.errors.push(`kubelet, ${what}: ${String(error)}`);

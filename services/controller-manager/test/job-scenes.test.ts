@@ -1,3 +1,6 @@
+// Tests single decisions of the Job controller. A `Scene` runs the controller against fixed objects and
+// records its writes.
+
 import type { Job, Pod } from '@kubelab/api';
 import t from 'tap';
 import { jobController } from '../src/controllers/jobs/job.js';
@@ -50,11 +53,13 @@ const exited = (exitCode: number, seconds = 0) => ({
   state: { terminated: { exitCode, finishedAt: atSecond(seconds) } },
 });
 
-t.test('a job ends exactly at its limits', async (t) => {
+t.test('a Job fails or succeeds exactly when a limit or success criterion is reached', async (t) => {
   const onFailure = (backoffLimit: number) =>
     job({ backoffLimit, template: { spec: { containers: [], restartPolicy: 'OnFailure' } } });
   const restarted = (phase: string) => withContainers(phase, { restartCount: 1 });
   const needsTwoIndexes = { successPolicy: { rules: [{ succeededIndexes: '0,2' }] }, ...indexed };
+  // Each case has a Job, its pods, and the expected reason. Without a reason, the Job keeps running. Every
+  // Job started 10 s ago.
   const cases: [Job, Pod[], reason?: string][] = [
     [job({}, { failed: 6 }), []],
     [job({}, { failed: 6 }), [pod('Failed')], 'BackoffLimitExceeded'],
@@ -106,7 +111,7 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
     t.equal(actionFor({ ...pod('Failed'), status: { conditions: [{ type, status }] } }), action);
 });
 
-t.test('a terminating pod counts as failed, unless the job waits for its end or has succeeded', async (t) => {
+t.test('a terminating pod counts as failed, unless the Job replaces only Failed pods or has succeeded', async (t) => {
   const pods = [pod('Running', 'going', deleting), pod('Running', 'busy'), pod('Failed', 'failed')];
   for (const [spec, ending, failed, released] of [
     [{}, undefined, 'going,failed', 2],
@@ -122,7 +127,7 @@ t.test('a terminating pod counts as failed, unless the job waits for its end or 
 });
 
 t.test(
-  "the backoff counts from a pod's end, doubles up to ten minutes, and ends with a success",
+  "the backoff starts when a pod exits, doubles up to ten minutes, and is reset by a success",
   async (t) => {
     const backoffSecondsAfter = (...finished: Pod[]) => {
       const backoff = new Backoff();
@@ -146,7 +151,7 @@ t.test(
   },
 );
 
-t.test('each index has its own backoff, and passes its failures on to its next pod', async (t) => {
+t.test('each index has its own backoff, and a replacement pod inherits the failure counts', async (t) => {
   const pods = [
     pod('Failed', 'x', withIndex(0, { [indexFailureKey]: '1', [indexIgnoredKey]: '1' })),
     pod('Failed', 'y', withIndex(0)),
@@ -163,7 +168,8 @@ t.test('each index has its own backoff, and passes its failures on to its next p
     );
     return againInMs ?? create?.map(({ metadata }) => Object.values(metadata.annotations ?? {}).join(' '));
   };
-  // Index, counted failures and ignored failures.
+  // A number is the remaining backoff in milliseconds. A string describes a created pod: its index, counted
+  // failures and ignored failures.
   t.strictSame(
     [1, 10, 39, 40].map((seconds) => plan('Count', seconds)),
     [9_000, ['1 1'], ['1 1'], ['0 2 1', '1 1']],
@@ -204,7 +210,7 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
   }
 });
 
-t.test('a job is not reconciled with a status older than its own write', async (t) => {
+t.test('a Job is not reconciled while the cache lacks the controller\'s last status update', async (t) => {
   const scene = new Scene(jobController, job(), pod('Succeeded'));
   t.strictSame([await scene.run(), await scene.remove(pod('Succeeded')).run()], [['PATCH pods/x'], []]);
 });
@@ -232,7 +238,7 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
   );
 });
 
-t.test("an indexed pod keeps the template's own finalizer and variable", async (t) => {
+t.test("an indexed pod does not duplicate a finalizer or JOB_COMPLETION_INDEX from its template", async (t) => {
   const [own, other] = [{ name: 'JOB_COMPLETION_INDEX', value: 'x' }, { name: 'OTHER' }];
   const spec = {
     containers: [{ name: 'a', env: [own, other] }],

@@ -33,7 +33,7 @@ const createdPodCount = (cluster: TestCluster) =>
   new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
 
 t.test(
-  'parallelism and completions: limited pods at a time, the right total, each counted once',
+  'a Job runs at most `parallelism` pods at a time, until `completions` pods have succeeded',
   async (t) => {
     const cluster = await start(t);
     await cluster.create(jobKind, job({ parallelism: 2, completions: 5 }));
@@ -111,7 +111,7 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
 });
 
 t.test(
-  'Indexed: each index runs once and is known by name, hostname, annotation and environment',
+  'an Indexed Job completes each index, and exposes it in the pod\'s name, hostname, label and env',
   async (t) => {
     const cluster = await start(t, (pod) =>
       exits(index(pod) === 1 && createdPodCount(cluster) <= 3 ? 1 : 0, 1_000),
@@ -163,7 +163,7 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
   t.equal((await status(cluster))?.failed, undefined);
 });
 
-t.test('successPolicy: enough successful indexes complete the job, and stop the others', async (t) => {
+t.test('successPolicy: enough successful indexes complete the job, and the remaining pods are stopped', async (t) => {
   const cluster = await start(t, (pod) => (index(pod) === 0 ? exits(0, 1_000) : { readyAfterMs: 100 }));
   const successPolicy = { rules: [{ succeededIndexes: '0', succeededCount: 1 }] };
   await cluster.create(
@@ -176,7 +176,7 @@ t.test('successPolicy: enough successful indexes complete the job, and stop the 
     message: 'Matched rules at index 0',
   });
   t.match(await status(cluster), { succeeded: 1, completedIndexes: '0' });
-  t.equal((await status(cluster))?.failed, undefined, 'stopped is not failed');
+  t.equal((await status(cluster))?.failed, undefined, 'pods that the Job stopped do not count as failed');
 });
 
 t.test('suspend stops the pods without counting them, resume starts them again', async (t) => {
@@ -226,7 +226,7 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
   await cluster.until('another', async () => createdPodCount(cluster) === 2);
 });
 
-t.test('ttlSecondsAfterFinished deletes a job and its pods; a foreign managedBy is left alone', async (t) => {
+t.test('ttlSecondsAfterFinished deletes a job and its pods; a job with another managedBy is ignored', async (t) => {
   const cluster = await start(t);
   await cluster.create(jobKind, job({ ttlSecondsAfterFinished: 30 }));
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
@@ -255,13 +255,13 @@ t.test('a crash between the two steps of counting pods loses none and counts non
     pod('a', 'Succeeded', true),
     pod('b', 'Failed', true),
   ]);
-  t.strictSame(again.status, noted.status, 'noted once');
+  t.strictSame(again.status, noted.status, 'counting again does not add the pods twice');
   const counted = countPods({ ...job(), status: again.status }, [pod('a', 'Succeeded', false)]);
   t.match(counted.status, { succeeded: 1, failed: 1, uncountedTerminatedPods: {} });
   t.strictSame(counted.status.uncountedTerminatedPods?.succeeded, []);
 });
 
-t.test('pure functions for indexes and policies', async (t) => {
+t.test('index lists are parsed and formatted, and success and failure policy rules are matched', async (t) => {
   t.strictSame([...parseIndexes('1,3-5,9', 6)], [1, 3, 4, 5]);
   t.equal(formatIndexes([5, 3, 4, 1, 7, 8]), '1,3-5,7,8');
   const spec = {
@@ -290,7 +290,7 @@ t.test('the generateName of an indexed pod ends with its index, also for a long 
   t.match(cluster.podHistory[0]?.metadata, { generateName: /^a{55}-0-$/, name: /^a{55}-0-\w{5}$/ });
 });
 
-t.test('the pods of a job that was deleted without them lose their finalizer', async (t) => {
+t.test('pods that are orphaned by the deletion of their Job lose the tracking finalizer', async (t) => {
   const cluster = await start(t, () => ({ readyAfterMs: 100 }));
   await cluster.create(jobKind, job());
   await cluster.advance(1_000);

@@ -1,3 +1,6 @@
+// Tests the controllers that let a real kubelet join the cluster with kubeadm: pod CIDR allocation, bootstrap
+// token signing and heartbeats.
+
 import { type ConfigMap, configMapKind, joinConfig, type Node, nodeKind, secretKind } from '@kubelab/api';
 import t from 'tap';
 import { NodeHeartbeats } from '../src/controllers/nodes/node-heartbeats.js';
@@ -7,13 +10,13 @@ import { TestCluster } from './harness.js';
 t.test('the first free /24 overlaps no other range', async (t) => {
   t.equal(findFreePodCidr('10.64.128.0/17', ['10.64.1.0/24', 'fd00::/64']), '10.64.128.0/24');
   t.equal(findFreePodCidr('10.64.128.0/17', ['10.64.128.0/23', '10.64.130.16/28']), '10.64.131.0/24');
-  t.equal(findFreePodCidr('10.0.0.0/23', [], '10.0.0.0/24'), '10.0.1.0/24', 'the search continues');
+  t.equal(findFreePodCidr('10.0.0.0/23', [], '10.0.0.0/24'), '10.0.1.0/24', 'the search starts after the last assigned CIDR');
   t.equal(findFreePodCidr('10.0.0.0/23', [], '10.0.1.0/24'), '10.0.0.0/24', 'the search wraps around');
   for (const range of ['10.64.128.0/24', '10.0.0.0/25', 'fd00::/16', 'none'])
     t.equal(findFreePodCidr(range, ['10.64.128.0/24']), undefined, range);
 });
 
-t.test('nodes get pod CIDRs once there is a range, and when one becomes free', async (t) => {
+t.test('nodes get pod CIDRs once a range is configured, and a deleted node\'s CIDR is reused', async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['node-ipam'], nodes: ['a', 'b'] });
   const cidrs = async () =>
     (await cluster.list<Node>(nodeKind)).map(({ spec }) => spec?.podCIDR ?? '').sort();
@@ -31,7 +34,7 @@ t.test('nodes get pod CIDRs once there is a range, and when one becomes free', a
   t.strictSame(await cidrs(), ['10.64.128.0/24', '10.64.129.0/24']);
 });
 
-t.test('cluster-info has a signature for each token that may sign, until that expires', async (t) => {
+t.test('cluster-info has a signature for each signing token, until the token expires', async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['bootstrap-signer', 'token-cleaner'] });
   const token = (id: string, more: Record<string, string>) =>
     cluster.create(secretKind, {
@@ -52,14 +55,14 @@ t.test('cluster-info has a signature for each token that may sign, until that ex
   });
   const data = async () => (await cluster.get<ConfigMap>(configMapKind, 'cluster-info', 'kube-public')).data;
   await cluster.advance(1_000);
-  // The signature is that of `openssl dgst -sha256 -hmac`.
+  // The expected signature matches the output of `openssl dgst -sha256 -hmac`.
   const signature = 'eyJhbGciOiJIUzI1NiIsImtpZCI6ImFiY2RlZiJ9..5IxTJZuUi-RG4VduNRNzZYa2uID5-Tra1OrvgeNVHM4';
   t.strictSame(await data(), { kubeconfig: 'kind: Config', 'jws-kubeconfig-abcdef': signature });
   await cluster.advance(61_000);
   t.strictSame(await data(), { kubeconfig: 'kind: Config' });
 });
 
-t.test("the process of Kubernetes' kubelet is not watched", async (t) => {
+t.test("only kubelab's kubelets are monitored for process exits, not upstream kubelets", async (t) => {
   const { world } = await TestCluster.start(t, { controllers: [], nodes: [] });
   const watchProcess = () => {
     throw new Error('watched');

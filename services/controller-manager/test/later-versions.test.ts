@@ -1,3 +1,5 @@
+// Tests controller features that are enabled only when kubelab emulates a newer Kubernetes version.
+
 import {
   type ClusterTrustBundle,
   type CustomResourceDefinition,
@@ -82,7 +84,7 @@ t.test('workload statuses follow the rules of later Kubernetes versions', async 
   t.strictSame(lab.errors, []);
 });
 
-t.test('a PVC is unused while no pod names it', async (t) => {
+t.test('a PVC has the Unused condition while no pod references it', async (t) => {
   const { lab, create, statusAfter } = await start(t, ['persistentvolumeclaim-unused']);
   const kind = kinds.persistentVolumeClaimKind;
   const unused = (status: string) => ({ conditions: [{ type: 'Unused', status }] });
@@ -110,7 +112,7 @@ t.test('the CA is published as the only bundle of its signer', async (t) => {
   t.has(await lab.list(kinds.trustBundleKind), [{ spec }]);
 });
 
-t.test('a migration rewrites old objects, and only its success removes a stored version', async (t) => {
+t.test('a migration rewrites old objects, and prunes storedVersions only if it succeeds', async (t) => {
   let refusal: string | undefined = 'locked';
   const { lab, create } = await start(t, ['storage-version-migrator'], {
     refuse: ({ method }) => (method === 'PATCH' ? refusal : undefined),
@@ -166,11 +168,12 @@ t.test('a taint of a device evicts its pod when the toleration expires', async (
   t.match((await lab.pods())[0]?.status?.conditions?.at(-1), { reason: 'DeletionByDeviceTaintManager' });
 });
 
-t.test('the request for a pod’s certificate is deleted after 15 minutes', async (t) => {
+t.test('a PodCertificateRequest is deleted after 15 minutes', async (t) => {
   const scene = new Scene(
     { ...podCertificateCleaner, feature: undefined },
     head('PodCertificateRequest', 'a'),
   );
+  // The request is already 100 s old when the test starts.
   t.strictSame(await scene.run(799_000), []);
   t.strictSame(await scene.run(2_000), ['DELETE podcertificaterequests/a']);
 });

@@ -1,3 +1,6 @@
+// Tests how node failures are detected and handled. A `Scene` runs the node lifecycle controller against
+// fixed objects and records its writes.
+
 import { apiError, type Node } from '@kubelab/api';
 import type { WatchProcess } from '@kubelab/client';
 import { createSimulation } from '@kubelab/world';
@@ -62,7 +65,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
   );
 });
 
-t.test('NoExecute is added to one node in ten seconds, and to none if no node is ready', async (t) => {
+t.test('at most one node is tainted NoExecute every ten seconds, and none while no node is Ready', async (t) => {
   const [noSchedule, noExecute] = [taint('not-ready', 'NoSchedule'), taint('not-ready', 'NoExecute')];
   const unready = (name: string, taints = [noSchedule]) => node(name, 'False', { taints });
   const scene = new Scene(nodeLifecycleController, unready('a'), unready('b'), node('c'));
@@ -73,7 +76,7 @@ t.test('NoExecute is added to one node in ten seconds, and to none if no node is
   t.strictSame(scene.written('nodes/a')?.spec, { taints: [noSchedule] });
 });
 
-t.test('evictions slow down from 55 % and three unhealthy nodes on, and stop in small zones', async (t) => {
+t.test('with at least three and 55 % of a zone\'s nodes unhealthy, evictions slow down, or stop in small zones', async (t) => {
   for (const [unhealthy, all, rate] of [
     [2, 3, 0.1],
     [3, 4, 0],
@@ -92,7 +95,7 @@ t.test('evictions slow down from 55 % and three unhealthy nodes on, and stop in 
   }
 });
 
-t.test("users' taints stay, and beta labels follow the stable ones", async (t) => {
+t.test("user-defined taints are preserved, and beta OS and arch labels are synced with the stable labels", async (t) => {
   const taints = [
     taint('other', 'NoSchedule'),
     taint('disk-pressure', 'NoExecute'),
@@ -142,6 +145,8 @@ function setUpHeartbeats({ isPortClosed = true } = {}) {
 
 t.test('a node is lost 5 s after its kubelet exits, or 20 s if the kubelet never responded', async (t) => {
   const { state, silence, look } = setUpHeartbeats();
+  // `expected` joins the loss reasons of the nodes a and b with a comma. A node that is not lost has an empty
+  // reason.
   for (const [nowMs, expected] of [
     [1_000, ','],
     [7_000, ','],
@@ -160,7 +165,7 @@ t.test('a node is lost 5 s after its kubelet exits, or 20 s if the kubelet never
   });
 });
 
-t.test('a heartbeat that was in flight when its kubelet exited does not delay the loss', async (t) => {
+t.test('a heartbeat that was in flight when its kubelet exited does not delay failure detection', async (t) => {
   for (const [arrivalMs, isPortClosed, expected] of [
     [2_300, true, 'ended'],
     [2_300, false, undefined],

@@ -4,7 +4,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { NodeSteps } from '../src/controllers/nodes/node-steps.js';
 
-t.test('a node is reported as spared from eviction with the reason, but not once tainted', async (t) => {
+t.test('the incident timeline explains a delayed eviction, unless the node is already tainted', async (t) => {
   const world = createSimulation({ seed: 1 }).world('manager');
   const { tracer, journal } = createTelemetry({
     component: 'manager',
@@ -23,7 +23,7 @@ t.test('a node is reported as spared from eviction with the reason, but not once
     spec: { nodeName, containers: [], tolerations: [{ operator: 'Exists', tolerationSeconds }] },
   });
   steps.tainted('a', [podOn('a', 9), podOn('a', 5), podOn('b', 1)], 1_000, {});
-  t.match(journal.read('steps', 0, 2 ** 20)?.lines.at(-1), '"untilMs":6000', 'the first planned eviction');
+  t.match(journal.read('steps', 0, 2 ** 20)?.lines.at(-1), '"untilMs":6000', 'untilMs is the taint time plus the shortest toleration on that node');
   for (const node of ['a', 'b', 'c']) steps.spared(node, { hasReadyNode: node !== 'c' });
   t.strictSame(
     journal

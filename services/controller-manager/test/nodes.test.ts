@@ -1,3 +1,6 @@
+// Tests the controllers that react to node failures: node lifecycle, taint eviction and pod garbage
+// collection.
+
 import { type Lease, leaseKind, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
 import { evictionsPerSecond, zoneStates } from '../src/controllers/nodes/eviction-rates.js';
@@ -5,7 +8,7 @@ import { evictAtMs } from '../src/controllers/nodes/taint-eviction.js';
 import { TestCluster } from './harness.js';
 
 const heartbeatMs = 5_000;
-/** Simulates kubelets that renew their leases while they are in the set. */
+/** Simulates kubelet heartbeats: periodically renews the Lease of each node in `alive`. */
 function keepAlive(cluster: TestCluster, alive: Set<string>): void {
   const created = new Set<string>();
   const renewLease = async (name: string) => {
@@ -41,7 +44,7 @@ const taints = async (cluster: TestCluster, name: string) =>
   );
 
 t.test(
-  'an unresponsive node becomes Unknown and tainted, and loses its pods after their toleration',
+  'an unresponsive node becomes Unknown and tainted; its pods are evicted after tolerationSeconds',
   async (t) => {
     const nodes = ['node-1', 'node-2', 'node-3'];
     const cluster = await TestCluster.start(t, {
@@ -123,7 +126,7 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
   await cluster.until('uncordoned', async () => (await taints(cluster, 'node-1')).length === 1);
 });
 
-t.test('taints that users set evict pods, too, after the time that pods tolerate', async (t) => {
+t.test('a user\'s NoExecute taint evicts each pod when its toleration expires', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['taint-eviction'],
     nodes: ['node-1'],
@@ -171,7 +174,7 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
   t.strictSame(cluster.errors, []);
 });
 
-t.test('status changes by others are kept while a pod is terminated', async (t) => {
+t.test('evicting a pod preserves a condition that another client writes concurrently', async (t) => {
   const table: readonly (readonly [
     controller: string,
     giveUp: (cluster: TestCluster) => Promise<unknown>,
@@ -187,7 +190,7 @@ t.test('status changes by others are kept while a pod is terminated', async (t) 
     let otherWrites = 0;
     const cluster = await TestCluster.start(t, {
       controllers: [controller],
-      // Another client writes a condition just before the controller writes its own.
+      // Another client writes a condition just before the controller writes DisruptionTarget.
       refuse: ({ method, path }) => {
         if (method !== 'PATCH' || !path.endsWith('/pods/held/status') || otherWrites > 0) return undefined;
         otherWrites += 1;

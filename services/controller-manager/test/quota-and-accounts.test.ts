@@ -25,7 +25,7 @@ function quotaKind(): KindInfo {
 const decoded = (text: string | undefined) => Buffer.from(text ?? '', 'base64').toString();
 const encoded = (text: string) => Buffer.from(text).toString('base64');
 
-t.test('a new quota counts existing objects, and subtracts those that end or are deleted', async (t) => {
+t.test('a new quota counts existing objects, and subtracts finished and deleted pods', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['resourcequota'],
     script: ({ metadata }) => (metadata.name === 'ends' ? { exitAfterMs: 60_000 } : { readyAfterMs: 100 }),
@@ -60,7 +60,7 @@ t.test('a new quota counts existing objects, and subtracts those that end or are
   t.strictSame(cluster.errors, []);
 });
 
-t.test('resources of objects that were deleted while no controller ran are released', async (t) => {
+t.test('stale quota usage is recalculated when the controller starts', async (t) => {
   const hard = { pods: '3' };
   const cluster = await TestCluster.start(t, {
     controllers: ['resourcequota'],

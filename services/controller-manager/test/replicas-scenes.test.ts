@@ -1,4 +1,5 @@
-// The rules that all controllers of pods share, and the choice of a ReplicaSet's surplus pods.
+// Tests behaviour common to all workload controllers, and which pod a ReplicaSet deletes on scale-down. A
+// `Scene` runs one controller in virtual time and records its writes without applying them.
 import { apiError } from '@kubelab/api';
 import t from 'tap';
 import { jobController } from '../src/controllers/jobs/job.js';
@@ -37,7 +38,7 @@ for (const [kind, controller, availableField] of [
   t.test(`${kind}: a pod that the watch does not report is created again only after 30 s`, async (t) => {
     const scene = start();
     t.strictSame(await scene.run(), ['POST pods']);
-    // The Job controller also waits for its own status.
+    // Store the written status, because the Job controller does not continue until it observes that status.
     t.strictSame(await scene.put({ ...owner, status: scene.status }).run(29_000), []);
     t.strictSame(await scene.run(1_100), ['POST pods']);
     await scene.remove(owner).run();
@@ -76,7 +77,7 @@ for (const [kind, controller, availableField] of [
 }
 
 t.test(
-  "a ReplicaSet deletes the cheapest pod, or else one on the node with most of its Deployment's pods",
+  "scale-down prefers the lowest pod-deletion-cost, then the node with the most pods of the Deployment",
   async (t) => {
     const setOf = (name: string, owner: string, replicas: number) => ({
       ...head('ReplicaSet', name, ownedBy(head('Deployment', owner))),

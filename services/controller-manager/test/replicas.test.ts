@@ -70,7 +70,7 @@ t.test('a failed pod is replaced; pods of other owners are ignored', async (t) =
   t.match((await cluster.get<Pod>(podKind, 'theirs')).metadata.ownerReferences, [{ uid: 'u' }]);
 });
 
-t.test('for pods that cannot be created: ReplicaFailure, an event, and few attempts', async (t) => {
+t.test('failed pod creation sets ReplicaFailure, records an Event and backs off', async (t) => {
   let attempts = 0;
   let isQuotaFull = true;
   const refuse = ({ method, path }: { method: string; path: string }) => {

@@ -19,12 +19,13 @@ const resourceOf = (object: KubeObject) => kinds.find(({ kind }) => kind === obj
 
 /**
  * Runs one controller against a fixed set of objects, in virtual time. Its writes are recorded and
- * acknowledged but not applied, as if its watch were behind. So a test can show it states that a TestCluster
- * passes too quickly.
+ * acknowledged but not applied, as if its watch were behind. This lets a test hold the controller in states
+ * that are too short-lived to observe in a TestCluster.
  */
 export class Scene {
+  /** The trace steps that the controller has recorded. */
   readonly steps: Step[] = [];
-  /** Writes that begin with a key, such as `POST pods`, fail with its error. */
+  /** Maps a request prefix, such as `POST pods`, to the error with which matching writes fail. */
   readonly refusals = new Map<string, ApiError>();
   /** Responses to reads and deletions by path, for APIs that are not built in. */
   readonly answers = new Map<string, object>();
@@ -46,7 +47,7 @@ export class Scene {
     const events = new EventRecorder({ world, log, client: new Client(api), component: 'test' });
     const options = { nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '/' };
     const base = { world, log, tracer, client, events, options };
-    // It starts with the first run, so its informers list everything that was put before.
+    // The controller starts during the first `run`, so its informers list all objects added until then.
     world.timers.setTimeout(() => void runControllers([controller], base, new AbortController().signal), 0);
   }
 
@@ -60,7 +61,10 @@ export class Scene {
     return this;
   }
 
-  /** Lets time pass. Returns the writes of that time, such as `DELETE pods/a`, except those of a status. */
+  /**
+   * Advances virtual time and returns the writes made meanwhile, such as `DELETE pods/a`. Omits status
+   * updates.
+   */
   async run(durationMs = 1): Promise<string[]> {
     this.#writes = [];
     await Promise.all([
@@ -70,7 +74,9 @@ export class Scene {
     return this.#writes.map(({ target }) => target).filter((target) => !target.endsWith('/status'));
   }
 
-  /** Returns the last body of the last run whose target contains the text. */
+  /**
+   * Returns the body of the last write whose method and path contain `text`. Searches only the latest `run`.
+   */
   written(text: string): KubeObject | undefined {
     return this.#writes.findLast(({ target }) => target.includes(text))?.body;
   }
@@ -151,7 +157,10 @@ export function podInState(state: string, name: string, metadata: Metadata = {},
 
 export const ofRevision = (hash: string) => ({ labels: { 'controller-revision-hash': hash, ...labels } });
 
-/** ControllerRevisions from old to new. Each has its image as its name and hash. */
+/**
+ * Builds one ControllerRevision per image, oldest first. The image also serves as the revision's name and
+ * hash.
+ */
 export function revisionsOf(owner: KubeObject, ...images: string[]): KubeObject[] {
   return images.map((image, at) => ({
     ...head('ControllerRevision', image, ownedBy(owner)),

@@ -1,3 +1,6 @@
+// Tests single decisions of the StatefulSet controller. A `Scene` runs the controller against fixed objects
+// and records its writes.
+
 import { apiError, type StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
@@ -8,7 +11,10 @@ const owner = head('StatefulSet', 'web');
 const parallel = { podManagementPolicy: 'Parallel' };
 const rolling = (rollingUpdate: object) => ({ updateStrategy: { type: 'RollingUpdate', rollingUpdate } });
 
-/** `states` describes the pods from ordinal 0 on, as STATE or STATE:REVISION. `-` stands for no pod. */
+/**
+ * `states` has one word per ordinal. In `- Ready:old Running`, web-0 is missing, web-1 is ready at the old
+ * revision, and web-2 has the new revision but is not ready.
+ */
 function sceneOf(spec: Spec, states: string): Scene {
   const pods = states.split(' ').flatMap((word, ordinal) => {
     const [state = '', revision = 'new'] = word.split(':');
@@ -74,7 +80,7 @@ t.test('the update becomes the current revision when all pods have it and are re
   }
 });
 
-t.test('a pod gets the labels of its identity back', async (t) => {
+t.test('missing pod-name and pod-index labels are restored', async (t) => {
   const scene = sceneOf({}, 'Ready');
   await scene.run();
   await scene.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...ofRevision('new') })).run();
@@ -113,7 +119,7 @@ t.test('a pod waits until a PVC that is about to be deleted is gone', async (t) 
   }
 });
 
-t.test('an error that only shows a stale cache causes no Event', async (t) => {
+t.test('an error caused by a stale cache records no Event', async (t) => {
   for (const [pods, write, reason] of [
     ['-', 'POST', 'AlreadyExists'],
     ['Failed', 'DELETE', 'NotFound'],

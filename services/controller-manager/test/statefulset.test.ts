@@ -87,7 +87,7 @@ t.test('Parallel starts all pods at once; a start ordinal shifts their names', a
   await cluster.until('moved', async () => (await names(cluster)).join() === 'db-6,db-7,db-8');
 });
 
-t.test('a failed or deleted pod is created again with its name, and never twice', async (t) => {
+t.test('a failed or deleted pod is recreated with the same name', async (t) => {
   const cluster = await start(t);
   await cluster.create(statefulSetKind, set(2));
   await cluster.until('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
@@ -179,7 +179,7 @@ t.test('returning to an old template reuses its revision with a new number', asy
   );
 });
 
-t.test('an update whose pods do not become ready stops', async (t) => {
+t.test('a rolling update stops at a pod that does not become ready', async (t) => {
   const cluster = await start(t, (pod) => (image(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
   await cluster.create(statefulSetKind, set(3));
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
@@ -200,7 +200,7 @@ t.test('OnDelete updates only pods that the user deletes', async (t) => {
   t.strictSame((await cluster.pods()).map(image), ['node:2', 'node:1']);
 });
 
-t.test('volume claims: one for each pod, kept or deleted by policy', async (t) => {
+t.test('each pod gets a PVC, which is retained or deleted according to the retention policy', async (t) => {
   const cluster = await start(t);
   const policy = { whenScaled: 'Delete', whenDeleted: 'Retain' };
   await cluster.create(
@@ -305,7 +305,7 @@ t.test('maxUnavailable is the number of pods that are replaced at once', async (
   t.equal(steps.length, 2);
 });
 
-t.test('the set controls PVCs that are deleted with it, unless they have another controller', async (t) => {
+t.test('with whenDeleted: Delete, the StatefulSet owns its PVCs unless they have another controller', async (t) => {
   const cluster = await start(t);
   const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
   await cluster.create(

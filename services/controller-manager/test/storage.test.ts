@@ -56,7 +56,7 @@ const phase = async (cluster: TestCluster, name = 'c') => (await claimOf(cluster
 const volumePhase = async (cluster: TestCluster, name: string) =>
   (await cluster.find<PersistentVolume>(persistentVolumeKind, name))?.status?.phase;
 
-t.test('a PVC binds to the smallest volume that is large enough, whichever exists first', async (t) => {
+t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
   const cluster = await start(t);
   for (const [name, size] of [
     ['big', '10Gi'],
@@ -76,7 +76,7 @@ t.test('a PVC binds to the smallest volume that is large enough, whichever exist
   t.strictSame(cluster.errors, []);
 });
 
-t.test('Retain keeps a volume unbound, Delete without a plugin fails', async (t) => {
+t.test('a released PV is not rebound under Retain, and becomes Failed under Delete without a plugin', async (t) => {
   const cluster = await start(t);
   await cluster.create(
     persistentVolumeKind,
@@ -153,7 +153,7 @@ t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async 
 });
 
 t.test(
-  'a PVC that is older than the default class gets it, even if that class waits for a pod',
+  'a new default StorageClass is assigned to existing PVCs, even with WaitForFirstConsumer',
   async (t) => {
     const cluster = await start(t);
     await cluster.delete(storageClassKind, 'standard');

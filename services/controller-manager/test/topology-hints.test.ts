@@ -43,7 +43,7 @@ const endpoints = (...zones: readonly string[]): Endpoint[] =>
 const zoneHints = (all: readonly Endpoint[]) =>
   all.map(({ zone = '', hints }) => `${zone}>${(hints?.forZones ?? []).map(({ name }) => name).join()}`);
 
-t.test('mode Auto: zones get endpoints in proportion to their CPUs, preferably their own', async (t) => {
+t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoints first', async (t) => {
   const two = [node('x', 'a', '4'), node('y', 'b', '4')];
   const cases: readonly (readonly [string, readonly Node[], Endpoint[], readonly string[]])[] = [
     ['even', two, endpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],

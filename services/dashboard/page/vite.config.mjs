@@ -1,4 +1,4 @@
-// Builds the page into dist/site. scripts/build/page.mjs runs this and compresses the result.
+// Builds the dashboard UI into dist/site. scripts/build/page.mjs runs this and compresses the result.
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vite';
@@ -16,7 +16,7 @@ export default defineConfig({
     assetsInlineLimit: 0,
     target: 'es2022',
     modulePreload: { polyfill: false },
-    // These warnings only mean that the machine is busy.
+    // Turn off warnings about slow build steps, which appear whenever the machine is busy.
     rolldownOptions: { checks: { bundlerTimings: false } },
   },
 });

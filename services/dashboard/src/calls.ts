@@ -63,7 +63,10 @@ export interface ComponentClients {
   onConnection(listener: (name: string, change: ConnectionChange) => void): () => void;
   /** Throws a WireError. */
   call(name: string, method: string, head: unknown): Promise<unknown>;
-  /** Reads from components with the timeout that all observers share. Unknown names are left out. */
+  /**
+   * Calls a read-only method on several components and returns partial results. Uses the standard query
+   * timeout by default. Unknown names are left out.
+   */
   query(
     names: readonly string[],
     method: string,
@@ -91,7 +94,7 @@ export function createComponentClients(
     const hook = (change: ConnectionChange) => () => {
       if (peers.get(name)?.client === client) report(name, change);
     };
-    // A busy component can also let an attempt to connect time out.
+    // Report a connection timeout as `closed`, not `refused`, because the component may only be busy.
     const refused = (_machine: unknown, isTimeout?: boolean) => hook(isTimeout ? 'closed' : 'refused')();
     const hooks = { opened: hook('opened'), closed: hook('closed'), refused };
     const client: WireClient = dialWire(context, { addresses: [address], tls, to: name, ...hooks });
@@ -156,7 +159,10 @@ export function createComponentClients(
   };
 }
 
-/** A search may take long. The connection to a component that has stopped responding closes much sooner. */
+/**
+ * Allows a long deadline once connected, because a search can be slow. An unresponsive component still fails
+ * early, because its connection closes.
+ */
 async function readFrom(
   { world }: WireContext,
   target: { readonly name: string; readonly client: WireClient },
@@ -196,7 +202,10 @@ export function mayCall(method: string): { readonly unary: boolean; readonly str
   return { unary: isAllowed(unaryAllowed, method), stream: isAllowed(streamsAllowed, method) };
 }
 
-/** Whether a wire method sends no message, draws no random number, and changes nothing. */
+/**
+ * Whether a wire method has no side effects, so that calling it cannot alter a deterministic simulation: it
+ * sends no message, uses no randomness and changes no state.
+ */
 export function readsOnly(method: string): boolean {
   return /\.(list|status|follow|read|get)$|^debug\.(spans|raft|decisions|whatIf)$/.test(method);
 }

@@ -24,7 +24,10 @@ interface Dependencies {
   readonly isTestCluster: boolean | undefined;
 }
 
-/** Handles the dashboard's own requests, by their path below /dashboard/. */
+/**
+ * Routes a request to the dashboard's API by its path below /dashboard/. Returns undefined for an unknown
+ * path.
+ */
 export async function respond(
   dependencies: Dependencies,
   path: string,
@@ -45,7 +48,8 @@ export async function respond(
   const query = (method: string, request: object) => dependencies.calls.queryHistory(method, request, user);
   if (path.startsWith('last-known/')) {
     if (dependencies.isTestCluster === true) throw noHistory();
-    // The tables of all kinds are loaded only during an outage.
+    // Import lazily: this module loads the table columns of every kind, and is needed only during an API
+    // outage.
     const { handleLastKnown } = await import('./history/last-known.js');
     return handleLastKnown(query, path.slice('last-known/'.length), body);
   }

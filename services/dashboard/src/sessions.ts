@@ -14,24 +14,25 @@ export interface Sessions {
   isOpen(token: string): boolean;
   /** Returns the token's identity and invalidates the token. */
   redeem(token: string): Identity | undefined;
-  /** Creates the signed session of a client, which contains the identity and the end of its validity. */
+  /** Creates the signed session of a client, which contains the identity and an expiry time. */
   seal(identity: Identity): string;
+  /** Returns the session's identity, or undefined if the session is forged, expired or revoked. */
   open(sealed: string): Identity | undefined;
   revoke(sealed: string): void;
 }
 
 /**
- * Sessions are signed instead of stored, with a key derived from the component's private key. Visitors
- * therefore stay signed in when the dashboard restarts. One-time tokens are stored in memory, so that each
- * works only once, and are lost in a restart.
+ * Sessions are signed instead of stored, with a key derived from the component's private key. Users therefore
+ * stay signed in when the dashboard restarts. One-time tokens are stored in memory, so that each works only
+ * once, and are lost in a restart.
  */
 export function createSessions(
   world: Pick<World, 'clock' | 'random'>,
   secret: string,
   tokenTtlMs = tokenTtlMsDefault,
 ): Sessions {
-  // The label must differ from that of releases that gave browsers a session cookie. Browsers sent those
-  // cookies to every port of the host, so their sessions must stay invalid.
+  // The HMAC label below must differ from the label of older releases, which gave browsers a session cookie.
+  // Browsers sent those cookies to every port of the host, so their sessions must stay invalid.
   const key = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();
   const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
   const revoked = new Set<string>();

@@ -13,7 +13,7 @@ import { isOperator, respond } from './respond.js';
 import { createSessions, sessionTtlMs } from './sessions.js';
 
 export interface DashboardConfig extends ComponentConfig {
-  /** The folder of the built page. */
+  /** The directory of the dashboard's built static files. */
   readonly site: string;
   readonly secureListen: Address;
   /** HOST:PORT, or '' for none. */
@@ -22,8 +22,8 @@ export interface DashboardConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;
   readonly components: MayChange<Readonly<Record<string, Address>>>;
   /**
-   * True for a cluster of startCluster(). The page then explains why some views are missing. Sign-in links
-   * last as long as sessions, because no command prints another.
+   * True for a cluster created by startCluster(). The dashboard then explains why some views are missing.
+   * Sign-in links last as long as sessions, because no command can create a new link for such a cluster.
    */
   readonly isTestCluster?: boolean;
 }
@@ -109,7 +109,7 @@ function etcdAddresses(components: Readonly<Record<string, Address>>): Address[]
 
 /**
  * Returns the HTTPS address of the apiserver with this name. `apiservers` has no names, so the address is
- * found by its host and, on a shared host, by its distance from the wire port.
+ * found by its host and, on a shared host, by its port's fixed offset from the apiserver's RPC port.
  */
 function secureAddressOf(name: string, { components, apiservers }: DashboardConfig): Address | undefined {
   const wire = currentOf(components)[name];

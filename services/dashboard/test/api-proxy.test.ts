@@ -31,8 +31,8 @@ async function listen(server: Server): Promise<Address> {
 }
 
 /**
- * A server that responds with its name. A watch starts with the name and stays open. While paused, it accepts
- * connections and requests but does not respond.
+ * A fake apiserver that responds with its name. A watch sends the name and stays open. While paused, it
+ * accepts connections and requests but does not respond.
  */
 async function startApiserver(t: Test, name: string, { certPem: cert, keyPem: key }: TlsMaterial) {
   const state: { held?: () => void } = {};
@@ -48,7 +48,10 @@ async function startApiserver(t: Test, name: string, { certPem: cert, keyPem: ke
   return { state, address: await listen(server) };
 }
 
-/** Starts the proxy with two apiservers, of which the first has responded, so its connection is kept. */
+/**
+ * Starts the proxy with two apiservers, and sends one request so that the proxy has a keep-alive connection
+ * to the first apiserver.
+ */
 async function start(t: Test) {
   const tls = await certificate();
   const first = await startApiserver(t, 'first', tls);
@@ -101,7 +104,7 @@ t.test('open requests to an unresponsive apiserver are aborted, and sent to anot
   t.equal(await sendRequest(), 'second');
 });
 
-t.test('requests follow the list of apiservers', async (t) => {
+t.test('the proxy picks up changes to the list of apiservers', async (t) => {
   const { get, sendRequest, apiservers, second } = await start(t);
   apiservers.set([second.address]);
   t.equal(await sendRequest(), 'second');
@@ -109,7 +112,7 @@ t.test('requests follow the list of apiservers', async (t) => {
   t.equal((await get('/')).status, 503);
 });
 
-t.test('a program behind an apiserver cannot change what the browser stores', async (t) => {
+t.test('cookie, HSTS and Clear-Site-Data headers are removed from proxied responses', async (t) => {
   const tls = await certificate();
   const pod = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (_request, response) => {
     response.setHeader('set-cookie', ['a=1', 'b=2']).setHeader('clear-site-data', '"*"');
@@ -138,7 +141,7 @@ t.test('a read without a response is sent to another apiserver', async (t) => {
   t.equal(await sendRequest(), 'second');
 });
 
-t.test('the apiserver gets the user and the groups of the visitor', async (t) => {
+t.test('the proxy impersonates the user and groups, and rejects names that headers cannot carry', async (t) => {
   const tls = await certificate();
   const apiserver = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (request, response) => {
     const impersonation = ['impersonate-user', 'impersonate-group'].map((name) =>

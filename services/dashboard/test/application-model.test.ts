@@ -1,3 +1,6 @@
+// Tests how the topology diagram lays out Services, pods and connections. Nodes are columns, and each Service
+// is a row (a band).
+
 import { labelMatcher } from '@kubelab/api/label-selector';
 import { activePodCuts, type PodCut } from '@kubelab/chaos';
 import { podFlows } from '@kubelab/history/pod-flows';
@@ -25,6 +28,7 @@ const names = [
 const application = ['pods', 'services', 'kubelet', 'kube-proxy', 'load-balancer'];
 const frame = { width: 1_136, height: 576 };
 
+/** Builds the Services app0, app1 and so on, each with `replicas` pods spread over three nodes. */
 function applicationOf(services: number, replicas: number): Application {
   const apps = Array.from({ length: services }, (_, at) => `app${at}`);
   const pod = (app: string, at: number) => {
@@ -69,7 +73,7 @@ t.test('Services with common pods share a row, and a filter and limits reduce th
   t.match(drawnRows(rowsOf(applicationOf(201, 0), undefined), ''), { isCut: true, rows: { length: 200 } });
 });
 
-t.test('every pod has a place of its own in its node and its band', async (t) => {
+t.test('every pod gets a unique position inside its node\'s column and its Service\'s row', async (t) => {
   for (const objects of [
     applicationOf(1, 3),
     applicationOf(10, 6),
@@ -87,13 +91,13 @@ t.test('every pod has a place of its own in its node and its band', async (t) =>
     }
 });
 
-t.test('ten Services fit on a projector with the names of their 60 pods', async (t) => {
+t.test('ten Services with 60 labelled pods fit on one screen', async (t) => {
   const { layout, scale } = draw(applicationOf(10, 6), application);
   t.ok(scale >= 0.95 && layout.height * scale <= frame.height + 1);
   t.ok(layout.bands.every(({ look }) => look === 'wide'));
 });
 
-t.test('pods show their names and states where these fit', async (t) => {
+t.test('pods show their names and states when there is enough space', async (t) => {
   t.ok(draw(applicationOf(12, 3)).layout.bands.every(({ look }) => look === 'line'));
 });
 
@@ -177,6 +181,7 @@ const common = {
   outcome: 'ok',
   reason: '',
 } as const;
+/** A proxy hop that tries the given backends in order. Only the last backend accepts the connection. */
 const hop = (role: Hop['role'], by: string, ...tried: string[]): Hop => ({
   ...common,
   role,
@@ -223,7 +228,7 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
   );
 });
 
-t.test('a failure is marked until its client reaches the same pods', async (t) => {
+t.test('a failed connection is unresolved until the client reaches every pod that it tried', async (t) => {
   const connectionTo = (...pods: string[]): Connection => ({
     ...connection,
     hops: [hop('kube-proxy', 'kube-proxy-1', ...pods)],
@@ -234,7 +239,7 @@ t.test('a failure is marked until its client reaches the same pods', async (t) =
   t.strictSame(unresolvedFailures([rerouted, connectionTo('b'), connectionTo('a')]), []);
 });
 
-t.test('connections count on the links of the load balancer and the endpoint', async (t) => {
+t.test('load balancer and API endpoint hops count as messages on the topology\'s links', async (t) => {
   const feed = new ConnectionFeed({ monotonicMs: () => 0 });
   const message = {
     timeMs: 0,

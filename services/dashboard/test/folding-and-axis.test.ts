@@ -3,7 +3,7 @@ import { eventLines, foldRepeats } from '../page/src/model/folding.js';
 import type { ActivityEntry } from '../page/src/model/happening.js';
 import { endOfFirstBurst, ticksOf } from '../page/src/model/trace-axis.js';
 
-t.test('repeated changes fold, and stay below a recent failure', async (t) => {
+t.test('the activity feed merges repeated changes and pins a recent failure above them', async (t) => {
   const tick = (atMs: number): ActivityEntry => ({ atMs, name: 'You', text: 'changed tick', tone: 'accent' });
   const changes = foldRepeats([tick(4_000), ...foldRepeats([tick(3_000), tick(2_000)])]);
   t.strictSame(changes, [{ ...tick(4_000), count: 3 }]);
@@ -13,7 +13,7 @@ t.test('repeated changes fold, and stay below a recent failure', async (t) => {
   t.strictSame(namesAt(90_000), ['You', 'node-1']);
 });
 
-t.test('the axis of a trace leaves out later work, and has round ticks', async (t) => {
+t.test('a trace\'s time axis excludes spans after a long pause and has ticks at round times', async (t) => {
   const spans = [
     { startMs: 0, endMs: 200 },
     { startMs: 2_000, endMs: 45_000 },

@@ -79,7 +79,7 @@ t.test('requests from foreign origins are refused', async (t) => {
   }
 });
 
-t.test('the dashboard may make the calls of its views, but cannot write to the store', async (t) => {
+t.test('the RPC allowlist permits chaos and debug methods, but not etcd or supervisor methods', async (t) => {
   t.strictSame(mayCall('chaos.inject'), { unary: true, stream: false });
   t.strictSame(mayCall('scenario.run'), { unary: false, stream: true });
   t.strictSame(mayCall('debug.links.set'), { unary: true, stream: false });

@@ -1,3 +1,5 @@
+// Tests the course chapters in docs/course and the dashboard code that presents them.
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { hasExpectedResult } from '@kubelab/chaos';
 import { instanceNamed } from '@kubelab/topology';
@@ -42,7 +44,7 @@ t.test('each chapter sets up the diagram, and names only known elements, views a
   }
 });
 
-t.test('the first steps use no term before the sentence that explains it', async (t) => {
+t.test('first-steps.md introduces each term in bold at its first use', async (t) => {
   const prose = textOf('first-steps.md').replace(/^(#|<!--).*$/gm, '');
   const terms = 'kubectl pod Deployment replica label Service node cluster scheduler Event rollout apiserver';
   for (const term of `${terms} controller kubelet store leader follower term Raft`.split(' '))
@@ -72,6 +74,8 @@ t.test('a step passes only if its exit code and output match its comment', async
 });
 
 t.test('spare workers wait just before the last two user actions, or near the current time', async (t) => {
+  // Spare workers replay an in-browser cluster in advance, to make rewinds fast. A follow-up input does not
+  // count as a user action.
   const inputs = [5_000, 9_000, 70_000, 71_000].map((atMs) => ({
     atMs,
     label: '',

@@ -9,7 +9,7 @@ import { handleLastKnown } from '../src/history/last-known.js';
 const traceId = '0af7651916cd43dd8448eb211c80319c';
 const login = { group: '', resource: 'secrets', namespace: 'default', name: 'login' };
 
-/** `responses` are the responses of history-0, by method. */
+/** Creates a single-member etcd store and a fake history service, which returns `responses[method]`. */
 function open(t: Test, responses: Readonly<Record<string, object>>) {
   const world = createRealWorld({ host: 'history' });
   const store = openSoloStore(world, silentTelemetry(world, 'etcd-raft', 'solo'));
@@ -27,7 +27,7 @@ function open(t: Test, responses: Readonly<Record<string, object>>) {
   return { sources: { world, store, query }, store, put, requests };
 }
 
-t.test('an object comes from the store, and from the history after compaction', async (t) => {
+t.test('an object revision is read from etcd, or from the history service after compaction', async (t) => {
   const responses = { object: {} };
   const { sources, store, put } = open(t, responses);
   const revision = await put({ data: { password: 'aHVudGVy' } });
@@ -40,7 +40,7 @@ t.test('an object comes from the store, and from the history after compaction', 
   for (const wrong of ['1', revision + 100]) await t.rejects(objectAt(wrong), { code: 'invalidArgument' });
 });
 
-t.test('changes and traces have the fields of earlier releases', async (t) => {
+t.test('change and trace lists include their backward-compatible fields', async (t) => {
   const first = { name: 'PUT pods', instance: 'apiserver-0', about: '/api/v1/pods', user: 'ada' };
   const { sources, requests } = open(t, {
     changes: { changes: [{ revision: 9, trace: `00-${traceId}-b7ad6b7169203331-01` }], more: 0 },
@@ -57,7 +57,7 @@ t.test('changes and traces have the fields of earlier releases', async (t) => {
   });
 });
 
-t.test('differences come from the store, and from the history after compaction', async (t) => {
+t.test('revisions are compared using etcd, or the history service after compaction', async (t) => {
   const { sources, store, put } = open(t, { differences: { differences: [] } });
   const [from, to] = [await put({}), await put({ type: 'Opaque' })];
   t.strictSame(await handleHistory(sources, 'between', { from, to }), {

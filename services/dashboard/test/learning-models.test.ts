@@ -1,3 +1,5 @@
+// Tests the models behind the dashboard's labs, course chapters and in-browser terminal.
+
 import type { ScenarioEvent } from '@kubelab/chaos';
 import { splitComment } from '@kubelab/chaos';
 import t from 'tap';
@@ -23,7 +25,7 @@ const outline = [
 const lab = { name: 'lab', title: 'Lab', goal: '', look: [], steps: ['wait', 'kill', 'expect'], outline };
 const started: LabRun = { lab, steps: new Map(), lessons: [] };
 
-t.test('a routine check is folded only after it has passed', async (t) => {
+t.test('a routine lab step is collapsed only after it has passed', async (t) => {
   const rowsWith = (state: 'running' | 'passed' | 'failed') => {
     const events: ScenarioEvent[] = [
       { atMs: 0, step: 1, state: 'passed', text: 'wait' },
@@ -95,7 +97,7 @@ t.test('the transcript keeps the latest commands and the end of long output', as
   t.equal(first?.edit, undefined, 'an interrupted command closes its editor');
 });
 
-t.test('the prompt completes words, and knows watches and unfinished commands', async (t) => {
+t.test('the prompt completes words, and detects watches and unfinished commands', async (t) => {
   t.equal(applyCompletion('kubectl de', ['describe']), 'kubectl describe ');
   t.equal(applyCompletion('kubectl logs ', ['web-1', 'web-2']), 'kubectl logs web-');
   t.equal(applyCompletion('cat ex', ['examples/']), 'cat examples/');

@@ -54,7 +54,7 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
   live.stop();
 });
 
-t.test('a process exit is reported immediately, with its time and without its role', async (t) => {
+t.test('a process exit is reported immediately, with the exit time, and clears the role', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const address = { host: 'etcd-raft-0', port: 1 };
   const served = contextOn(simulation, 'etcd-raft-0');
@@ -86,7 +86,7 @@ t.test('a process exit is reported immediately, with its time and without its ro
   live.stop();
 });
 
-t.test('pages that miss frames still assign names to traffic correctly', async (t) => {
+t.test('a browser that joins late or misses a frame still decodes later traffic frames', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const context = contextOn(simulation, 'dashboard-0');
   const calls = createComponentClients(context, tls, {});

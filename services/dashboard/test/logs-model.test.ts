@@ -5,6 +5,7 @@ import { periodOf, withTimes } from '../page/src/logs/model/counts.js';
 import { LogReader } from '../page/src/logs/model/log-reader.js';
 import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';
 
+/** A marker for five log lines that were lost at the given time. */
 const gapAt = (timeMs: number) => ({ source: 'node-1', lane: 'logs', count: 5, timeMs });
 const response = (timesMs: readonly number[], more: Partial<LogResponse> = {}): LogResponse => ({
   lines: timesMs.map((timeMs) => ({ timeMs, text: '' })),
@@ -14,7 +15,7 @@ const response = (timesMs: readonly number[], more: Partial<LogResponse> = {}): 
 });
 const shown = ({ rows }: LogRows) => rows.map((row) => ('gap' in row ? 'gap' : row.line.timeMs));
 
-t.test('the URL holds the filter, and conditions for pods and components replace each other', async (t) => {
+t.test('the filter is stored in the URL; pod and component filters are mutually exclusive', async (t) => {
   const address = parseLogViewState(
     new URLSearchParams('namespace=a&pod=b&grep=x%3F%26&sinceMs=5&untilMs=soon&of=x'),
   );
@@ -51,7 +52,7 @@ t.test('rows grow at both ends, show each gap once, and stay within their limit'
   );
 });
 
-t.test("a component's JSON becomes text, and a pod's JSON stays", async (t) => {
+t.test("a component's JSON log line is formatted as text; a pod's line is unchanged", async (t) => {
   const fields = {
     level: 'error',
     instance: 'dns-0',
@@ -68,7 +69,7 @@ t.test("a component's JSON becomes text, and a pod's JSON stays", async (t) => {
   t.strictSame(formatLogLine({ ...line, component: 'dns-0', text: '\u001b[31mred' }), { text: 'red' });
 });
 
-t.test('the histogram takes new lines without growing beyond its limit', async (t) => {
+t.test('adding lines to a full histogram widens its buckets', async (t) => {
   const histogram = { fromMs: 100, bucketMs: 10, counts: [1, 2, 3] };
   t.strictSame(withTimes(histogram, [125, 140]).counts, [1, 2, 4, 0, 1]);
   const later = withTimes(histogram, [100 + 5_000]);
@@ -76,7 +77,7 @@ t.test('the histogram takes new lines without growing beyond its limit', async (
   t.strictSame(periodOf(histogram, [2, 1]), { sinceMs: 110, untilMs: 130 });
 });
 
-t.test('following requests only new lines, and counts them itself', async (t) => {
+t.test('follow mode fetches only new lines and adds them to the histogram locally', async (t) => {
   const queries: LogQuery[] = [];
   const responses = [
     response([1_000]),

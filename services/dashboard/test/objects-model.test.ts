@@ -67,7 +67,7 @@ const discovery = {
   ],
 };
 
-t.test('listable kinds, each once, in its preferred version', async (t) => {
+t.test('discovery returns each listable kind once, in its preferred version', async (t) => {
   const kinds = kindsOf(discovery);
   t.strictSame(kinds.map(kindKey), [
     'pods',
@@ -96,7 +96,7 @@ t.test('listable kinds, each once, in its preferred version', async (t) => {
   t.equal(pathOf(nodes, { namespace: 'a', name: 'n' }), '/api/v1/nodes/n', 'nodes have no namespace');
 });
 
-t.test('rows of a table keep their columns and their identity', async (t) => {
+t.test('Table rows are parsed, sorted by column and searched', async (t) => {
   const table = parseTable({
     kind: 'Table',
     metadata: { resourceVersion: '7' },
@@ -210,7 +210,7 @@ const owned = (kind: string, name: string, ...owners: string[]): Owned => ({
   owners: owners.map((uid) => ({ uid, kind: 'Owner', apiVersion: 'v1', name: uid, controller: true })),
 });
 
-t.test('the tree of owners goes from the topmost to the last dependent, without cycles', async (t) => {
+t.test('an owner tree runs from the root owner to all dependents, and stops at cycles', async (t) => {
   const set = owned('ReplicaSet', 'set', 'deployment');
   const all = [
     owned('Deployment', 'deployment'),
@@ -269,7 +269,7 @@ t.test('a followed log continues where its stream ended, without missing or repe
   t.strictSame(burst.wanted, { sinceTime: '09:00', tailLines: 2_000 }, 'more lines may have this timestamp');
 });
 
-t.test('log lines: split anywhere, limited in number, without terminal codes', async (t) => {
+t.test('log chunks are reassembled into a bounded list of lines without ANSI codes', async (t) => {
   const log = new LogLines(3, false);
   log.push('09:00 one\n09:0');
   t.strictSame(textsOf(log), ['one']);

@@ -185,7 +185,7 @@ t.test('revisions are shown side by side with their pods', async (t) => {
   );
 });
 
-t.test('restart and undo write the same as kubectl', async (t) => {
+t.test('restart and undo send the same patches as kubectl rollout', async (t) => {
   t.match(JSON.stringify(restartPatch(0).body), /restartedAt":"1970-01-01T00:00:00.000Z/);
   const template = {
     metadata: { labels: { app: 'web', 'pod-template-hash': 'x' } },

@@ -1,3 +1,5 @@
+// Tests what the dashboard reports while etcd members, apiservers or other components are unavailable.
+
 import { debugService } from '@kubelab/component';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire } from '@kubelab/wire';
@@ -15,7 +17,10 @@ import { createLiveData } from '../src/live/live.js';
 
 const voters = ['a', 'b', 'c'];
 
-/** Each word is a member's role, or its state if it has not reported. */
+/**
+ * Builds the history of the etcd members a, b and c from one word each, as in `leader follower down`. A word
+ * is a Raft role or, for a member without a Raft report, a process state (`silent` means unresponsive).
+ */
 function historyWithRoles(words: string) {
   const history = new RaftHistory();
   const states = words.split(' ').map((role, index) => {
@@ -87,7 +92,7 @@ t.test('short delays of unrelated components become one notice, but outages stay
 });
 
 t.test(
-  'the server reports each stage of an API outage, and never calls a paused component down',
+  'the server reports each stage of an API outage, and never reports a paused component as down',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const tls = {
@@ -171,7 +176,7 @@ t.test('a finished Job cannot be suspended', async (t) => {
   t.equal(progressOf(job('Complete')).text, '1 pod succeeded');
 });
 
-t.test('a list waits for a free slot, which a failed request also releases', async (t) => {
+t.test('RequestSlots queues requests over the limit and frees the slot of a failed request', async (t) => {
   const slots = new RequestSlots(1);
   const started: string[] = [];
   const send = (name: string) =>

@@ -1,3 +1,5 @@
+// Tests the dashboard UI's models for message rates, Raft history, traces, faults and recordings.
+
 import type { SpanRecord } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import t from 'tap';
@@ -55,7 +57,7 @@ t.test('messages are grouped by operation', async (t) => {
   for (const [kind, group] of Object.entries(cases)) t.equal(groupOf(kind), group, kind);
 });
 
-t.test('the history of Raft has the latest status of each member at any moment', async (t) => {
+t.test('RaftHistory returns each member\'s status at a given time', async (t) => {
   const history = new RaftHistory();
   history.add(100, 'etcd-raft-0', member('etcd-raft-0', { role: 'leader' }));
   history.add(110, 'etcd-raft-1', member('etcd-raft-1'));
@@ -110,7 +112,7 @@ const span = (spanId: string, instance: string, name: string, startMs: number): 
   error: '',
 });
 
-t.test('a trace as tree and as sequence', async (t) => {
+t.test('a trace is laid out as a tree, a sequence diagram and a main path', async (t) => {
   const node = (record: SpanRecord, ...children: TraceNode[]): TraceNode => ({ span: record, children });
   const tree = [
     node(
@@ -152,7 +154,7 @@ t.test('a trace as tree and as sequence', async (t) => {
   t.strictSame(path, ['1', '6', '7', '8'], 'the longest chain');
 });
 
-t.test('a span belongs to an object, whichever attribute names it', async (t) => {
+t.test('a span\'s subject is derived from its URL path or etcd key', async (t) => {
   const about = (attributes: SpanRecord['attributes']) =>
     spanSubject({ ...span('1', 'a', 'b', 0), attributes });
   t.equal(about({ 'url.path': '/apis/apps/v1/namespaces/default/deployments/web/status' }), 'default/web');
@@ -185,7 +187,7 @@ t.test('faults are shown at the links that they affect', async (t) => {
   );
 });
 
-t.test('the form creates the fault that it shows', async (t) => {
+t.test('the fault form\'s field values are converted to a fault', async (t) => {
   const initial = (kind: string) => {
     const fields = faultChoices.find((choice) => choice.kind === kind)?.fields ?? [];
     return Object.fromEntries(fields.map((field) => [field.name, field.initial]));

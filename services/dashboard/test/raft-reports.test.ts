@@ -12,6 +12,10 @@ const identity = { commonName: 'dashboard-0', organizations: ['kubelab:operators
 const tls: TlsMaterial = { caPem: '', certPem: '', keyPem: '', identity };
 const names = ['etcd-raft-0', 'etcd-raft-1'];
 
+/**
+ * Simulates two etcd members and the dashboard server that polls them. `statusOf` supplies each member's Raft
+ * status.
+ */
 async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => object) {
   const simulation = createSimulation({ seed: 1 });
   const contextOn = (name: string): WireContext => {
@@ -71,6 +75,7 @@ t.test('no follower is reported ahead of its leader, although the log grows betw
   };
   viewers.join().opened(receive, () => undefined);
   await simulation.run({ untilMs: 7_100 });
+  // Eleven reports: one on connection, and one every 200 ms for two seconds.
   t.strictSame(rolesFurthestAhead, Array(11).fill('leader'));
 });
 

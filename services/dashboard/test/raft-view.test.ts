@@ -15,7 +15,10 @@ const follower: RaftMemberStatus = {
   firstIndex: 1,
 };
 
-/** Returns a history with reports of a timeout of 1.5 s, each as its time and the time left. */
+/**
+ * Builds the history of a follower with a 1.5 s election timeout. Each report is [report time, time left on
+ * the timer].
+ */
 function historyOf(...reports: (readonly [atMs: number, leftMs: number])[]): RaftHistory {
   const history = new RaftHistory();
   for (const [atMs, leftMs] of reports)
@@ -23,14 +26,14 @@ function historyOf(...reports: (readonly [atMs: number, leftMs: number])[]): Raf
   return history;
 }
 
-t.test('a timer runs down between reports, and is reset when the heartbeat arrived', async (t) => {
+t.test('the election timer counts down between reports and resets at the inferred heartbeat time', async (t) => {
   const history = historyOf([1_000, 1_400], [1_200, 1_450]);
   const left = [999, 1_000, 1_149, 1_150, 1_200, 2_000, 2_680].map((ms) => history.timerAt(name, ms)?.leftMs);
   t.strictSame(left, [undefined, 1_400, 1_251, 1_500, 1_450, 650, 0]);
   t.equal(history.timerAt(name, 3_000), undefined, 'an old report is ignored');
 });
 
-t.test('a member that leads or is gone has no timer', async (t) => {
+t.test('a leader or an unresponsive member has no election timer', async (t) => {
   for (const status of [undefined, { ...follower, role: 'leader' }]) {
     const history = historyOf([1_000, 1_400]);
     history.add(1_200, name, status);
@@ -45,7 +48,7 @@ t.test('a report that differs only in its timer adds no step to the time line', 
   t.equal(history.step(1_000, 1), 1_600);
 });
 
-t.test('an entry has a term if the member has reported it', async (t) => {
+t.test('termAt returns a log entry\'s term only within the reported range', async (t) => {
   const terms = [
     { index: 5, term: 1 },
     { index: 8, term: 3 },

@@ -1,3 +1,5 @@
+// Tests how the dashboard handles components, etcd members and nodes that are added or removed.
+
 import type { Node } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
@@ -14,7 +16,7 @@ import { foreignNodesOf, nodeCard, nodeFacts } from '../page/src/objects/model/n
 import { createComponentClients } from '../src/calls.js';
 import { pollStatus } from '../src/live/status-polls.js';
 
-t.test('the states follow the list of components; an added one is starting, not down', async (t) => {
+t.test('status polling tracks added and removed components; a new component shows as starting', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'test', organizations: [] } };
   const contextOf = (name: string) => {
@@ -48,7 +50,7 @@ function member(name: string, role: string, voters: readonly string[]): RaftMemb
   return { name, role, voters, term: 1, vote: '', leader: 'a', ...indexes };
 }
 
-t.test('the Raft view shows the members of each moment, and counts voters for the quorum', async (t) => {
+t.test('the Raft view shows the membership at a given time, and counts voters for the quorum', async (t) => {
   const history = new RaftHistory();
   history.add(0, 'a', member('a', 'leader', ['a']));
   history.add(10, 'b', member('b', 'learner', ['a']));
@@ -87,7 +89,7 @@ t.test('a removal is shown as one event, and not as a failure', async (t) => {
   );
 });
 
-t.test('a node with another kubelet has a box, and each node names its zone and size', async (t) => {
+t.test('a node with an external kubelet gets a topology box that shows its zone and size', async (t) => {
   const card = (name: string, labels: Record<string, string> = {}) => {
     const status = { capacity: { cpu: '2', memory: '4Gi' } };
     const node: Node = { apiVersion: 'v1', kind: 'Node', metadata: { name, labels }, status };

@@ -36,14 +36,14 @@ t.test('a sign-in token works once, for its user, within five minutes', async (t
   t.equal(sessions.redeem(''), undefined);
 });
 
-t.test('the oldest tokens are forgotten if there are too many', async (t) => {
+t.test('the oldest tokens are evicted above the limit of 100', async (t) => {
   const sessions = createSessions(worldAt(0), 'key');
   const tokens = Array.from({ length: 101 }, () => sessions.mint(admin));
   t.equal(sessions.redeem(tokens[0] ?? ''), undefined);
   t.strictSame(sessions.redeem(tokens[1] ?? ''), admin);
 });
 
-t.test('a session survives a restart, but not its expiry, another key or a change', async (t) => {
+t.test('a session survives a restart, but is rejected if expired, tampered with or signed by another key', async (t) => {
   const world = worldAt(0);
   const sealed = createSessions(world, 'key').seal(admin);
   const later = createSessions(world, 'key');

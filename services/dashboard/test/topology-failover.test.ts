@@ -1,3 +1,6 @@
+// Tests what the topology view shows during failures: its activity feed, component cards and pod
+// replacements.
+
 import type { Pod } from '@kubelab/api';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
@@ -15,7 +18,7 @@ const snapshot = (name: string, state: State, role: string, sinceMs = 0) => {
 const linesOf = ({ list }: ActivityLog) =>
   list.toReversed().map(({ atMs, name, text }) => `${atMs} ${name} ${text}`);
 
-t.test('a leader failure is followed by one election, whatever arrives first', async (t) => {
+t.test('a leader failure is listed before its one election, even if the reports arrive out of order', async (t) => {
   const activity = new ActivityLog();
   activity.look(
     [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'follower')],
@@ -66,7 +69,7 @@ t.test('a member that is cut off is reported, and the loser of an election is no
   t.strictSame(linesOf(activity), ['1000 m2 is cut off from the leader', '4000 m2 has a leader again']);
 });
 
-t.test('the replacements of one failure share a line', async (t) => {
+t.test('pods replaced from one node within a short time share one feed entry', async (t) => {
   const activity = new ActivityLog();
   for (const at of [2, 3, 2]) activity.replaced({ from: 'node-1', to: `node-${at}` }, at);
   activity.replaced({ from: 'node-1', to: 'node-2' }, 60_000);
@@ -105,7 +108,7 @@ t.test('an event links to the incident of its component and time', async (t) => 
   t.equal(idOf('etcd-raft-0', 30_000), undefined);
 });
 
-t.test('cards say what a component is, and show only one leader', async (t) => {
+t.test('a card shows its component\'s status, and a stale leader is not shown as leader', async (t) => {
   const member = (at: number, role: string, term: number, leader: string) => ({
     name: `etcd-raft-${at}`,
     status: { role, term, leader },
@@ -146,7 +149,7 @@ function pod(name: string, nodeName: string, more: { uid?: string; deleted?: tru
   return podCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { nodeName, containers: [] } }, 'Running');
 }
 
-t.test('a replacement moves from the place of the lost pod, once it has a node', async (t) => {
+t.test('a replacement pod is reported as a move from the lost pod once it is scheduled', async (t) => {
   const moves = new PodMoves();
   const movesAt = (nowMs: number, ...pods: PodCell[]) =>
     moves.look(pods, nowMs).map(({ from, to }) => `${from.uid} > ${to.uid}`);
@@ -165,7 +168,7 @@ t.test('a replacement moves from the place of the lost pod, once it has a node',
   t.strictSame(movesAt(120_000, db, pod('web-d', 'node-1')), [], 'scaled up long after it was scaled down');
 });
 
-t.test('scaling to zero and back replaces no pod, and empties the Service for a while', async (t) => {
+t.test('scaling to zero and back is not a pod move, but is reported as a Service outage', async (t) => {
   const moves = new PodMoves();
   const first = pod('web-a', 'node-1');
   const scaledTo = (desired: number, ...pods: PodCell[]) =>

@@ -1,3 +1,6 @@
+// Tests the layout of the topology diagram and the routing of its links, for clusters and screens of various
+// sizes.
+
 import { instancesOf, type Topology } from '@kubelab/topology';
 import t from 'tap';
 import type { Box, Placed, Size } from '../page/src/model/boxes.js';
@@ -43,7 +46,7 @@ function overlap(a: Box, b: Box): boolean {
   return a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
 }
 
-t.test('every component has a place of its own, within the width of the frame', async (t) => {
+t.test('component cards do not overlap and fit within the frame\'s width', async (t) => {
   for (const names of clusters)
     for (const frame of Object.values(frames)) {
       const { layout, scale } = fitted(names, frame);
@@ -67,7 +70,7 @@ t.test('the default clusters need no scrolling, and have their full size on a pr
   }
 });
 
-t.test('the columns stay next to the store when a panel takes some of the width', async (t) => {
+t.test('the wide layout is kept when a side panel narrows the frame', async (t) => {
   const { places } = fitted(processes, { ...frames.projector, width: 742 }).layout;
   t.ok((places.get('client')?.y ?? Number.NaN) < (places.get('apiserver-0')?.y ?? 0));
 });
@@ -110,7 +113,7 @@ function touches({ x, y, width, height }: Box, points: Route, margin: number): b
   );
 }
 
-t.test('a line joins its two components, and passes behind no other', async (t) => {
+t.test('a link connects its two cards without crossing another card', async (t) => {
   for (const layout of layouts) {
     const wrong = linksOf(layout).flatMap(([a, b]) => {
       const { points } = trackOf(routeOf(a, b, layout));
@@ -124,7 +127,7 @@ t.test('a line joins its two components, and passes behind no other', async (t) 
   }
 });
 
-t.test('each client has a port of its own at an apiserver', async (t) => {
+t.test('each client\'s link attaches to the apiserver card at a different point', async (t) => {
   const { layout } = fitted(compose, frames.projector);
   const ports = linksOf(layout)
     .filter(([a, b]) => a.name === 'apiserver-0' && b.zone !== 'store')

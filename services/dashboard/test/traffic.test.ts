@@ -1,3 +1,6 @@
+// Tests the message counts that the dashboard sends to browsers. A frame's `flow` holds groups of four
+// numbers: edge index, kind index, messages and bytes.
+
 import type { MessageRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { shortKind, Traffic } from '../src/live/traffic.js';
@@ -36,7 +39,7 @@ t.test('a frame has the traffic since the previous one, and each name is sent on
   t.strictSame(traffic.take(), { ...nothingNew, flow: [] });
 });
 
-t.test('kinds of messages contain no object names, so that there are few', async (t) => {
+t.test('shortKind removes namespaces and object names from a message kind', async (t) => {
   const cases = {
     AppendEntries: 'AppendEntries',
     'GET /api/v1/namespaces/default/pods/web': 'GET pods',

@@ -70,7 +70,7 @@ async function start() {
 
 const { origin, port, mint } = await start();
 
-/** Signs in like the page. */
+/** Exchanges a sign-in token for a session, as the dashboard UI does. */
 async function signIn(token: string): Promise<Response> {
   const headers = { origin, 'content-type': 'application/json' };
   return fetch(`${origin}/dashboard/login`, { method: 'POST', headers, body: JSON.stringify({ token }) });
@@ -84,7 +84,7 @@ async function sessionOf(response: Response): Promise<string> {
 const getSession = (headers: Record<string, string>) => fetch(`${origin}/dashboard/session`, { headers });
 
 t.test(
-  'a browser that opens the link gets the page, a session for its own origin, and no cookie',
+  'a browser that opens a sign-in link gets the dashboard and a bearer session, but no cookie',
   async (t) => {
     const token = mint();
     const opened = await fetch(`${origin}/login?token=${token}`, { headers: { accept: html } });
@@ -114,7 +114,7 @@ t.test(
   },
 );
 
-t.test('a program that follows the link gets a cookie, as before', async (t) => {
+t.test('a non-browser client that follows a sign-in link gets a session cookie', async (t) => {
   const response = await fetch(`${origin}/login?token=${mint()}`, { redirect: 'manual' });
   t.equal(response.status, 303);
   const [cookie = ''] = (response.headers.get('set-cookie') ?? '').split(';');
@@ -148,7 +148,7 @@ async function upgradeStatusLine(path: string, ...headers: string[]): Promise<st
   return String(response).split('\r\n', 1)[0] ?? '';
 }
 
-t.test('no request can crash the server', async (t) => {
+t.test('malformed requests do not crash the server', async (t) => {
   t.match(await upgradeStatusLine('//'), / 401 /);
   t.match(await upgradeStatusLine('*'), / 400 /);
   t.match(await upgradeStatusLine('http://[/'), / 400 /);

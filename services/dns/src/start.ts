@@ -30,11 +30,11 @@ export interface DnsConfig extends ComponentConfig {
   readonly clusterDomain: string;
   /** The address of the Service `kube-dns`. */
   readonly clusterIp: string;
-  /** The other servers of the Service. */
+  /** The other DNS servers behind the Service `kube-dns`. */
   readonly peers: MayChange<Readonly<Record<string, Address>>>;
   /** The servers for names outside of the cluster, or the file that lists them. */
   readonly upstreams: readonly Address[] | { readonly resolvConf: string };
-  /** See ExchangeOptions. */
+  /** The Unix socket of an HTTP CONNECT proxy through which upstream queries are sent. */
   readonly egressSocket?: string | undefined;
   /** Replaces the sockets, in a simulated network. */
   readonly sockets?: { readonly listen: typeof listenForQueries; readonly exchange: Exchange };
@@ -45,7 +45,7 @@ export interface RunningDns extends RunningComponent {
   readonly dnsAddress: Address;
 }
 
-/** Answers DNS queries about the cluster, and forwards others. */
+/** Starts a DNS server that resolves cluster names and forwards all other queries upstream. */
 export async function startDns(world: World, config: DnsConfig): Promise<RunningDns> {
   const { name, telemetry, links, tls, dnsListen } = config;
   const { log } = telemetry;

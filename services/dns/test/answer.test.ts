@@ -5,6 +5,10 @@ import { objectsOf, shop } from './cluster.js';
 
 const objects = objectsOf(shop);
 
+/**
+ * Resolves a name against the `shop` fixture of cluster.ts, and returns one record per line. `ZONE` stands
+ * for `cluster.local`, `+` marks an additional record, and `+ -> NAME` a name that must be resolved upstream.
+ */
 function query(name: string, type: string): string {
   const labels = name.replaceAll('ZONE', 'cluster.local').split('.');
   const answer = answerOf(objects, 'cluster.local', { labels, type });

@@ -1,3 +1,5 @@
+// Fixtures for the DNS tests: Services and EndpointSlices in memory.
+
 import type { Endpoint, EndpointSlice, Service, ServiceSpec } from '@kubelab/api';
 import { type ClusterObjects, clusterIpsOf, endpointIpsOf, serviceNameLabel } from '../src/zone/objects.js';
 
@@ -7,7 +9,7 @@ export interface Cluster {
   readonly slices: readonly EndpointSlice[];
 }
 
-/** The objects of a list, without informers. */
+/** Implements `ClusterObjects` with plain arrays instead of informers. */
 export function objectsOf({ namespaces, services, slices }: Cluster): ClusterObjects {
   return {
     hasNamespace: (name) => namespaces.includes(name),

@@ -25,6 +25,7 @@ t.test('with an egress socket, upstream queries go through that socket', async (
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const path = join(folder, 'egress');
   const queries: string[] = [];
+  // A fake egress proxy: an HTTP CONNECT server on a Unix socket that only allows 127.0.0.1.
   const proxy = createServer();
   proxy.on('connect', ({ url = '', headers }, client) => {
     queries.push(`${url} ${headers['kubelab-protocol'] ?? 'TCP'}`);

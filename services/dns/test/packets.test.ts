@@ -49,6 +49,7 @@ const addresses = (name: string, count: number): ResourceRecord[] =>
     data: `10.0.${at >> 8}.${at & 255}`,
   }));
 
+/** Encodes a response to `message` with the given records, checks its size, and decodes it again. */
 function roundTrip(message: Buffer, records: Partial<Sections>, bytesMax?: number): DecodedPacket {
   const parsed = query(message);
   const response = { rcode: rcodes.noError, isAuthoritative: true, ...none, ...records };
@@ -66,7 +67,7 @@ t.test('a DNS response repeats the id, the flags and the question in its origina
   t.match(packet, { id: 7, flag_qr: true, flag_aa: true, flag_ra: true, flag_rd: true, flag_cd: true });
   t.equal(packet.questions?.[0]?.name, 'wEb.Shop.svc.cluster.local');
   t.equal(packet.answers?.[0]?.name, 'wEb.Shop.svc.cluster.local', 'the name points to the question');
-  t.strictSame(packet.additionals, [], 'no EDNS without EDNS in the question');
+  t.strictSame(packet.additionals, [], 'the response has no OPT record if the query has none');
 });
 
 t.test(
@@ -85,6 +86,7 @@ t.test(
       const packet = roundTrip(message, { answers: addresses(name, 100) });
       t.equal(packet.flag_tc, true);
       const option = accepted === undefined ? 0 : 11;
+      // Subtract the header (12 bytes), the question's name, its type and class (4) and the OPT record.
       const room = bytes - 12 - (name.length + 2) - 4 - option;
       t.equal(packet.answers?.length, Math.floor(room / 16), 'each record takes 16 bytes');
     }
@@ -104,7 +106,7 @@ t.test('optional DNS records that do not fit are omitted silently', async (t) =>
   t.equal(packet.answers?.length, 1);
 });
 
-t.test('names are written only once', async (t) => {
+t.test('repeated names decode correctly after name compression', async (t) => {
   const target = 'db-0.db.shop.svc.cluster.local';
   const message = request('_http._tcp.db.shop.svc.cluster.local');
   const data = { priority: 0, weight: 100, port: 80, target };
@@ -126,7 +128,7 @@ t.test('names are written only once', async (t) => {
   );
 });
 
-t.test('packets that are not requests, are broken or are of another kind', async (t) => {
+t.test('non-requests are ignored, and malformed or unsupported requests get an error code', async (t) => {
   const good = request('a.b');
   const changed = (at: number, value: number) => {
     const copy = Buffer.from(good);

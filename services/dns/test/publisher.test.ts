@@ -16,7 +16,10 @@ import { Publisher } from '../src/publish/publisher.js';
 const encoder = new TextEncoder();
 const slicesPath = '/apis/discovery.k8s.io/v1/namespaces/kube-system/endpointslices';
 
-/** An API with the objects that DNS servers write, and informers that report each write at once. */
+/**
+ * A fake API server that holds the kube-dns Service and the EndpointSlices that DNS servers publish, and
+ * informers that report each write at once.
+ */
 class FakeApi {
   readonly slicesByName = new Map<string, EndpointSlice>();
   service: Service | undefined;
@@ -125,14 +128,15 @@ t.test('a server is removed when its process has exited, and added again automat
   const before = api.slicesByName.get('kube-dns-dns-1');
   ends.get('dns-0')?.();
   await advance(0);
-  // This dns-0 still runs, so it corrects the mistake as soon as its informer reports it.
+  // The exit report was false: dns-0 still runs, and marks itself ready again when its informer shows the
+  // change.
   t.ok(api.ready().includes('dns-1'));
   await advance(10);
   t.strictSame(api.ready(), ['dns-0', 'dns-1']);
   t.equal(api.slicesByName.get('kube-dns-dns-1'), before, 'the slice of dns-1 is unchanged');
 });
 
-t.test('an unresponsive server is removed, but only once if it still runs', async (t) => {
+t.test('an unresponsive server is removed, but is not removed again after it adds itself back', async (t) => {
   const { api, servers, silent } = await startBoth();
   const written: unknown[] = [];
   api.slices.handle({ changed: ({ endpoints }) => written.push(endpoints?.[0]?.conditions?.ready) });
@@ -154,7 +158,7 @@ t.test('an unresponsive server is removed, but only once if it still runs', asyn
   t.strictSame(api.ready(), ['dns-0']);
 });
 
-t.test('a server that leaves the list is taken out, and an added one is watched', async (t) => {
+t.test('a server that leaves the peer list is removed from the endpoints, and a new peer is watched', async (t) => {
   const { api, servers, ends, peersOfFirst } = await startBoth();
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
@@ -170,7 +174,7 @@ t.test('failed writes are retried, unless another Service has the address', asyn
   const api = new FakeApi();
   api.refuses = statusErrors.serviceUnavailable('no leader');
   await startBoth(api);
-  t.equal(api.service?.metadata.name, 'kube-dns', 'the second server has created it');
+  t.equal(api.service?.metadata.name, 'kube-dns', 'the second server has created the Service');
   const taken = new FakeApi();
   taken.refuses = statusErrors.invalid(serviceKind, 'kube-dns', [
     fieldErrors.invalid('spec.clusterIPs', '', 'taken'),

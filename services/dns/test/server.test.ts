@@ -56,6 +56,7 @@ async function start(
   return { address: listener.address, telemetry, responder };
 }
 
+/** Encodes a DNS query. `ZONE` in the name stands for `cluster.local`. */
 function query(name: string, type: RecordType = 'A', id = 1): Buffer {
   const full = name.replace('ZONE', 'cluster.local');
   return encode({ type: 'query', id, flags: RECURSION_DESIRED, questions: [{ type, name: full }] });
@@ -95,7 +96,7 @@ function queryTcp(
 const dataOf = ({ answers = [] }: DecodedPacket) =>
   answers.map((record) => ('data' in record ? record.data : undefined));
 
-t.test('cluster names by UDP and TCP', async (t) => {
+t.test('cluster names are resolved over UDP and TCP', async (t) => {
   const { address, telemetry } = await start(t);
   const answer = await queryUdp(address, query('web.shop.svc.ZONE'));
   t.match(answer, { id: 1, flag_aa: true, rcode: 'NOERROR' });
@@ -138,16 +139,17 @@ t.test('before objects are loaded, cluster names fail and other names are resolv
   t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7']);
 });
 
-t.test('transfers are refused, and the flag DO is returned', async (t) => {
+t.test('zone transfers are refused, and the DNSSEC OK flag is echoed', async (t) => {
   const { address } = await start(t);
   for (const type of ['AXFR', 'IXFR'] as const)
     t.match(await queryTcp(address, [query('ZONE', type)]), [{ rcode: 'REFUSED' }]);
+  // Append an OPT record with the DO (DNSSEC OK) flag, and set the count of additional records to 1.
   const signed = Buffer.concat([query('web.shop.svc.ZONE'), Buffer.from('00002904d0000080000000', 'hex')]);
   signed.writeUInt16BE(1, 10);
   t.match(await queryUdp(address, signed), { additionals: [{ flag_do: true }] });
 });
 
-t.test('outside names are forwarded once, and cluster names never', async (t) => {
+t.test('external names are forwarded and cached, and cluster names are never forwarded', async (t) => {
   const upstream = await startUpstream(t, { 'example.com': '192.0.2.7', 'db.example.com': '192.0.2.8' });
   const { address } = await start(t, [upstream.address]);
   const answer = await queryUdp(address, query('Example.com', 'A', 9));
@@ -160,7 +162,7 @@ t.test('outside names are forwarded once, and cluster names never', async (t) =>
   t.strictSame(dataOf(external), ['db.example.com', '192.0.2.8'], 'an ExternalName is resolved upstream');
 });
 
-t.test('servers that return wrong data, fail or do not respond', async (t) => {
+t.test('forwarding handles upstream servers that send forged, refused or damaged responses', async (t) => {
   const forged = await startUpstream(t, { 'example.com': '192.0.2.7' }, { wrongFirst: true });
   const { address } = await start(t, [forged.address]);
   t.strictSame(dataOf(await queryUdp(address, query('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
@@ -237,7 +239,7 @@ t.test('two servers on the same address get different ports', async (t) => {
   await Promise.all([first.close(), second.close()]);
 });
 
-t.test('a DNS query with any changed bytes gets a response or none, but causes no error', async (t) => {
+t.test('a randomly corrupted DNS query never makes the responder throw', async (t) => {
   const { responder } = await start(t);
   const queries = [
     query('db.shop.svc.ZONE'),
@@ -262,7 +264,7 @@ t.test('packets that are not queries do not affect other clients', async (t) => 
   const bound = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
   const { address } = await start(t);
   const [server] = bound().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
-  // Only root can send from port 0.
+  // Emit a packet from source port 0 as an event, because sending a real one requires root.
   const sender = { address: '127.0.0.1', port: 0, family: 'IPv4', size: 1 };
   server?.emit('message', query('web.shop.svc.ZONE'), sender);
   const socket = createSocket('udp4');

@@ -11,7 +11,7 @@ interface Test {
 }
 
 interface Faults {
-  /** Sends a response with another id and address first. */
+  /** Sends a forged response, with a wrong id and address, before the real response. */
   readonly wrongFirst?: boolean;
   /** Responds to every query with this status. */
   readonly rcode?: number;
@@ -23,7 +23,10 @@ const sshfpType = 44;
 /** The length of an A record without its name. */
 const recordBytes = 14;
 
-/** A DNS server outside of the cluster, on 127.0.0.1. `asked` has the questions that it received. */
+/**
+ * Starts a fake upstream DNS server on 127.0.0.1. `names` maps names to IPv4 addresses. The result lists the
+ * received queries.
+ */
 export async function startUpstream(
   t: Test,
   names: Readonly<Record<string, string>>,
@@ -69,7 +72,10 @@ export async function startUpstream(
   return { address: { host: '127.0.0.1', port }, asked };
 }
 
-/** A free UDP port may be in use for TCP, for example by a connection of another test. */
+/**
+ * Retries until a port is free for both protocols. A free UDP port may be in use for TCP, for example by a
+ * connection of another test.
+ */
 async function listenOnBoth() {
   for (;;) {
     const udp = createSocket('udp4').bind(0, '127.0.0.1');

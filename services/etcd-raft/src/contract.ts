@@ -11,7 +11,7 @@ export interface StateMachine {
    * the result may depend only on the entry and the state. A refused request (compacted revision, failed
    * precondition) is a result, not an exception. On the member that proposed the entry, the proposer receives
    * the result. A new leader's no-op, which has no data, is not passed on. `data` is a view of the log's
-   * memory: copy what is kept for long, otherwise a whole batch stays in memory.
+   * memory: copy any bytes that are retained, otherwise a whole batch stays in memory.
    */
   apply(index: number, data: Uint8Array): unknown;
   /**
@@ -108,7 +108,7 @@ export class RaftUnavailableError extends Error {
 }
 
 /**
- * One member of the replicated log: the pure core with disk and network. startRaftNode
+ * A Raft member: the pure Raft algorithm, connected to a disk and a network. startRaftNode
  * (src/server/replication/raft-node.ts) creates it.
  */
 export interface RaftNode {
@@ -124,8 +124,8 @@ export interface RaftNode {
    */
   readIndex(): Promise<void>;
   /**
-   * Leader only. Proposes a new configuration; if that is a joint one, leaving it follows
-   * automatically. Resolves with the result of applyConfiguration() for the first entry once the final
+   * Leader only. Proposes a new configuration; a joint configuration is followed automatically by the final
+   * configuration. Resolves with the result of applyConfiguration() for the first entry once the final
    * configuration is applied here.
    *
    * Rejects with RaftUnavailableError `learnerNotReady` if a learner to be promoted lacks more than
@@ -139,8 +139,8 @@ export interface RaftNode {
    */
   transferLeadership(to: MemberId): Promise<void>;
   /**
-   * Changes the timeouts of this member. Throws RangeError for unusable values, and if leader
-   * leases depend on the current ones.
+   * Changes the timeouts of this member. Throws RangeError for unusable values, and if leader leases depend
+   * on the current timeouts.
    */
   setTimeouts(timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number }): void;
   status(): RaftStatus;

@@ -41,7 +41,9 @@ export interface EtcdServer {
    * operation. The bytes go into the log unchanged, and the caller must not modify them afterwards.
    */
   txn(request: Uint8Array, caller: Caller): Promise<TxnResponse>;
-  /** With `physical` it resolves only when the space is free. */
+  /**
+   * Discards the history before `revision`. With `physical`, resolves only after the space has been freed.
+   */
   compact(
     request: { readonly revision: number; readonly physical: boolean },
     caller: Caller,
@@ -100,8 +102,8 @@ export interface EtcdServer {
 }
 
 /**
- * Whether this member knows a leader. Some clients prefer to leave a member that is cut off and receives
- * nothing new (etcd: WithRequireLeader).
+ * Whether this member knows a leader. Some clients disconnect from a member without a leader, because it may
+ * be partitioned and serve stale data (etcd: WithRequireLeader).
  */
 export interface KnownLeader {
   readonly known: boolean;
@@ -115,9 +117,9 @@ export interface KnownLeader {
 /** Receives the responses of a watch. */
 export interface WatchSink {
   /**
-   * Receives the events of whole revisions, in order; none for a progress notice. Returns false if the reader
-   * is behind and did not take the response. The watch then waits for writable() and reads the events again
-   * from history, like etcd's unsynced watchers, so that it delays no others.
+   * Receives the events of whole revisions, in order; a progress notification has no events. Returns false if
+   * the reader is behind and did not take the response. The watch then waits for writable() and reads the
+   * events again from history, like etcd's unsynced watchers, so that it does not delay other watches.
    */
   deliver(response: {
     readonly header: ResponseHeader;
@@ -135,7 +137,7 @@ export interface ServerWatch {
    * header.revision.
    */
   readonly header: ResponseHeader;
-  /** Requests a progress notice, which is sent when the watch has caught up with the store. */
+  /** Requests a progress notification, which is sent when the watch has caught up with the store. */
   requestProgress(): void;
   cancel(): void;
 }

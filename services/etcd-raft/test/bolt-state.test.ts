@@ -1,3 +1,5 @@
+// Tests saving the store's state as an etcd snapshot (a bbolt database) and loading it again.
+
 import { createHash } from 'node:crypto';
 import type { Operation } from '@kubelab/store';
 import type { DiskFile } from '@kubelab/world';
@@ -96,6 +98,7 @@ const latin1 = (given: string): string => Buffer.from(given).toString('latin1');
 
 type Step = (state: StoreState) => void;
 
+/** Generates random changes to a state: puts, deletes, compactions, leases, alarms and users. */
 const steps: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 12,

@@ -1,3 +1,6 @@
+// Tests the writer and reader of bbolt databases, the format of etcd snapshots. src/bolt/format.ts describes
+// the byte offsets used here.
+
 import { createHash } from 'node:crypto';
 import type { DiskFile } from '@kubelab/world';
 import fc from 'fast-check';
@@ -83,6 +86,7 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
     (_, at) => [`${at}`.padStart(40, '0'), 'v'.repeat(at % 300)] as const,
   );
   const bytes = await writeDatabase(buckets({ many, none: [] }));
+  // Skip the two meta pages and the freelist. Kind 1 is a branch page.
   let page = 3;
   const children = new Set<number>();
   const kinds = new Map<number, number>();
@@ -103,11 +107,11 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
     page += 1 + bytes.readUInt32LE(at + 12);
   }
   t.equal(page * pageBytes, bytes.byteLength);
-  // The roots of both buckets, and of the bucket of buckets.
+  // Only three pages have no parent: the root pages of the two buckets and of the root bucket.
   t.equal([...kinds.keys()].filter((page) => !children.has(page)).length, 3);
 });
 
-t.test('written values are parsed to the same values', async (t) => {
+t.test('random buckets survive a round trip', async (t) => {
   const bytes = (max: number) =>
     fc.uint8Array({ minLength: 1, maxLength: max }).map((data) => Buffer.from(data).toString('latin1'));
   const entries = fc

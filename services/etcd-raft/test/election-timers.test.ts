@@ -54,12 +54,12 @@ t.test('by default, a killed leader is replaced before an election timeout is ov
 t.test('without elections on disconnect, a killed leader is noticed after the timeout', async (t) => {
   for (const seed of [1, 2, 3]) {
     const tookMs = await withCluster({ seed, electOnDisconnect: false }, failoverMs);
-    // The timers started with the last heartbeat.
+    // The election timers started at the last heartbeat, up to one heartbeat interval before the crash.
     t.ok(tookMs >= electionTimeoutMs - heartbeatIntervalMs && tookMs < 3 * electionTimeoutMs, `${tookMs} ms`);
   }
 });
 
-t.test('heartbeats reset the reported timer, and a leader has none', async (t) => {
+t.test('heartbeats reset a follower\'s reported election timer, and a leader reports no timer', async (t) => {
   await withCluster({}, async (cluster, leader) => {
     t.equal((await statusReader(cluster, leader)()).electionTimer, undefined);
     const read = statusReader(cluster, names.find((name) => name !== leader) ?? '');
@@ -76,7 +76,7 @@ t.test('heartbeats reset the reported timer, and a leader has none', async (t) =
 });
 
 t.test(
-  'the election starts when the first reported timer expires, and entries have their terms',
+  'an election starts when the earliest reported timer expires, and the status lists the new term',
   async (t) => {
     await withCluster({ electOnDisconnect: false }, async (cluster, leader) => {
       const readers = names.filter((name) => name !== leader).map((name) => statusReader(cluster, name));

@@ -8,6 +8,7 @@ import { LogPacker } from '../src/server/replication/log-packer.js';
 import { bytes, EtcdCluster, put, text } from './server/etcd-cluster.js';
 
 const start = { index: 0, term: 0 };
+/** Creates Raft log entries of 1 KiB each. A compressed block normally holds 128 to 512 such entries. */
 const kibEntries = (first: number, count: number) =>
   makeEntries(first, 1, new Array<Uint8Array>(count).fill(Buffer.alloc(1024, 'entry')));
 
@@ -15,7 +16,10 @@ function packedLog(recovered: readonly Entry[]) {
   const log = new RaftLog(start, recovered, recovered.length, recovered.length);
   let nowMs = 0;
   const packer = new LogPacker({ monotonicMs: () => nowMs }, log);
-  /** Applies new entries, and returns the packed index after the next check. */
+  /**
+   * Appends and applies `addedKib` entries, runs the compressor once, and returns the index of the last
+   * compressed entry.
+   */
   const check = (addedKib: number) => {
     log.append(kibEntries(log.lastIndex + 1, addedKib));
     log.commit = log.lastIndex;
@@ -27,7 +31,7 @@ function packedLog(recovered: readonly Entry[]) {
   return { log, check };
 }
 
-t.test('recovered entries are packed block by block, until none refers to the WAL segment', async (t) => {
+t.test('recovered entries are compressed block by block, until none refers to the WAL segment', async (t) => {
   const recovered = kibEntries(1, 1_030);
   const { log, check } = packedLog(recovered);
   t.strictSame([0, 0, 0, 0].map(check), [512, 1_024, 1_030, 1_030]);
@@ -36,13 +40,13 @@ t.test('recovered entries are packed block by block, until none refers to the WA
   t.ok(Buffer.concat(encodedRuns(entries)).equals(Buffer.concat(encodedRuns(recovered))));
 });
 
-t.test('new entries are packed once they fill a block, but not under load', async (t) => {
+t.test('new entries are compressed once they fill a block, but not under load', async (t) => {
   const { check } = packedLog([]);
   t.strictSame([100, 0, 100, 10].map(check), [0, 0, 0, 200]);
   t.strictSame([300, 300, 0].map(check), [200, 200, 712]);
 });
 
-t.test('packing changes no result of the log', async (t) => {
+t.test('a compressed log returns the same results as an uncompressed log', async (t) => {
   const { random } = createSimulation({ seed: 1 }).world('a');
   const [plain, packed] = [new RaftLog(start, [], 0), new RaftLog(start, [], 0)] as const;
   const between = (low: number, high: number) => low + random.int(high - low + 1);
@@ -75,7 +79,7 @@ t.test('packing changes no result of the log', async (t) => {
   t.ok(packedSteps > 100);
 });
 
-t.test('a follower catches up from packed entries', async (t) => {
+t.test('a follower catches up from compressed entries', async (t) => {
   const cluster = new EtcdCluster(1);
   const names = ['a', 'b', 'c'];
   const unpackCalls = t.capture(PackedBytes.prototype, 'unpack', PackedBytes.prototype.unpack);
@@ -91,6 +95,6 @@ t.test('a follower catches up from packed entries', async (t) => {
     // This client only knows the follower.
     const { kvs } = await cluster.client('reader').range({ key: bytes('key') });
     t.ok(text(kvs[0]?.value) === value);
-    t.ok(unpackCalls().length > 0, 'the leader has packed the entry');
+    t.ok(unpackCalls().length > 0, 'the leader has compressed the entry');
   });
 });

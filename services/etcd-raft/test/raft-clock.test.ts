@@ -9,7 +9,7 @@ const electionTimeoutMs = 1_000;
 const tickMs = 100;
 const heartbeat = { type: 'heartbeat', from: 'a', to: 'b', term: 1, commit: 1, round: 1 } as const;
 
-/** A member with its clock in virtual time. Its timers fire late by `lateMs`. */
+/** Drives a Raft member with a RaftClock in simulated time. The clock's timers fire late by `lateMs`. */
 function withClock(raft: Raft, lateMs = 0) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('host');
@@ -67,7 +67,7 @@ t.test('a member that wakes up late waits longer for its leader, but not forever
   const raft = follower();
   const time = withClock(raft, 400);
   await time.pass(2 * electionTimeoutMs);
-  t.equal(raft.role, 'follower', 'the member was delayed, so the leader may have been, too');
+  t.equal(raft.role, 'follower', 'the delayed member has extended its election timeout');
   await time.pass(4 * electionTimeoutMs);
   t.equal(raft.role, 'preCandidate');
 });

@@ -8,7 +8,7 @@ const append = { type: 'appendEntries', prevIndex: 16, prevTerm: 2, commit: 9 } 
 const last = { lastIndex: 300, lastTerm: 2 };
 const batch = () => makeEntries(17, 3, ['x', 'yy', ''].map(bytes));
 
-t.test('each message arrives as it was sent, and has a label for traces', async (t) => {
+t.test('each Raft message survives encoding and decoding, and has a label for traces', async (t) => {
   const entries = [...batch(), ...makeEntries(20, 3, [bytes('z')], 'configuration')];
   const cases: [MessageBody, string][] = [
     [{ type: 'preVote', ...last }, 'PreVote term 3'],
@@ -45,6 +45,8 @@ t.test('adjacent entries are sent as one view of their buffer', async (t) => {
     encodeMessage({ from: 'a', to: 'b', term: 3, entries, ...append }).entries.buffer,
     entries[0]?.data.buffer,
   );
+  // Leaving out entry 18 splits the buffer into two runs. The bytes of each entry are its type, index, term,
+  // data length and data.
   const runs = encodedRuns(entries.filter(({ index }) => index !== 18));
   t.strictSame(
     runs.map((run) => run.join()),

@@ -1,3 +1,6 @@
+// Users can inspect the messages between etcd members. These tests check that the displayed content has no
+// secrets.
+
 import { encodeTxn } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, serveWire } from '@kubelab/wire';
@@ -9,7 +12,7 @@ import { type Command, encodeEntry } from '../src/state/entry.js';
 
 const secret = Buffer.from('{"kind":"planted"}');
 
-t.test('entries hide passwords, keys, compared values and the values of foreign keys', async (t) => {
+t.test('displayed entries hide password hashes, token keys, compared values and non-Kubernetes values', async (t) => {
   const reveal = (command: Command) =>
     revealCommand(
       encodeEntry(command, { trace: undefined, user: undefined, authRevision: 0, internal: true }),

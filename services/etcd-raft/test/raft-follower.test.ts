@@ -1,4 +1,5 @@
-// A single follower or candidate, and its replies to single messages.
+// Tests how one Raft follower or candidate responds to individual messages. Numbers in parentheses refer to
+// the Raft paper.
 import t from 'tap';
 import type { MessageBody } from '../src/raft/core.js';
 import type { Raft } from '../src/raft/raft.js';
@@ -11,7 +12,10 @@ const vote = { ...preVote, type: 'requestVote', transfer: false } as const;
 const append = (prevIndex: number, prevTerm: number, entries: Entry[] = [], commit = 0) =>
   ({ type: 'appendEntries', prevIndex, prevTerm, entries, commit }) as const;
 
-/** Member b in term 2, with the log 1@1 2@2 3@2. It waits 15 ticks for a leader that it has heard. */
+/**
+ * Member b in term 2, with the log 1@1 2@2 3@2 (index@term) and no known leader. Once it has a leader, its
+ * election timeout is 15 ticks.
+ */
 function restarted(config: Partial<RaftConfig> = {}): Raft {
   const hardState = { term: 2, votedFor: undefined, commit: 0 };
   return member('b', { hardState, entries: entriesOf(1, 2, 2), config: { random: () => 0.5, ...config } });
@@ -53,6 +57,7 @@ t.test('votes and pre-votes compare the last term first, then the length (5.4.1)
   }
 });
 
+/** In each case, b receives one message from c. `state` is b's resulting role, term and leader. */
 const cases: [title: string, start: () => Raft, MessageBody, state: string, reply?: string][] = [
   [
     'an old leader learns the term',
@@ -158,7 +163,7 @@ t.test('elections are repeated early, unless leases or the configuration forbid 
   t.strictSame(timeoutsOf(restarted({ electsEarly: false })), [15, 15]);
   const voter = restarted();
   receive(voter, 'c', { ...vote, term: 3 });
-  t.strictSame(timeoutsOf(voter), [5, 5], 'votes need time for the disk');
+  t.strictSame(timeoutsOf(voter), [5, 5], 'the timeout is longer after a vote, to allow for disk writes');
   receive(voter, 'c', heartbeat);
   voter.setTicks({ electionTicks: 20, heartbeatTicks: 1 });
   voter.unreachable('a');
@@ -202,7 +207,7 @@ t.test('an entry that is replaced during its write is written again before it is
   raft.step({ from: 'c', to: 'b', term: 3, ...heartbeat });
   raft.persisted(writing);
   const { messages, committed, entries } = raft.takeReady(false);
-  t.strictSame([messages, entries, committed.length], [[], [], 3], 'replies wait for the new term, too');
+  t.strictSame([messages, entries, committed.length], [[], [], 3], 'replies wait until the new term is on disk');
   t.notOk(raft.hasReady(false));
   t.strictSame(raft.takeReady(true).entries, [entry(4, 3, 'new')]);
 });

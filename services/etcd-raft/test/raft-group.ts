@@ -1,3 +1,5 @@
+// Test helpers that run Raft state machines in memory, without a real disk, network or clock.
+
 import type { Configuration, MembershipChange } from '../src/contract.js';
 import { decodeConfigurationData } from '../src/raft/configuration.js';
 import type { MessageBody } from '../src/raft/core.js';
@@ -29,7 +31,10 @@ export interface MemberOptions {
   readonly config?: Partial<RaftConfig>;
 }
 
-/** A core without disk, driven by ticks. Its name determines which member starts an election first. */
+/**
+ * Creates a Raft member. Election timeouts increase in alphabetical order of `id`, so member a campaigns
+ * first.
+ */
 export function member(id: string, options: MemberOptions = {}): Raft {
   const log = new RaftLog({ index: 0, term: 0 }, options.entries ?? [], 0);
   return new Raft(
@@ -117,10 +122,13 @@ export const at = (rafts: readonly Raft[], id: string): Raft => {
 export const change = (raft: Raft, ...changes: MembershipChange[]) =>
   raft.proposeChange(changes, bytes('why'));
 
-/** Like settle(), with the messages in the notation of the scripts. */
+/** Like `settle`, but formats each message as text, such as `a -> b commit term=1 commit=3`. */
 export const sentBy = (raft: Raft): string[] => settle(raft).map(describeMessage);
 
-/** Gives a member one message, by default of its own term. Returns the messages that it sends. */
+/**
+ * Delivers one message to a member, and returns the messages that the member sends. The message's term
+ * defaults to the member's term.
+ */
 export function receive(raft: Raft, from: string, body: MessageBody): string[] {
   raft.step({ ...body, from, to: raft.id, term: body.term ?? raft.term });
   return sentBy(raft);

@@ -1,4 +1,5 @@
-// A single leader. The tests act as its followers.
+// Tests one Raft leader by sending it its followers' messages. Members have one-letter ids, so 'bcd' means
+// the members b, c and d.
 import t from 'tap';
 import type { Configuration, MembershipChange } from '../src/contract.js';
 import type { Raft } from '../src/raft/raft.js';
@@ -9,7 +10,10 @@ const withLearner = { ...votersOf('a', 'b', 'c'), learners: ['d'] };
 const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
   receive(raft, from, { type: 'appendReply', ok: true, matchIndex });
 
-/** The leader of term 1, with the voters b and c and the learner d. `responding` have its first entry. */
+/**
+ * The leader of term 1, with the voters b and c and the learner d. The members in `responding` have
+ * acknowledged the leader's first entry.
+ */
 function leader(responding = 'bcd', config: Partial<RaftConfig> = {}): Raft {
   const raft = member('a', { config, configuration: withLearner });
   receive(raft, 'b', { type: 'timeoutNow' });
@@ -85,7 +89,7 @@ t.test('leadership goes only to a voter with the whole log (dissertation, 3.10)'
   raft.applyConfiguration(votersOf('a', 'b', 'c'));
   t.equal(raft.transferee, 'c');
   raft.applyConfiguration(votersOf('a', 'b'));
-  t.equal(raft.transferee, undefined, 'its removal ends the transfer');
+  t.equal(raft.transferee, undefined, 'removing the transferee cancels the transfer');
 });
 
 t.test('a leader wakes up for heartbeats, the quorum check and the end of a transfer', async (t) => {
@@ -122,6 +126,9 @@ t.test('only replies from voters count for check-quorum, and a new voter gets ti
 });
 
 t.test('heartbeats request replies twice per election timeout, or every time if needed', async (t) => {
+  /**
+   * Returns the round numbers of the next seven heartbeats, one digit each. Followers reply once per round.
+   */
   const roundsOf = (raft: Raft) => Array.from({ length: 7 }, () => tick(raft, 1).at(-1)?.at(-1)).join('');
   t.equal(roundsOf(leader()), '1111122');
   const waiting = leader();
@@ -130,7 +137,7 @@ t.test('heartbeats request replies twice per election timeout, or every time if 
     t.equal(roundsOf(raft), '1234567');
 });
 
-t.test('a follower is spare if enough voters have at least as much of the log', async (t) => {
+t.test('a follower is not needed for a commit if enough other voters are at least as up to date', async (t) => {
   const sparesOf = (raft: Raft) => [...'abcd'].filter((id) => raft.isSpare(id)).join('');
   t.strictSame(
     ['bcd', 'b', 'c', 'd'].map((responding) => sparesOf(leader(responding))),

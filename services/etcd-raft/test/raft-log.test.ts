@@ -1,3 +1,6 @@
+// Tests the in-memory Raft log. `RaftLog` takes its base, entries, commit index and applied index. Generated
+// entries start at index 1 and have two bytes of data each.
+
 import t from 'tap';
 import { RaftLog } from '../src/raft/log.js';
 import { entriesOf, entry } from './raft-group.js';
@@ -34,7 +37,7 @@ t.test('after a restart, the commit index is between the applied and the last en
   );
 });
 
-t.test('a slice respects both limits, but has at least one entry', async (t) => {
+t.test('a slice respects the byte and entry limits, but has at least one entry', async (t) => {
   const log = new RaftLog(start, entriesOf(1, 1, 1, 1, 1), 0);
   t.strictSame(
     [1, 3, 4, 99].map((bytesMax) => log.slice(2, { bytesMax, entriesMax: 3 }).length),
@@ -42,7 +45,7 @@ t.test('a slice respects both limits, but has at least one entry', async (t) => 
   );
 });
 
-t.test('compaction and snapshots keep the last term and the sizes right', async (t) => {
+t.test('compaction and a snapshot reset update the last term and the byte counts', async (t) => {
   const log = new RaftLog(start, entriesOf(1, 2, 3, 3), 4, 4);
   t.strictSame(
     [0, 3, 4, 7, 8].map((bytes) => log.indexKeeping(bytes)),

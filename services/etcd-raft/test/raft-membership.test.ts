@@ -1,3 +1,6 @@
+// Tests Raft membership changes. Members have one-letter ids, so 'abc' means a, b and c. In an elected group,
+// a is the leader.
+
 import t from 'tap';
 import { InvalidMembershipChangeError } from '../src/contract.js';
 import { changed } from '../src/raft/configuration.js';
@@ -12,7 +15,7 @@ const configurationOf = (raft: Raft) => {
   return { voters: voters.join(''), outgoing: votersOutgoing.join(''), learners: learners.join('') };
 };
 
-t.test('a change of one voter applies directly; a larger one needs a joint configuration (6)', async (t) => {
+t.test('a change of one voter applies directly; a larger one needs a joint configuration', async (t) => {
   const current = votersOf('a', 'b', 'c');
   t.strictSame(changed(current, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
   t.strictSame(changed(current, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
@@ -91,7 +94,7 @@ t.test('a leader refuses membership changes until it has committed an entry', as
   t.match(change(a, { type: 'remove', id: 'b' }), { term: 1 });
 });
 
-t.test('a learner gets the log and does not vote; after its promotion it does', async (t) => {
+t.test('a learner replicates the log, but becomes a voter only when it is promoted', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
   const a = at(rafts, 'a');
   t.match(change(a, { type: 'addLearner', id: 'd' }), { term: 1 });
@@ -124,7 +127,7 @@ t.test('a learner never campaigns', async (t) => {
   t.strictSame([learner.role, learner.term], ['follower', 0]);
 });
 
-t.test('a second membership change waits for the first', async (t) => {
+t.test('a membership change is refused while another is pending', async (t) => {
   const rafts = electedGroup();
   const a = at(rafts, 'a');
   change(a, { type: 'addLearner', id: 'd' });
@@ -140,7 +143,7 @@ t.test('a replacement enters a joint configuration, and leaves it automatically'
     t.strictSame(configurationOf(at(rafts, id)), { voters: 'abd', outgoing: '', learners: '' }, id);
 });
 
-t.test('the next leader leaves a joint configuration of its predecessor', async (t) => {
+t.test('a new leader completes a joint configuration change that its predecessor started', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
   const a = at(rafts, 'a');
   change(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });

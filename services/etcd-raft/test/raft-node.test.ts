@@ -53,7 +53,7 @@ interface RunningMember {
   readonly journal: Journal;
 }
 
-/** Members of one group in virtual time. Their names serve as ids. */
+/** A Raft cluster with simulated time, disks and network. Each member's host name is also its id. */
 class Group {
   readonly simulation: Simulation;
   readonly running = new Map<string, RunningMember>();
@@ -349,7 +349,8 @@ t.test('a leader whose process has exited is replaced without an election timeou
     const group = await startGroup(seed);
     for (const { node } of group.running.values())
       node.setTimeouts({ electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 });
-    // After a connection has lasted for a while, it is dialled again immediately.
+    // Let the connections age: only a long-lived connection is redialled without backoff, which is how the
+    // crash is detected.
     await group.run(() => group.wait(3_000));
     const from = group.simulation.nowMs;
     group.crash(group.leader().node.status().id);

@@ -2,7 +2,10 @@ import t from 'tap';
 import { Progress } from '../src/raft/progress.js';
 import { raftLimits } from '../src/raft/types.js';
 
-/** A follower that has acknowledged entry 5, with further messages of one entry in flight. */
+/**
+ * Creates a Raft leader's `Progress` for a follower that has acknowledged entry 5. `messages` more
+ * AppendEntries, with one entry each, are in flight.
+ */
 function replicating(messages: number, bytes = 1): Progress {
   const progress = new Progress(6, true);
   progress.acknowledged(5);
@@ -12,7 +15,7 @@ function replicating(messages: number, bytes = 1): Progress {
 const stateOf = ({ state, match, next, inflight, paused }: Progress) =>
   `${state} match=${match} next=${next} inflight=${inflight}${paused ? ' paused' : ''}`;
 
-t.test('a full window pauses the leader until a reply makes room', async (t) => {
+t.test('a full in-flight window pauses replication until the follower replies', async (t) => {
   for (const [messages, bytes] of [
     [raftLimits.inflightMessagesMax, 1],
     [4, raftLimits.inflightBytesMax / 4],
@@ -42,7 +45,7 @@ t.test('late replies and empty messages change nothing', async (t) => {
   t.equal(stateOf(progress), 'replicate match=8 next=9 inflight=0');
 });
 
-t.test('a rejected probe goes back to the hint, but not behind acknowledged entries', async (t) => {
+t.test('a rejected probe is retried at the follower\'s hint, but never before the match index', async (t) => {
   for (const [rejected, hint, expected] of [
     [9, 6, 'next=7 inflight=0'],
     [9, 2, 'next=6 inflight=0'],

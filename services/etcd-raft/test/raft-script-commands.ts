@@ -1,3 +1,6 @@
+// Interprets the commands of the data-driven Raft tests in raft-scripts/, which are text files of commands
+// and their expected output.
+
 import type { MembershipChange } from '../src/contract.js';
 import type { MembershipOutcome } from '../src/raft/leader.js';
 import { raftLimits } from '../src/raft/types.js';
@@ -9,7 +12,7 @@ import { describeState } from './raft-script-text.js';
 type Command = (group: ScriptGroup, args: string[], options: Readonly<Record<string, string>>) => void;
 
 const hopsMax = 100;
-/** Twice the election timeout of `member`: no election timer runs longer. */
+/** The upper bound of a randomized election timeout: twice the 10 ticks that test members use. */
 const timeoutTicksMax = 20;
 
 /** raft-scripts/README.md describes each command. */

@@ -12,8 +12,8 @@ interface SnapshotMessage {
 }
 
 /**
- * Raft cores and the network between them, for scripts. Disks write immediately. Messages stay in flight
- * until the script delivers them, in the order in which they were sent.
+ * An in-memory Raft cluster that the test scripts in raft-scripts/ control. Disks write immediately. Messages
+ * stay in flight until the script delivers them, in the order in which they were sent.
  */
 export class ScriptGroup {
   readonly rafts: Raft[] = [];
@@ -74,7 +74,10 @@ export class ScriptGroup {
   }
 }
 
-/** Scripts compact a log up to its applied index, and do not change the configuration after that. */
+/**
+ * Builds the snapshot that a leader sends. Using the current configuration is correct, because scripts
+ * compact a log up to its applied index, and do not change the configuration after that.
+ */
 function snapshotOf({ id, term, log, configuration }: Raft, to: string): SnapshotMessage {
   return { type: 'snapshot', from: id, to, term, metadata: { ...log.snapshot, configuration } };
 }

@@ -2,7 +2,7 @@ import type { Configuration } from '../src/contract.js';
 import type { Raft } from '../src/raft/raft.js';
 import type { Entry, RaftMessage } from '../src/raft/types.js';
 
-/* The output of the Raft scripts. raft-scripts/README.md explains the notation. */
+/* Formats Raft messages and member state for the output of the script-driven tests. `3@2` is the entry at index 3 with term 2. raft-scripts/README.md explains the notation. */
 
 const position = (index: number, term: number) => `${index}@${term}`;
 const listOf = (entries: readonly Entry[]) => entries.map(({ index, term }) => position(index, term));
@@ -46,7 +46,10 @@ function fieldsOf(message: RaftMessage): string {
   }
 }
 
-/** A member's state in parts. After each step the scripts print the parts that changed. */
+/**
+ * Describes a member in four parts: role and term, log, commit index, and configuration. After each step the
+ * scripts print the parts that changed.
+ */
 export function describeState({ role, term, log, configuration }: Raft): string[] {
   const snapshot = log.snapshot.index === 0 ? [] : [`..${position(log.snapshot.index, log.snapshot.term)}`];
   const entries = listOf(log.between(log.firstIndex, log.lastIndex));

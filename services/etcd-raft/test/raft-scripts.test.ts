@@ -1,3 +1,6 @@
+// Runs each text file in raft-scripts/ as a test. A script consists of blocks: commands, a `----` line, and
+// the expected output. Pass --update to rewrite the expected output.
+
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import { runCommand } from './raft-script-commands.js';

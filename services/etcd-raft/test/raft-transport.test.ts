@@ -23,12 +23,12 @@ t.test('a partition after a member has crashed is not reported as another crash'
     return reports;
   };
   transport.setPeers(new Map([['b', { name: 'b', address }]]));
-  t.ok((await reportsWithin(2_000)) > 1, 'each refusal is reported');
+  t.ok((await reportsWithin(2_000)) > 1, 'each refused connection is reported while b is not listening');
   const serving = serveWire(contextOf('b'), { address, tls, services: [] });
   t.equal(await reportsWithin(5_000), 0);
   await serving;
   simulation.crash('b');
   simulation.network.setFaults('a', 'b', { blocked: true });
-  t.equal(await reportsWithin(4_000), 1, 'the address of a killed container may be unresponsive');
+  t.equal(await reportsWithin(4_000), 1, 'a crash is reported once if reconnecting times out, as with a killed container');
   t.equal(await reportsWithin(20_000), 0);
 });

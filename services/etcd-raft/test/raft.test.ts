@@ -1,3 +1,6 @@
+// Tests the Raft algorithm with three in-memory members a, b and c; in an elected group, a is the leader.
+// Numbers in parentheses are sections of the Raft paper or dissertation.
+
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import type { RaftMessage } from '../src/raft/types.js';
@@ -60,7 +63,7 @@ t.test('a follower that wrongly finds the leader unreachable does not depose it'
   t.strictSame([b.leader, c.leader, c.term, c.role], ['a', 'a', 1, 'follower']);
 });
 
-t.test('a started member asks repeatedly for the leader until it finds one', async (t) => {
+t.test('a newly started member repeats its pre-vote requests until it hears from a leader', async (t) => {
   const countPreVotes = (raft: Raft, ticks: number) => {
     let requestCount = 0;
     for (let tick = 0; tick < ticks; tick += 1) {
@@ -78,7 +81,7 @@ t.test('a started member asks repeatedly for the leader until it finds one', asy
   t.equal(
     countPreVotes(member('c', { config: { leaseMs: 1_000 } }), 10),
     0,
-    'a leader elsewhere may rely on its lease',
+    'with leader leases, a new member does not campaign early',
   );
 });
 
@@ -100,7 +103,7 @@ t.test('a member votes once per term, and replies only after the vote was writte
   t.match(settle(b), [{ type: 'requestVoteReply', granted: false, to: 'c' }]);
 });
 
-t.test('members do not vote for a log that is behind (5.4.1)', async (t) => {
+t.test('members do not vote for a candidate whose log is behind (5.4.1)', async (t) => {
   const b = member('b', {
     hardState: { term: 2, votedFor: undefined, commit: 0 },
     entries: [entry(1, 2, 'x')],

@@ -8,7 +8,7 @@ const configuration = { voters: ['a'], votersOutgoing: [], learners: [] };
 const text = (chunk: Uint8Array) => Buffer.from(chunk).toString();
 
 t.test(
-  'the newest intact snapshot is loaded; after a damaged one the reader gets an older one',
+  'the newest snapshot is loaded, with a fallback to the previous snapshot if it is damaged',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('a');
@@ -54,7 +54,7 @@ t.test(
   },
 );
 
-t.test('a snapshot of a newer version is not skipped as damaged', async (t) => {
+t.test('a snapshot in a newer format causes an error instead of being skipped as damaged', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
   const store = new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);

@@ -1,3 +1,6 @@
+// Tests the write-ahead log on a simulated disk. Each frame has a 24-byte header, with the payload's length
+// at byte 4, its CRC at byte 16, and the header's CRC at byte 20.
+
 import { crc32 } from 'node:zlib';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation, type World } from '@kubelab/world';
@@ -63,7 +66,7 @@ t.test('appended entries survive a restart; a later entry replaces those from it
   t.equal(contents.hardState.term, 2);
 });
 
-/** The end of the last frame. Zeros follow it. */
+/** Returns the length of the first segment without its preallocated zeros. */
 async function writtenBytes(world: World): Promise<number> {
   return (await world.disk.readFile(segment)).findLastIndex((byte) => byte !== 0) + 1;
 }
@@ -160,7 +163,7 @@ t.test('after a full disk has failed one append, all further ones fail', async (
   });
 });
 
-t.test('a vote survives the release of segments, even after a crash while starting one', async (t) => {
+t.test('a vote survives the removal of old segments, even after a crash during segment rotation', async (t) => {
   const found = await simulated(1, async (world) => {
     const { wal } = await open(world);
     await wal.append({ hardState: { term: 7, votedFor: 'b', commit: 0 }, entries: [entry(1)] });
@@ -183,7 +186,7 @@ t.test('a log of another format is refused with instructions', async (t) => {
     await wal.append({ entries: [entry(1)] });
     await wal.close();
     const bytes = await world.disk.readFile(segment);
-    // Keep only the second frame, so that the segment has no head.
+    // Keep only the first frame and clear its segment-head flag, so that the segment looks like format 1.
     const headBytes = 24 + new DataView(bytes.buffer, bytes.byteOffset).getUint32(4, true);
     const file = await world.disk.open(segment);
     await file.truncate(headBytes);
@@ -206,7 +209,7 @@ t.test('a log of a newer version is not reported as damaged, and stays unchanged
     await wal.close();
     const bytes = Buffer.from(await world.disk.readFile(segment));
     const payload = bytes.subarray(24, 24 + bytes.readUInt32LE(4));
-    // Set flags that this version does not know.
+    // Set an unknown flag and format version 3.
     payload.writeUInt8(payload.readUInt8(0) | 0x80, 0);
     payload.writeUInt8(3, 1);
     bytes.writeUInt32LE(crc32(payload), 16);

@@ -1,3 +1,5 @@
+// The entry point of the history service.
+
 import { readFileSync } from 'node:fs';
 import { FlagError, runComponent } from '@kubelab/component';
 import { historyHours, historyMiB, type Limit } from '@kubelab/history/limits';

@@ -19,23 +19,34 @@ export interface Permission {
   readonly name?: string | undefined;
 }
 
-/** The user who sends a query. */
+/** The user who sends a query to the history service, with methods to check their permissions. */
 export interface Reader {
-  /** Operators may read what concerns components: incidents, traces, and their logs and metrics. */
+  /**
+   * Operators may read data about the cluster's components: incidents, traces, and their logs and metrics.
+   */
   readonly isOperator: boolean;
-  /** Throws WireError `permissionDenied` for others. `what` is the subject, such as `incidents`. */
+  /**
+   * Throws WireError `permissionDenied` unless the user is an operator. `what` names the requested data, such
+   * as `incidents`.
+   */
   requireOperator(what: string): void;
   /**
-   * Asks RBAC, once per query and permission. `system:masters` may read everything without asking, so the
-   * administrator can read while the cluster is broken. Throws WireError `unavailable` if no apiserver
-   * responds.
+   * Sends a SubjectAccessReview, whose result is cached for the query. Members of `system:masters` skip the
+   * review, so the administrator can read while the cluster is broken. Throws WireError `unavailable` if no
+   * apiserver responds.
    */
   may(permission: Permission): Promise<boolean>;
-  /** Like may(), but throws WireError `permissionDenied` with the text that the apiserver would have. */
+  /**
+   * Throws WireError `permissionDenied`, with the same message as an apiserver, if the user lacks the
+   * permission.
+   */
   require(permission: Permission): Promise<void>;
 }
 
-/** `as` is the field of a request with which the dashboard's server names the user that it impersonates. */
+/**
+ * Creates the `Reader` for an authenticated peer. `as` is the user that the dashboard server impersonates, if
+ * any.
+ */
 export function readerOf(api: ApiTransport, peer: Identity, as: unknown): Reader {
   const { commonName: user, organizations } = as === undefined ? peer : impersonated(peer, as);
   const isOperator = organizations.includes(groups.operators);

@@ -1,3 +1,6 @@
+// The interfaces between the history service (history-0) and its recorders. Every component streams a journal
+// to history-0. A journal has one lane for each type of record, such as logs or spans.
+
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import type { Lane, Telemetry } from '@kubelab/telemetry';
 import type { ConnectionLoss, WireClient } from '@kubelab/wire';
@@ -16,11 +19,11 @@ export interface Batch {
   readonly body: Uint8Array;
 }
 
-/** Stores the lines of a lane. A SegmentLog is one. */
+/** Stores the lines of a lane. `SegmentLog` implements this interface. */
 export interface LaneSink {
   /** Returns the cursor of the last batch that was stored for this component. */
   cursor(source: string): Cursor | undefined;
-  /** Called when the journal of this run of a component begins to arrive. */
+  /** Called when a component starts streaming its journal. `run` is the start time of its process. */
   opened?(source: string, run: number): void;
   /** Rejects with DiskError; the batch then arrives again later. */
   append(head: Batch['head'], body: Batch['body']): Promise<void>;
@@ -41,8 +44,8 @@ export interface Source {
 export interface Sources {
   list(): readonly Source[];
   /**
-   * Runs `work` for each component, and for each that is added. Resolves when history-0 stops and all work
-   * has finished.
+   * Runs `work` for every current component, and for every component that is added later. Resolves when
+   * history-0 stops and all work has finished.
    */
   each(work: (source: Source) => Promise<void>): Promise<void>;
 }
@@ -55,11 +58,14 @@ export interface RecorderContext {
   readonly sources: Sources;
   readonly progress: CollectionProgress;
   readonly sockets: ObservedSockets;
-  /** The variables OTEL_* of this process. */
+  /** The OTEL_* environment variables of this process. */
   readonly otel: Readonly<Record<string, string | undefined>>;
   /** The kernel forwards connections to cluster IPs, so they are not counted. */
   readonly isProxyInKernel?: boolean | undefined;
-  /** Each node has its own network although this is not Compose, so its pods depend on its kube-proxy. */
+  /**
+   * Whether nodes have separate networks outside Docker Compose. If so, pods depend on their own node's
+   * kube-proxy.
+   */
   readonly hasNodeNetworks?: boolean | undefined;
   /** Set in docker compose, with the id of history-0's container if that is known. */
   readonly compose?: { readonly container: string | undefined } | undefined;
@@ -68,19 +74,22 @@ export interface RecorderContext {
 }
 
 export interface Query {
-  /** The head of the request. Clients choose it, so it has to be checked (request-fields.ts). */
+  /** The request's parameters. They are untrusted, and must be validated (request-fields.ts). */
   readonly fields: Readonly<Record<string, unknown>>;
   readonly reader: Reader;
-  /** Aborts when the reader no longer waits. */
+  /** Aborts when the client cancels the request or disconnects. */
   readonly signal: AbortSignal;
 }
 
-/** Stores one subject of the history, and answers queries about it. start.ts lists the recorders. */
+/**
+ * Stores one type of data, such as logs or incidents, and serves queries for it. start.ts lists the
+ * recorders.
+ */
 export interface Recorder {
   readonly lanes: Readonly<Partial<Record<Lane, LaneSink>>>;
   /**
-   * By NAME of the method `history.NAME`. Each checks the reader's permissions, throws WireError, and returns
-   * less than 8 MiB of JSON.
+   * The handlers of the `history.NAME` RPCs, keyed by NAME. Each must check the user's permissions, report
+   * errors as WireError, and return less than 8 MiB of JSON.
    */
   readonly methods: Readonly<Record<string, (query: Query) => Promise<unknown>>>;
   /** Returns the measurements of all Services and of the API endpoint in a period. */

@@ -30,13 +30,16 @@ import { recordUsage } from './usage/recorder.js';
 
 const tidyEveryMs = 60_000;
 
-/** The recorders' shares of the disk space add up to less than 1 (docs/tasks/logs.md). */
+/**
+ * The recorders that need only the shared context. Each recorder claims a fraction of the disk budget, and
+ * all fractions must add up to less than 1 (docs/tasks/logs.md).
+ */
 const recorders = [recordLogs, recordDecisions, recordUsage, recordSockets, recordMessages];
 
 export interface HistoryConfig extends ComponentConfig {
-  /** The wire addresses of all other components, and of the supervisor if there is one. */
+  /** The internal RPC addresses of all other components, and of the supervisor if there is one. */
   readonly components: MayChange<Readonly<Record<string, Address>>>;
-  /** The apiservers check the permissions of readers. */
+  /** Used to authorize queries and to read objects. */
   readonly apiservers: MayChange<readonly Address[]>;
   readonly dataDirectory: string;
   readonly limits: LogLimits;
@@ -46,7 +49,7 @@ export interface HistoryConfig extends ComponentConfig {
   readonly otel?: RecorderContext['otel'];
 }
 
-/** Starts the component that keeps incidents, logs, changes, traces and usage. */
+/** Starts the history service, which stores incidents, logs, object changes, traces and resource usage. */
 export function startHistory(world: World, config: HistoryConfig): Promise<RunningComponent> {
   const { name, dataDirectory: directory, telemetry } = config;
   return withDataDirectory(world, { name, directory, log: telemetry.log }, () => start(world, config));
@@ -108,7 +111,7 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   };
 }
 
-/** Every certificate of the cluster may call this service. The methods check permissions. */
+/** Any client with a certificate of the cluster may call this service. The methods check permissions. */
 function historyService(api: ApiTransport, started: readonly Recorder[]): WireService {
   const unary: Record<string, UnaryHandler> = {};
   for (const [name, method] of started.flatMap(({ methods }) => Object.entries(methods)))

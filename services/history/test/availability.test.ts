@@ -1,3 +1,6 @@
+// Tests how incident reports describe the availability of the API and Services. Times are in seconds, and
+// `noticed` is the report's text about the impact on clients.
+
 import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/availability';
 import { outcomeText } from '@kubelab/history/incident-words';
 import type { StepRecord } from '@kubelab/telemetry';
@@ -15,7 +18,9 @@ const db = (more: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
     ...more,
   },
 ];
+/** The step with which a component reports that it was paused from second 0 to 8. */
 const pause = (name: string) => [step(0, name, 'component.stalled', { untilMs: at(8) })];
+/** An injected fault that lasts from second 0 to 30. */
 const fault = (more: Partial<StepRecord>) => [
   step(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
   step(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
@@ -47,7 +52,7 @@ t.test('a Service is up only while successes are observed', async (t) => {
   );
 });
 
-t.test('failed client operations outrank working connections', async (t) => {
+t.test('a Service is down if client operations fail, even if connections succeed', async (t) => {
   const observations = traffic(2, 9, { method: 'client', failed: 5 });
   const { noticed, states } = report(apiOutage, db({ connections: traffic(-5, 20), observations }));
   t.match(noticed, 'Service db had failed requests');
@@ -65,7 +70,7 @@ t.test('each port has its own states', async (t) => {
   t.match(outcome, /^presumed recovered/, 'another port does not confirm the recovery');
 });
 
-t.test('a recovery needs an observed success', async (t) => {
+t.test('a recovery is only presumed until a successful connection is observed', async (t) => {
   const stalls = traffic(0, 30, { method: 'sockets', failed: 1 });
   const partition = fault({ pods: primary.pods });
   t.match(report(partition, db({ observations: stalls })), {
@@ -87,7 +92,7 @@ t.test('a paused load balancer makes published Services unreachable', async (t) 
   t.strictSame(states('load-balancer'), ['down 0', 'not-observed 8']);
 });
 
-t.test('a disconnected load balancer is down from the middle of the possible period', async (t) => {
+t.test('a disconnected load balancer is assumed to have failed midway through its possible range', async (t) => {
   const unresponsive = step(1.5, 'load-balancer-0', 'component.silent', {
     earliestMs: at(0),
     inferred: true,
@@ -112,7 +117,7 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
     'only the kubelet is paused',
   );
   const serving = db({ observations: traffic(-5, 40, { method: 'sockets' }) });
-  t.notMatch(report(pause('node-1'), serving).noticed, 'was down', 'observed data outranks the deduction');
+  t.notMatch(report(pause('node-1'), serving).noticed, 'was down', 'received data proves that the pod was not frozen');
 });
 
 t.test('the outage of a primary lasts from the loss of its node until the switchover', async (t) => {
@@ -152,7 +157,7 @@ t.test('after a pause, the API is down until an apiserver responds to new connec
   t.strictSame(reports(waits), [], 'clients that send incomplete handshakes cause no incident');
 });
 
-t.test('a dead, paused or full observer makes the impact unknown', async (t) => {
+t.test('the impact is unknown if history-0 was down or paused, had a full disk, or lost records', async (t) => {
   const crash = [step(0, 'etcd-raft-0', 'component.ended')];
   for (const { noticed, states, remedies } of [
     report([step(0, 'history-0', 'component.ended')]),
@@ -177,14 +182,14 @@ t.test('the report of a broken workload names its Service that never had a pod',
   t.notMatch(report(apiOutage, empty).noticed, 'Service db');
 });
 
-t.test('a relapse is reported apart from the first recovery', async (t) => {
+t.test('a second API stall is reported separately from the first recovery', async (t) => {
   t.match(report([...fault({ targets: ['etcd-raft-0'] }), ...stall(0, 1), ...stall(10, 14)]), {
     noticed: 'API writes stalled for 1.0 s, and later for another 4.0 s.',
     outcome: 'recovered after 1.0 s, with a later relapse',
   });
 });
 
-t.test('a timeline that is too long drops successes, and no outage', async (t) => {
+t.test('a timeline that is too long drops successful periods but keeps every outage', async (t) => {
   const connections = Array.from({ length: 45 }, (_, index) =>
     traffic(4 * index, 4 * index + 1, index % 2 === 0 ? { failed: 1 } : {}),
   ).flat();
@@ -196,7 +201,7 @@ t.test('a timeline that is too long drops successes, and no outage', async (t) =
   t.strictSame([...new Set(connections.filter(({ failed }) => failed > 0).map(stateAt))], ['down']);
 });
 
-t.test('with a full disk, the recovery is unknown, and nobody is told to start a component', async (t) => {
+t.test('with a full disk, the recovery is unknown, and the report suggests no restart', async (t) => {
   const { state, outcome, remedies } = report([step(0, 'etcd-raft-0', 'component.ended')], [], {
     notStoringSinceMs: at(-1),
   });
@@ -204,7 +209,7 @@ t.test('with a full disk, the recovery is unknown, and nobody is told to start a
   t.strictSame(remedies, ['history-0 needs disk space. To see the current state, run: kubelab status']);
 });
 
-t.test('accepted connections downgrade a stall only if the fault has spared a pod', async (t) => {
+t.test('a stalled Service that accepts connections is degraded if a pod is unaffected, otherwise down', async (t) => {
   const samples = {
     connections: traffic(-5, 40),
     observations: traffic(0, 30, { method: 'sockets', failed: 1 }),
@@ -215,7 +220,7 @@ t.test('accepted connections downgrade a stall only if the fault has spared a po
   t.match(impact('default/db-0', 'default/db-1'), /^Service db was degraded/);
 });
 
-t.test('an outage that only a readiness probe has noticed is reported with both bounds', async (t) => {
+t.test('an outage that only a readiness probe has noticed is reported with a lower and an upper bound', async (t) => {
   const subject = 'service/default/db';
   const records = [
     step(0, 'node-1', 'pod.notReady', { subject: 'pod/default/db-0', probePassedMs: at(-6), endsHere: true }),

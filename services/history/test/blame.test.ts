@@ -7,7 +7,10 @@ import { evidenceOf } from './diagnosis-evidence.js';
 
 const web = { kind: 'Deployment', namespace: 'shop', name: 'web' };
 
-/** Without `ready` it is an edit, and otherwise a write of the status. Revisions are a minute apart. */
+/**
+ * Returns a spec edit of the Deployment or, if `ready` is given, a status update with that many ready
+ * replicas. Revisions are a minute apart.
+ */
 function write(revision: number, args: string, ready?: number): ChangeRecord {
   const object = {
     apiVersion: 'apps/v1',
@@ -40,15 +43,15 @@ async function blamed(...records: ChangeRecord[]): Promise<string[]> {
   return (await blame(evidence, { ...web, fields: /args/ })).flatMap(fieldTexts);
 }
 
-t.test('an edit is blamed only if nothing has worked since, and no write is lost', async (t) => {
+t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {
   const past = [write(1, 'a'), write(2, 'a', 1), write(3, 'b')];
   t.strictSame(await blamed(...past, write(4, 'b', 0)), ['spec.args: "a" -> "b"']);
-  t.strictSame(await blamed(...past, write(4, 'b', 1), write(5, 'b', 0)), [], 'it worked afterwards');
+  t.strictSame(await blamed(...past, write(4, 'b', 1), write(5, 'b', 0)), [], 'the Deployment was ready after the edit');
   t.strictSame(await blamed(...past, write(5, 'c')), [], 'the state before the last edit is lost');
   t.strictSame(await blamed(...past, write(5, 'c', 0)), [], 'the last edit is lost');
 });
 
-t.test('texts that may contain a password are hidden as a whole', async (t) => {
+t.test('values that may contain a password are redacted entirely', async (t) => {
   for (const text of [
     'pg://ann:x@db',
     '--password="x"',

@@ -23,7 +23,7 @@ const web = { group: '', resource: 'pods', namespace: 'default', name: 'web' };
 const revisionsOf = (changes: readonly { readonly revision: number }[]) =>
   changes.map(({ revision }) => revision);
 
-/** Runs a test with history-0 and two sources, in simulated time. */
+/** Runs a test with history-0 and two fake apiservers, in simulated time. */
 function scenario(
   name: string,
   test: (fixture: Fixture) => Promise<void>,
@@ -170,7 +170,7 @@ scenario('changes are filtered, paged by time and followed, also if they arrive 
     [3],
   );
   t.strictSame(await queryHistory('rollouts', { namespace: 'default' }), { rollouts: [] });
-  // A restored store counts from an earlier revision again.
+  // After an etcd restore, revision numbers restart from an earlier value.
   report(a, 2, { timeMs: clock.nowMs() + 60_000 });
   await settle();
   t.strictSame(await find({}), [1, 2, 3, 4, 5, 2]);

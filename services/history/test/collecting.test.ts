@@ -8,6 +8,9 @@ import { runner, simulatedHistory, tlsOf } from './simulated.js';
 
 const names = ['scheduler-0', 'dns-0'];
 
+/**
+ * Starts a simulated history-0 that collects from two components. `source` is the telemetry of scheduler-0.
+ */
 async function setUp() {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(names);
   const run = runner(simulation);
@@ -67,7 +70,7 @@ await t.test('each line is stored once, across a partition and a restart of hist
   t.strictSame((await queryHistory<HistoryStatus>('status')).gaps, []);
 });
 
-await t.test('lines beyond the limit of a journal are counted, and spare the other lanes', async (t) => {
+await t.test('log lines that overflow a journal are counted as a gap, and no trace steps are lost', async (t) => {
   const { pass, write, stored, block, source, queryHistory } = await setUp();
   block(true);
   await pass(10);
@@ -103,7 +106,7 @@ await t.test('a full disk is reported; incidents are still served, and storing r
   t.equal((await queryHistory<HistoryStatus>('status')).problem, undefined);
 });
 
-await t.test('an incident outlives its steps, and keeps its number', async (t) => {
+await t.test('an incident stays readable under the same ID after its steps have expired', async (t) => {
   const { simulation, pass, source, history, run, restart, startSource, queryHistory } = await setUp();
   simulation.crash('dns-0');
   await pass(15);
@@ -148,7 +151,7 @@ await t.test('an incident outlives its steps, and keeps its number', async (t) =
 
 for (const isClusterStop of [true, false])
   await t.test(
-    `a stop together with history-0 is ${isClusterStop ? 'no incident if all stop' : 'an incident if others run on'}`,
+    `a component that stops together with history-0 is ${isClusterStop ? 'no incident if all stop' : 'an incident if others run on'}`,
     async (t) => {
       const { simulation, pass, source, history, run, restart, startSource, queryHistory } = await setUp();
       source.tracer.step({
@@ -174,7 +177,7 @@ for (const isClusterStop of [true, false])
     },
   );
 
-await t.test("a kind's last instance blocks recovery, even if only the supervisor saw it exit", async (t) => {
+await t.test("an incident is ongoing while the only DNS server is down, even if only the supervisor saw it exit", async (t) => {
   const { pass, source, queryHistory } = await setUp();
   const step = (kind: 'component.exited' | 'component.ready') =>
     source.tracer.step({ kind, subject: 'component/dns-0', text: kind });
@@ -219,7 +222,7 @@ await t.test('incidents are for operators, and only the dashboard may impersonat
   await t.rejects(queryHistory('incidents', { sinceMs: 'yesterday' }), { code: 'invalidArgument' });
 });
 
-await t.test('a folder of a later format is refused', async (t) => {
+await t.test('a data directory with a newer format is rejected', async (t) => {
   const { simulation, history, run, restart } = await setUp();
   await run(history.running.stop());
   await run(simulation.world('history-0').disk.writeFileAtomic('/data/history.json', '{"format":2}'));

@@ -5,7 +5,7 @@ import { toEdits } from '../src/diagnosis/edits.js';
 import { kindNamed, noRecordedEvidence } from '../src/diagnosis/evidence.js';
 import { refOf } from '../src/diagnosis/findings.js';
 
-/** Returns evidence that consists of these objects, and of `more`. */
+/** Returns a fake `Evidence` for diagnosis tests, as if the cluster contained only these objects. */
 export function evidenceOf(objects: readonly KubeObject[], more: Partial<Evidence> = {}): Evidence {
   return {
     ...noRecordedEvidence,
@@ -18,7 +18,7 @@ export function evidenceOf(objects: readonly KubeObject[], more: Partial<Evidenc
   };
 }
 
-/** Returns the edits that these states of one object make, each written at its time. */
+/** Converts successive timestamped versions of one object to its edit history. */
 export function editsOf(...states: readonly (readonly [timeMs: number, object: KubeObject])[]): Edit[] {
   const records = states.map(
     ([timeMs, object], previous): ChangeRecord => ({

@@ -40,6 +40,7 @@ async function causes(
     .join('\n');
 }
 
+/** Returns evidence with a socket sample in which the pod listens only on this address and port. */
 function listeningAt(address: string, port: number, more: object = {}): Partial<Evidence> {
   const sample = {
     pod: 'shop/web',
@@ -53,7 +54,7 @@ function listeningAt(address: string, port: number, more: object = {}): Partial<
   return { sockets: async () => [{ ...sample, listening: [{ protocol: 'TCP', address, port }], ...more }] };
 }
 
-t.test('listening sockets decide about a port, unless traffic refutes them', async (t) => {
+t.test('a Service is broken if its pod does not listen on the target port, unless traffic succeeds', async (t) => {
   const works = /^works: [^\n]*$/;
   const otherPort = listeningAt('0.0.0.0', 81);
   for (const [title, spec, evidence, expected] of [
@@ -79,12 +80,12 @@ t.test('listening sockets decide about a port, unless traffic refutes them', asy
   }
 });
 
-t.test('an evicted pod explains its empty Service', async (t) => {
+t.test('a pod eviction is reported as the cause of a Service without endpoints', async (t) => {
   const pod = object('Pod', { status: { phase: 'Failed', reason: 'Evicted', message: 'The disk is full.' } });
   t.equal(await causes('Service', [service(), pod]), 'broken: Pod was evicted: The disk is full');
 });
 
-t.test('an autoscaler is named only if it controls the scale of zero', async (t) => {
+t.test('an autoscaler is reported as the cause of zero replicas unless its scaling is disabled', async (t) => {
   const withCondition = (status: string, reason: string) =>
     causes('Deployment', [
       object('Deployment', { spec: { replicas: 0 } }),
@@ -101,7 +102,7 @@ t.test('an autoscaler is named only if it controls the scale of zero', async (t)
   t.equal(await withCondition('False', 'ScalingDisabled'), 'off: Deployment is scaled to 0');
 });
 
-t.test("a program's output points to a change by its name or value", async (t) => {
+t.test("a program's output matches a change if it mentions the changed name or value", async (t) => {
   const variable = (name: string, value: string) => ({
     field: `spec.containers[web].env[${name}].value`,
     new: `"${value}"`,

@@ -1,3 +1,5 @@
+// Tests which incidents the history service reports after it was down itself.
+
 import type { Availability } from '@kubelab/history/availability';
 import { incidentFile } from '@kubelab/history/incident-file';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
@@ -55,6 +57,7 @@ for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
     if (end === 'a kill of everything') simulation.crash('history-0');
     else await run(history.running.stop());
     for (const name of names) simulation.crash(name);
+    // `kubelab down` removes the containers, so history-0 restarts with a new container ID.
     if (end === 'down') compose.container = 'second';
     await pass(30);
     for (const name of names) await start(name);
@@ -65,7 +68,7 @@ for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
     );
     if (end === 'a restart of Docker') {
       const { steps } = await run(queryHistory<Incident>('incident', { id: 1 }));
-      t.match(steps[0]?.text, /is stopped .* or by 'docker compose stop'/, 'both send the same signals');
+      t.match(steps[0]?.text, /is stopped .* or by 'docker compose stop'/, 'a Docker restart cannot be distinguished from docker compose stop');
     }
     const { api } = await run(queryHistory<Availability>('availability'));
     t.strictSame(
@@ -74,7 +77,7 @@ for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
     );
   });
 
-await t.test('an incident that was stored without an effect still opens', async (t) => {
+await t.test('an incident in the older format, without an effect field, can still be read', async (t) => {
   const { simulation, run, history, fromMs, restart, queryHistory } = await setUp();
   await run(history.running.stop());
   const startMs = fromMs - 3_600_000;

@@ -1,8 +1,12 @@
+// Tests how events are grouped into incidents. An overload episode is an incident caused by a CPU shortage.
+// Times are in seconds.
+
 import { failureOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { lastIncident } from '../src/incidents/last-incident.js';
 import { at, reports, step, suspects } from './evidence.js';
 
+/** Returns the steps of a 3 s CPU shortage on etcd-raft-0, during which a follower loses its leader. */
 function overload(second: number, cpuLimit?: number): StepRecord[] {
   return [
     step(second, 'etcd-raft-0', 'machine.overloaded', { untilMs: at(second + 3), cpuLimit }),
@@ -13,7 +17,7 @@ function overload(second: number, cpuLimit?: number): StepRecord[] {
 
 const originsOf = (records: readonly StepRecord[]) => reports(records).map(({ origin }) => origin);
 
-t.test('overload episodes are separate, even if the shortage never stops', async (t) => {
+t.test('repeated or continuous CPU shortages are split into several incidents', async (t) => {
   t.strictSame(originsOf([...overload(0), ...overload(50)]), ['overload', 'overload']);
   const lasting = Array.from({ length: 18 }, (_, index) => overload(index * 10)).flat();
   t.strictSame(originsOf(lasting), ['overload', 'overload']);
@@ -29,13 +33,13 @@ t.test('a container CPU limit is a failure, and not part of an overload episode'
   t.strictSame(
     originsOf([...others, ...overload(0, 2)]),
     ['overload'],
-    'unless all components share the limit',
+    'a CPU limit that many components share counts as an overload',
   );
   const unrelated = step(0, 'dns-0', 'machine.overloaded', { untilMs: at(3), cpuLimit: 0.01 });
   t.strictSame(originsOf([unrelated, ...overload(0).slice(1)]), ['unknown']);
 });
 
-t.test('an overload episode absorbs no real fault', async (t) => {
+t.test('a failure during a CPU overload becomes a separate incident', async (t) => {
   const starved = [
     step(0, 'scheduler-0', 'machine.overloaded', { untilMs: at(9) }),
     step(1, 'scheduler-0', 'component.silent'),
@@ -55,7 +59,7 @@ t.test('an overload episode absorbs no real fault', async (t) => {
   }
 });
 
-t.test('the last incident is a real fault rather than its side effect', async (t) => {
+t.test('lastIncident prefers a failure to an overload or symptom that follows shortly after', async (t) => {
   const fault = [step(0, 'apiserver-0', 'component.ended'), step(5, 'apiserver-0', 'component.ready')];
   const last = (later: StepRecord[]) =>
     lastIncident(reports([...fault, ...later]).map((report, id) => ({ id, ...report })))?.origin;
@@ -106,7 +110,7 @@ t.test('a late stop belongs to the power-off that caused it', async (t) => {
   );
 });
 
-t.test('duplicates are recognized by their identity, whatever their text', async (t) => {
+t.test('duplicate crash reports are recognized by their container, not by their text', async (t) => {
   const crash = (container: string, text: string) =>
     step(0, 'node-1', 'container.crashed', { subject: 'pod/default/web', group: 'web', container, text });
   t.equal(reports([crash('app', 'one wording'), crash('app', 'another')])[0]?.stepCount, 1);

@@ -1,3 +1,6 @@
+// Builds synthetic trace steps for incident tests, and analyzes them. All times are in seconds after an
+// arbitrary start.
+
 import { deepStrictEqual } from 'node:assert';
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import { brokenInvariants } from '@kubelab/history/invariants';
@@ -39,6 +42,7 @@ export function step(
   } as StepRecord;
 }
 
+/** Returns the steps of apiservers whose writes stall between two times. */
 export function stall(from: number, to: number, servers = ['apiserver-0', 'apiserver-1']): StepRecord[] {
   return servers.flatMap((server) => [
     step(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: at(from - 1) }),
@@ -46,6 +50,7 @@ export function stall(from: number, to: number, servers = ['apiserver-0', 'apise
   ]);
 }
 
+/** Returns the step fields that name the failures of these components as inferred causes. */
 export const suspects = (...names: string[]) => ({
   causes: names.map((name) => ({ ...failureOf(name), inferred: true }) as const),
 });

@@ -1,3 +1,6 @@
+// Tests how a diagnosis distinguishes problems from expected states, such as a workload that is scaled to
+// zero or still starting.
+
 import type { KubeObject } from '@kubelab/api';
 import t from 'tap';
 import type { Finding, Traffic } from '../src/diagnosis/contract.js';
@@ -22,7 +25,7 @@ const workload = (kind: string, spec: object, status: object = {}) =>
 const service = object('Service', { spec: { selector: labels, ports: [] } });
 const statefulSet = workload('StatefulSet', { replicas: 2 });
 
-/** Returns a pod whose only container was started with it, and is not ready. */
+/** Returns a pod whose only container has run since the pod was created, but is not ready. */
 function podOf(name: string, ageSeconds: number, more: { container?: object; status?: object } = {}) {
   const state = { running: { startedAt: ago(ageSeconds) } };
   return object('Pod', {
@@ -71,7 +74,7 @@ t.test('a state that the spec asks for is explained, but is not a problem', asyn
   t.ok(isProblem(await findingOf('Deployment', [])), 'a missing object is a problem');
 });
 
-t.test('a start is not a problem while every pod is on time', async (t) => {
+t.test('a starting workload is not a problem until a pod restarts or takes too long to become ready', async (t) => {
   const container = { startupProbe: {} };
   const [startup, readiness] = [warning('Startup probe failed'), warning('Readiness probe failed')];
   for (const [title, objects, expected] of [
@@ -87,7 +90,7 @@ t.test('a start is not a problem while every pod is on time', async (t) => {
   }
 });
 
-t.test('an expected state is a problem for clients', async (t) => {
+t.test('scaling to zero is a problem for the Service, and for a workload that recently had traffic', async (t) => {
   const objects = [workload('Deployment', { replicas: 0 }), service];
   t.ok(isProblem(await findingOf('Service', objects)));
   t.ok(isProblem(await findingOf('Deployment', objects, { succeededMs: nowMs - 5_000 })));
@@ -121,12 +124,12 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
   t.ok(isReported(stuck, 3, failing));
   t.notOk(isReported(starting, 8, failing), 'a normal replacement');
   t.ok(isReported(starting, 11, failing));
-  t.ok(isReported(starting, 11, steady), 'the kernel refuses connections without a count');
+  t.ok(isReported(starting, 11, steady), 'earlier traffic is enough, because refused connections may go uncounted');
   t.notOk(
     isReported(starting, 30, () => steady(nowMs)),
     'a terminating pod is still serving',
   );
-  t.notOk(isReported(starting, 30, refused), 'it has not served since the cluster started');
+  t.notOk(isReported(starting, 30, refused), 'the Service has had no successful connection since the cluster started');
   t.notOk(isReported(starting, 30, failing, { followsFault: true }), 'the fault has its own incident');
   t.notOk(
     isReported(stuck, 30, () => ({})),
@@ -153,6 +156,6 @@ t.test('after history-0 restarts, an old change is not blamed for failing connec
       { ...context, trafficSinceMs },
     )?.finding.changes.length;
   t.equal(blamed(nowMs - 10_000, true), 0);
-  t.equal(blamed(nowMs - 10_000, false), 1, 'unless it is the proven cause');
+  t.equal(blamed(nowMs - 10_000, false), 1, 'an old change is still blamed if it is the proven cause');
   t.equal(blamed(0, true), 1);
 });

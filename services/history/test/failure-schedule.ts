@@ -1,3 +1,5 @@
+// Generates sequences of failures that incremental.long.test.ts replays through the incident tracker.
+
 import type { ConnectionCount } from '@kubelab/history/availability';
 import { failureOf, type StepRecord } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
@@ -6,6 +8,7 @@ import type { Evidence } from '../src/incidents/model/evidence.js';
 import { covers } from '../src/incidents/model/spans.js';
 import { at, components, stall, step, suspects } from './evidence.js';
 
+/** Returns the trace steps of a failure that begins at the given second. */
 type Failure = (second: number) => StepRecord[];
 
 const service = 'service/default/web';
@@ -69,7 +72,10 @@ export interface Schedule {
   surroundings(period: { sinceMs: number; untilMs: number }): Omit<Evidence, 'records' | 'nowMs'>;
 }
 
-/** A lasting failure, and `count` brief ones. A client connects to a Service all the time. */
+/**
+ * Generates one permanent failure and `count` random brief failures, with continuous traffic to one Service.
+ * `lateShare` is the fraction of records that arrive late.
+ */
 export function randomSchedule(
   lasting: Failure,
   { seed, count, lateShare }: Record<'seed' | 'count' | 'lateShare', number>,

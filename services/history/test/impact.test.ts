@@ -1,3 +1,5 @@
+// Tests the impact section of incident reports. Times are in seconds.
+
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import { incidentFile } from '@kubelab/history/incident-file';
 import { summaryOf } from '@kubelab/history/incident-summary';
@@ -6,7 +8,7 @@ import t from 'tap';
 import { at, components, reports, stall, step } from './evidence.js';
 import { traffic } from './traffic.js';
 
-/** Has the pod NAME-N on each node-N. */
+/** Returns a Service with one ready pod, NAME-N, on node-N for each N in `nodes`. */
 function service(
   name: string,
   nodes: number[],
@@ -29,6 +31,7 @@ function report(...input: Parameters<typeof reports>) {
   return { id: 1, gaps: [], ...incident, impact, caveats };
 }
 
+/** An injected fault that lasts from second 0 to 30. */
 const fault = (more: Partial<StepRecord>) => [
   step(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
   step(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
@@ -83,7 +86,7 @@ t.test('the number of lines is bounded', async (t) => {
   });
 });
 
-t.test('rules are named only with all steps', async (t) => {
+t.test('inference rules are shown only in the report with all steps', async (t) => {
   const incident = report(outage('dns-0', 5));
   t.match(incidentFile(incident, { all: true }), '(inferred: closes-condition)');
   t.notMatch(incidentFile(incident, { all: false }), 'closes-condition');
@@ -96,7 +99,7 @@ t.test('a lossy link is named, and its impact is unknown', async (t) => {
   ]);
 });
 
-t.test('pods lose DNS and Services with their kube-proxy, where they depend on it', async (t) => {
+t.test('a kube-proxy failure cuts off its node\'s pods from DNS and Services if they depend on it', async (t) => {
   const services = [service('back', [2]), service('front', [1])];
   const kill = outage('kube-proxy-1', 25);
   const expected = {
@@ -144,7 +147,7 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
   });
 });
 
-t.test('an isolated caller is not an outage of the Services that it calls', async (t) => {
+t.test('failures from a partitioned client are not reported as an outage of the Services it calls', async (t) => {
   const services = [
     service('kubernetes', [1], { ...failing(0, 20), backends: [] }),
     service('remote', [2], failing(0, 10)),
@@ -162,7 +165,7 @@ t.test('an isolated caller is not an outage of the Services that it calls', asyn
   );
 });
 
-t.test('a power-off is described as one, however it is simulated', async (t) => {
+t.test('an injected power-off is described as a power-off, not as the signals that simulate it', async (t) => {
   const causes = [{ kind: 'fault.injected', subject: 'fault/f1' }] as const;
   const records = [
     ...fault({ ...node1, sendsSignals: true, isPowerOff: true }),
@@ -175,7 +178,7 @@ t.test('a power-off is described as one, however it is simulated', async (t) => 
   });
 });
 
-t.test('a member that has lost its data is to be replaced, not started', async (t) => {
+t.test('the report advises replacing, not restarting, an etcd member that lost its data', async (t) => {
   const causes = [failureOf('etcd-raft-1')];
   const loss = { title: 'etcd-raft-1 lost its data', remedy: 'Run: kubelab replace etcd-raft-1', causes };
   const records = [
@@ -202,7 +205,7 @@ t.test('a pending operation is not counted as failed', async (t) => {
   t.match(report(fault({}), [service('db', [1], { observations })]).impact, ['5.0 s: the client stalled.']);
 });
 
-t.test('an incident that overlaps a cluster crash claims no ready endpoints', async (t) => {
+t.test('an incident that overlaps a cluster crash does not say that endpoints stayed ready', async (t) => {
   const services = [service('idle', [2]), service('remote', [2], failing(0, 10))];
   const withCrashAt = (second: number) => {
     const crash = step(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: at(99) });

@@ -30,7 +30,7 @@ async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
 
 const crash = { kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' } as const;
 
-await t.test('an ID survives a crash right after it was printed', async (t) => {
+await t.test('an incident keeps its ID if history-0 crashes right after returning it', async (t) => {
   const { pass, tracer, show, crashAndRestart } = await setUp();
   tracer.step(crash);
   await pass(0.1);
@@ -40,7 +40,7 @@ await t.test('an ID survives a crash right after it was printed', async (t) => {
   t.equal((await show(1)).title, title);
 });
 
-await t.test('an ID follows its events through a merge, a restart and a split', async (t) => {
+await t.test('incident IDs stay valid when incidents merge, history-0 restarts, and they split again', async (t) => {
   const { pass, tracer, show, list, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs();
   tracer.step(crash);
@@ -65,7 +65,7 @@ await t.test('an ID follows its events through a merge, a restart and a split', 
   );
 });
 
-await t.test('a withdrawn incident is not listed, but its ID works', async (t) => {
+await t.test('a withdrawn incident is not listed, but can still be read by its ID', async (t) => {
   const { pass, tracer, show, list, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs() - 100;
   tracer.step({
@@ -115,7 +115,7 @@ await t.test('an empty list is marked as incomplete for as long as the disk is f
   t.strictSame([incidents.length, freshnessWarnings(freshness)], [1, []]);
 });
 
-await t.test('with a slow disk, history-0 responds within a second and states the age', async (t) => {
+await t.test('with a slow disk, history-0 responds within a second and reports how old its data is', async (t) => {
   const { pass, tracer, list, history } = await setUp();
   history.faults.disk = { fsyncDelayMs: 20_000 };
   tracer.step(crash);

@@ -1,3 +1,6 @@
+// Checks that incremental incident updates give the same reports as a full analysis, and that their cost
+// stays bounded.
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { brokenInvariants } from '@kubelab/history/invariants';
@@ -13,6 +16,7 @@ const seeds = Number(process.env.KUBELAB_INCREMENTAL_SEEDS ?? 1);
 const jsonOf = (incidents: readonly ExplainedIncident[]): string[] =>
   incidents.map(({ incident }) => `${incident.startMs} ${JSON.stringify(incident, null, 1)}`).sort();
 
+/** Feeds a schedule's records to an `IncidentTracker` at their arrival times. */
 function createReplay({ arrivals, surroundings }: Schedule) {
   const records: StepRecord[] = [];
   let incidents: ExplainedIncident[] = [];

@@ -87,11 +87,11 @@ t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
   t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: nowMs })), [
     { title: 'Pod shop/web cannot resolve names', sinceMs: changedMs },
   ]);
-  t.strictSame(await podOutages(withoutDns({ createdMs: changedMs, queryMs: nowMs })), [], 'a new pod');
-  t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: changedMs + 100 })), [], 'one query');
+  t.strictSame(await podOutages(withoutDns({ createdMs: changedMs, queryMs: nowMs })), [], 'no outage for a pod created together with the policy');
+  t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: changedMs + 100 })), [], 'no outage for a single denied query right after the change');
 });
 
-t.test('denied DNS queries explain a Service only if its traffic stopped with them', async (t) => {
+t.test('denied DNS queries explain a Service\'s lost traffic only if both began at the same time', async (t) => {
   const diagnoseAfter = (succeededMs: number) =>
     diagnoseLostClients(withoutDns({ createdMs: 0, queryMs: nowMs, succeededMs }), service);
   t.match(await diagnoseAfter(changedMs), { state: 'doubtful', changes: [{ kind: 'NetworkPolicy' }] });
@@ -99,7 +99,10 @@ t.test('denied DNS queries explain a Service only if its traffic stopped with th
   t.equal(await diagnoseAfter(1_000), undefined);
 });
 
-/** The pod starts just after `changedMs`, and listens on port 9090. */
+/**
+ * Diagnoses the Service given the [time, PORT value] history of a ConfigMap. The pod starts just after
+ * `changedMs`, and listens on port 9090.
+ */
 function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Promise<Finding | undefined> {
   const states = ports.map(([timeMs, PORT]): [number, ConfigMap] => [
     timeMs,
@@ -128,8 +131,8 @@ function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Pro
 t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) => {
   const found = await diagnoseSettings([0, '8080'], [changedMs, '9090'], [nowMs, '8080']);
   t.strictSame(fieldsIn(found), ['data.PORT: "8080" -> "9090"']);
-  t.strictSame(fieldsIn(await diagnoseSettings([0, '8080'], [changedMs, '19090'])), [], 'another value');
-  t.strictSame(fieldsIn(await diagnoseSettings([0, '8080'], [nowMs, '9090'])), [], 'the pod has not read it');
+  t.strictSame(fieldsIn(await diagnoseSettings([0, '8080'], [changedMs, '19090'])), [], 'a value other than the listening port is not blamed');
+  t.strictSame(fieldsIn(await diagnoseSettings([0, '8080'], [nowMs, '9090'])), [], 'an edit after the pod started is not blamed');
 });
 
 t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is not', async (t) => {
@@ -173,6 +176,6 @@ t.test('a pod without DNS cannot reach a Service, unless it connects by address'
     (await diagnoseNameLookup(withoutDns({ createdMs: 0, queryMs, succeededMs }), readyPod(0), 'shop/db'))
       ?.state;
   t.equal(await stateOf(nowMs, nowMs), 'broken', 'only other clients are served');
-  t.equal(await stateOf(0, changedMs), 'broken', 'nothing refutes the policy');
+  t.equal(await stateOf(0, changedMs), 'broken', 'no connection has succeeded since the policy was created');
   t.equal(await stateOf(0, nowMs), 'doubtful');
 });

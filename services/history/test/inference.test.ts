@@ -1,7 +1,11 @@
+// Tests how trace steps are linked and grouped into incidents. Times are in seconds, and members are etcd
+// members.
+
 import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { at, components, members, reports, stall, step, suspects } from './evidence.js';
 
+/** The etcd leader exits at second 0, and API writes resume at second 6. */
 const failover = [
   step(0, 'etcd-raft-0', 'component.ended'),
   step(0.1, 'etcd-raft-1', 'raft.leaderLost', { causes: [failureOf('etcd-raft-0')] }),
@@ -21,7 +25,7 @@ t.test('an election long after a kill is a separate incident with an unknown cau
   ]);
 });
 
-t.test('a partition just after the restart of a killed leader keeps its own steps', async (t) => {
+t.test('a partition just after the restart of a killed leader is a separate incident', async (t) => {
   const incidents = reports([
     ...failover,
     step(7, 'etcd-raft-0', 'component.ready'),
@@ -35,7 +39,7 @@ t.test('a partition just after the restart of a killed leader keeps its own step
   ]);
 });
 
-t.test('symptoms on a machine that is short of CPU time are one incident, which says so', async (t) => {
+t.test('symptoms on a machine that is short of CPU time form one CPU shortage incident', async (t) => {
   const incidents = reports(
     [0, 30, 60].flatMap((seconds) => [
       step(seconds, 'etcd-raft-0', 'machine.overloaded', { untilMs: at(seconds + 3) }),
@@ -119,7 +123,7 @@ t.test('the API is down without its endpoint, but not without one of its apiserv
     noticed(step(0, 'apiserver-0', 'component.stalled', { untilMs: at(4) })),
     /^API writes stalled through apiserver-0 for 4\.0 s\./,
   );
-  t.match(noticed(...stall(0, 20)), /^API writes stalled for 20\.0 s/, 'a long stall needs no known failure');
+  t.match(noticed(...stall(0, 20)), /^API writes stalled for 20\.0 s/, 'a long stall is an incident even without a known failure');
 });
 
 t.test('an apiserver that recovers later, and a list that hangs, are reported too', async (t) => {
@@ -135,7 +139,7 @@ t.test('an apiserver that recovers later, and a list that hangs, are reported to
   );
 });
 
-t.test('a member that follows old messages of a paused leader loses it in the same incident', async (t) => {
+t.test('briefly following a paused leader because of buffered messages opens no second incident', async (t) => {
   const incidents = reports([
     step(0, 'etcd-raft-0', 'component.stalled', { untilMs: at(4) }),
     step(1, 'etcd-raft-2', 'raft.followed', { subject: 'term/3' }),
@@ -217,7 +221,7 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
   t.match(noticed(1, true), /, at least 1 connection failed\./);
 });
 
-t.test('a leader that is cut off steps down in its own incident', async (t) => {
+t.test('a partitioned leader\'s step-down belongs to the partition, not to a later failure', async (t) => {
   const incidents = reports([
     step(0, 'etcd-raft-0', 'component.silent'),
     step(1, 'etcd-raft-1', 'component.ended'),
@@ -236,7 +240,7 @@ t.test('losing contact with a leader that has stepped down is not a new incident
   t.equal(incidents.length, 1);
 });
 
-t.test('a node that is back before its taint resolves its incident', async (t) => {
+t.test('a node that recovers before it is tainted resolves its incident', async (t) => {
   const fields = { subject: 'node/node-1', ...suspects('node-1') };
   const incidents = reports([
     step(0, 'node-1', 'component.ended'),
@@ -247,7 +251,7 @@ t.test('a node that is back before its taint resolves its incident', async (t) =
   t.match(incidents, [{ state: 'resolved' }]);
 });
 
-t.test('a pod that is bound does not wait for a node, but a new one of its name may', async (t) => {
+t.test('a scheduling failure is ignored for a bound pod, but counts if the pod was recreated', async (t) => {
   const open = (...kinds: StepKind[]) =>
     reports([
       step(0, 'node-1', 'component.ended'),
@@ -317,7 +321,7 @@ t.test('a topology change affects no earlier incident', async (t) => {
   t.strictSame(
     first([...failure(0), ...each(5, 'component.added')], all),
     small,
-    'they count once they are ready',
+    'added components do not count until they are ready',
   );
   const large = first(failure(120), all);
   t.notMatch(large?.effect?.failure, /quorum/);

@@ -31,7 +31,7 @@ function apiWith(listed: readonly KubeObject[], paths: unknown[]): WireService {
   };
 }
 
-t.test('the last known objects are a snapshot with the writes after it', async (t) => {
+t.test('the last known objects combine the last list with the changes recorded after it', async (t) => {
   const history = simulatedHistory(['apiserver-0']);
   const run = runner(history.simulation);
   const { clock, timers } = history.simulation.world('test');
@@ -75,7 +75,7 @@ t.test('the last known objects are a snapshot with the writes after it', async (
   await run(running.stop());
   await run(history.startHistory());
   const restarted = await list();
-  t.strictSame(versions(restarted), ['edited 13', 'new 14', 'old 4'], 'a restart leaves the recorded writes');
+  t.strictSame(versions(restarted), ['edited 13', 'new 14', 'old 4'], 'after a restart, only the recorded changes are known');
   t.equal(restarted.isComplete, false);
   t.ok(Math.abs(killedMs - (restarted.asOfMs ?? 0)) < 3_000);
 });

@@ -15,7 +15,7 @@ const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
 const timeMs = 1_798_309_670_123;
 type Reply = Awaited<ReturnType<OtlpPost>>;
 
-t.test('the variables of OpenTelemetry choose the receiver', (t) => {
+t.test('the OTEL_* environment variables configure the log receiver', (t) => {
   const generalEnv = {
     OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector/base/',
     OTEL_EXPORTER_OTLP_HEADERS: 'a=1',
@@ -25,7 +25,7 @@ t.test('the variables of OpenTelemetry choose the receiver', (t) => {
   t.equal(
     settings({ ...generalEnv, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: '' }),
     undefined,
-    'a store of traces gets no logs',
+    'the general endpoint alone does not enable log export',
   );
   t.equal(settings({ ...generalEnv, OTEL_LOGS_EXPORTER: 'otlp' })?.url, 'http://collector/base/v1/logs');
   t.match(settings(logsEnv), {
@@ -45,7 +45,7 @@ t.test('the variables of OpenTelemetry choose the receiver', (t) => {
   t.end();
 });
 
-t.test('a line of a pod has the attributes of the semantic conventions', (t) => {
+t.test('a pod log line has the attributes of OpenTelemetry\'s semantic conventions', (t) => {
   const owners = ['replicaset/web-1', 'deployment/web'];
   const origin = { node: 'node-1', ...originOf('web-1-a', { owners, labels: { tier: 'front' } }) };
   const texts = ['time=1 level=WARN msg=slow', 'the sea level: high'];
@@ -98,7 +98,7 @@ t.test("the protobuf encoding equals that of protobuf.js with OpenTelemetry's de
   t.end();
 });
 
-t.test('lines wait on the disk for an absent receiver, also across a restart', async (t) => {
+t.test('lines are exported once an unavailable receiver recovers, even after a restart', async (t) => {
   const { world, telemetry, folder, store, run, write } = await simulatedStore();
   const received: string[] = [];
   let response: Reply = { problem: new Error('refused'), isRetryable: true };

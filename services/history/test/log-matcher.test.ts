@@ -33,7 +33,7 @@ t.test('literals and regular expressions find the same lines as re2js', async (t
   }
 });
 
-t.test('a pattern with more states than the table has room for finds the same lines', async (t) => {
+t.test('a pattern that overflows the DFA transition table still finds the correct lines', async (t) => {
   const lines = Array.from({ length: 200 }, () => textOf(40, ['a', 'b', 'é']));
   const expected = lines.filter((line) => /a.{11}b$/.test(line));
   t.ok(expected.length > 0);
@@ -46,7 +46,7 @@ t.test('invalid UTF-8 counts as U+FFFD', async (t) => {
   t.strictSame(await grep('a.b', body), ['a\uFFFDb']);
 });
 
-t.test('an expensive search lets timers run within a line, and ends when it is aborted', async (t) => {
+t.test('an expensive search yields to the event loop within a line, and can be aborted', async (t) => {
   t.strictSame(await grep('(a+)+$', bodyOf([`${'a'.repeat(60_000)}b`])), [], 'there is no backtracking');
   const abort = new AbortController();
   world.timers.setTimeout(() => abort.abort(), 0);
@@ -54,7 +54,7 @@ t.test('an expensive search lets timers run within a line, and ends when it is a
   await t.rejects(grep('a[ab]{900}[cd]', body, abort.signal), { code: 'canceled' });
 });
 
-t.test('a line names a trace by a field or a traceparent', (t) => {
+t.test('findTraceId reads a trace ID field or a traceparent, and rejects invalid IDs', (t) => {
   const id = '4bf92f3577b34da6a3ce929d0e0e4736';
   for (const text of [
     `{"traceId":"${id}"}`,

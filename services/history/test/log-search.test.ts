@@ -8,7 +8,7 @@ import { simulatedHistory, tlsOf } from './simulated.js';
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
 const numbered = (count: number, text: string) => Array.from({ length: count }, (_, at) => `${text} ${at}`);
 
-t.test("components' lines are stored with their own times, and only operators read them", async (t) => {
+t.test("component logs keep their original timestamps, and only operators can read them", async (t) => {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['scheduler-0', 'node-1']);
   const scheduler = await settle(simulation, startSource('scheduler-0'));
   const node = await settle(simulation, startSource('node-1'));
@@ -54,7 +54,7 @@ t.test('each field of a filter selects lines', async (t) => {
   t.match((await queryHistory({ grep: '^b' })).lines, [{ node: 'node-1', stream: 'stdout', ...line }]);
 });
 
-t.test('a search for a pod does not decode the blocks of others, even if they mention it', async (t) => {
+t.test('a search for a pod does not decode other pods\' blocks, even if their lines contain its name', async (t) => {
   const { write, store, run } = await simulatedStore();
   for (const pod of ['web-1', 'web', 'db']) await write(originOf(pod), 1, ['calls "web"']);
   const { signal } = new AbortController();
@@ -90,11 +90,12 @@ t.test('invalid requests are refused', async (t) => {
     await t.rejects(queryHistory(request), { code: 'invalidArgument' }, JSON.stringify(request).slice(0, 60));
 });
 
-t.test('pages go back in time over all parts, also if lines arrived late', async (t) => {
+t.test('paging backward returns all lines in time order, including lines that arrived late', async (t) => {
   const { write, queryHistory } = await simulatedStore();
   const padding = 'x'.repeat(300);
   const batches = numbered(40, 'batch').map((batch) => numbered(30, `${padding} ${batch}`));
-  // Every two batches share a timestamp, and the pod exceeds one budget after the other.
+  // Every two batches share a timestamp, and the pod exceeds each rate limit in turn, so its lines spread
+  // over all parts of the store.
   for (const [index, texts] of batches.entries()) await write(originOf('loud'), 10 + (index >> 1), texts);
   await write(originOf('partitioned'), 5, ['late']);
   const read: string[] = [];
@@ -108,7 +109,7 @@ t.test('pages go back in time over all parts, also if lines arrived late', async
   t.equal((await queryHistory({ pod: 'partitioned', limit: 1 })).older, undefined);
 });
 
-t.test('a follower gets each line once, in pages', async (t) => {
+t.test('following the logs page by page returns each line exactly once', async (t) => {
   const { write, queryHistory } = await simulatedStore();
   await write(originOf('loud'), 1, ['earlier']);
   let { position } = await queryHistory({ limit: 0 });
@@ -203,11 +204,11 @@ t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier l
   t.equal((await queryHistory({ grep: 'before the flood' })).lines.length, 1);
   const retained =
     (await queryHistory({ pod: 'flood', limit: 0, buckets: 1, sinceMs: 0 })).histogram?.counts[0] ?? 0;
-  t.ok(retained > 2_000 && retained < 3_000, `the flood keeps its own part: ${retained} lines`);
+  t.ok(retained > 2_000 && retained < 3_000, `the flood fills only the space reserved for floods: ${retained} lines`);
   await write(originOf('flood'), 120_000, ['calm again']);
   t.strictSame(
     store.cursor('uid-flood'),
     { position: 'at 403', number: 403 },
-    'the cursor is that of the last part',
+    'the cursor is that of the latest write, whichever part it went to',
   );
 });

@@ -1,3 +1,5 @@
+// Fixtures for the log storage and search tests.
+
 import { type ContainerOrigin, linePrefix } from '@kubelab/history/container-logs';
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import { silentTelemetry } from '@kubelab/telemetry';

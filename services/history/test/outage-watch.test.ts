@@ -13,7 +13,10 @@ import { editsOf, evidenceOf, historyOf } from './diagnosis-evidence.js';
 const web = { kind: 'Service', namespace: 'shop', name: 'web' } as const;
 const noEvidence = evidenceOf([]);
 
-/** Returns the pauses between the examinations of a Service, whose first lists take `delaysMs`. */
+/**
+ * Returns the intervals between the checks of a Service. `delaysMs` are the response times of the first list
+ * requests.
+ */
 async function pausesAfter(delaysMs: number[]): Promise<number[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('history-0');
@@ -51,7 +54,10 @@ function serviceTo(targetPort: number): Service {
   return { apiVersion: 'v1', kind: 'Service', metadata: web, spec: { ports: [{ port: 80, targetPort }] } };
 }
 
-/** The Service leads to `oldPort`, and then to 81. Connections begin to fail `delayMs` after that. */
+/**
+ * Returns the blamed edits after the Service's targetPort changes from `oldPort` to 81. The pod declares port
+ * 8080. Connections begin to fail `delayMs` after that.
+ */
 async function blamed(oldPort: number, delayMs: number) {
   const pod: Pod = {
     apiVersion: 'v1',
@@ -89,10 +95,10 @@ async function blamed(oldPort: number, delayMs: number) {
   return found?.changes.map(({ fields, isInferred }) => ({ port: fields[0]?.new, isInferred }));
 }
 
-t.test('a wrong port is named even if it reaches the proxies late', async (t) => {
+t.test('a wrong targetPort edit is blamed even if kube-proxy applies it late', async (t) => {
   t.strictSame(await blamed(8_080, 100), [{ port: '81', isInferred: false }]);
   t.strictSame(await blamed(8_080, 5_000), [{ port: '81', isInferred: true }]);
-  t.strictSame(await blamed(8_080, 120_000), [], 'the port has worked for long');
+  t.strictSame(await blamed(8_080, 120_000), [], 'connections worked for two minutes after the edit');
   t.strictSame(await blamed(82, 5_000), [], 'the old port was not declared either');
 });
 

@@ -1,4 +1,5 @@
-// Makes a recording for recordings.test.ts. Arguments: the data folder of history-0, FILE.json.gz, [compose].
+// Converts the history of a real cluster to a fixture that recordings.test.ts replays. Arguments: the data
+// folder of history-0, FILE.json.gz, [compose].
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import type { StepRecord } from '@kubelab/telemetry';

@@ -1,4 +1,5 @@
-// Replays recorded event streams, and compares the reports with the text files next to them.
+// Replays recorded event streams, and compares the resulting incident reports with the golden .txt files in
+// recordings/.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { summaryOf } from '@kubelab/history/incident-summary';
@@ -21,7 +22,7 @@ function reportText(incident: Incident): string {
     ({ heading, paragraphs }) => `${heading}: ${paragraphs.join('\n  ')}`,
   );
   const timeline = mainRows(incident).map(({ step: { number, timeMs, instance, text, causes } }) => {
-    // The rows lack the names of the rules.
+    // `mainRows` omits the names of the inference rules, so take the causes from the original step.
     const named = incident.steps[number - 1]?.causes.filter((cause) =>
       causes.some(({ step }) => step === cause.step),
     );
@@ -52,7 +53,7 @@ for (const file of readdirSync(directory).filter((name) => name.endsWith('.json.
     t.strictSame(
       buildIncidents({ ...evidence, records }).map(structureOf),
       incidents.map(structureOf),
-      'no conclusion depends on wording',
+      'scrambling the text of the steps does not change the analysis',
     );
 
     const partial = [0.4, 0.6, 0.8, 1].flatMap((share) =>

@@ -1,4 +1,5 @@
-// The table of cases for the redaction policy. It is here because this workspace can reach every destination.
+// Tests the redaction of credentials for each destination of an object: live views, the stored history and
+// incident reports. The tests are in this package because it can import all three.
 import { type KubeObject, type Pod, secretKind, statusErrors } from '@kubelab/api';
 import { Client } from '@kubelab/client';
 import type { Change } from '@kubelab/history/changes';
@@ -166,7 +167,7 @@ t.test('a log line is shown only if every credential of its pod is known', async
   }
 });
 
-t.test('sentences keep their names, and lose their credentials', async (t) => {
+t.test('redactText masks credentials, but keeps names that only resemble them', async (t) => {
   const sentence = 'pod shop/auth: image token:1.2, selector auth=on, non-existent secret key: password';
   t.equal(redactText(sentence), sentence);
   t.equal(
@@ -175,7 +176,7 @@ t.test('sentences keep their names, and lose their credentials', async (t) => {
   );
 });
 
-t.test('repetitive text takes linear time', async (t) => {
+t.test('redacting long repetitive text takes linear time', async (t) => {
   const before = process.cpuUsage();
   for (const piece of ['a', '-', ':', '://', 'eyJ-', '?', 'pw=', "pw='", ' ']) {
     const text = piece.repeat(200_000 / piece.length);

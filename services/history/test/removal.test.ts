@@ -48,7 +48,7 @@ async function setUp() {
   };
 }
 
-await t.test('a removal leaves nothing open, and its name can be used again', async (t) => {
+await t.test('removing a component leaves no open incident, and the component\'s name can be reused', async (t) => {
   const fixture = await setUp();
   const { components, pass, queryHistory, incidents } = fixture;
   fixture.announceRemoval();
@@ -93,7 +93,7 @@ await t.test('the incident of a failed component ends when it leaves the cluster
   t.strictSame(await incidents(), ['scheduler-0 went down: resolved']);
 });
 
-await t.test('the incident also ends if the component leaves while history-0 is down', async (t) => {
+await t.test('a failed component\'s incident ends if the component is removed while history-0 is down', async (t) => {
   const { components, pass, incidents, crashScheduler, stopHistory, startHistory } = await setUp();
   crashScheduler();
   await pass(120);
@@ -106,7 +106,7 @@ await t.test('the incident also ends if the component leaves while history-0 is 
 
 for (const isHistoryRunning of [true, false])
   await t.test(
-    `an instance that is added ${isHistoryRunning ? 'later' : 'while history-0 is down'} did not serve before`,
+    `an instance that is added ${isHistoryRunning ? 'later' : 'while history-0 is down'} does not count as running earlier`,
     async (t) => {
       const { components, pass, queryHistory, crashScheduler, stopHistory, startHistory } = await setUp();
       crashScheduler();

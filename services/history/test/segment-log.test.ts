@@ -7,6 +7,10 @@ import { runner } from './simulated.js';
 const hourMs = 3_600_000;
 const limits = { bytesMax: 80_000, ageMaxMs: 24 * hourMs };
 
+/**
+ * `open` opens a log on a simulated disk. Each appended block has 900 bytes, and holds one number that is
+ * also its cursor.
+ */
 function setUp(seed = 1) {
   const simulation = createSimulation({ seed });
   const run = runner(simulation);
@@ -58,7 +62,7 @@ await t.test('blocks are found by their time, and removed when they are too old'
   t.strictSame(await numbers({ sinceMs: at(10), untilMs: at(13) }), [10, 11, 12]);
 });
 
-await t.test('after a power cut the blocks are intact, and the cursor is that of the last one', async (t) => {
+await t.test('after a power cut the blocks are intact, and the cursor points to the last stored block', async (t) => {
   for (const seed of range(1, 30)) {
     const { simulation, open } = setUp(seed);
     const first = await open();
@@ -71,7 +75,7 @@ await t.test('after a power cut the blocks are intact, and the cursor is that of
   }
 });
 
-await t.test('a full disk refuses a block, and loses none', async (t) => {
+await t.test('an append to a full disk fails without losing blocks or moving the cursor', async (t) => {
   const { faults, log, append, numbers } = await setUp().open();
   for (const number of range(1, 25)) {
     faults.disk = { full: true };

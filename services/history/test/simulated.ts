@@ -12,7 +12,7 @@ export function tlsOf(commonName: string, ...organizations: string[]): TlsMateri
 
 export const admin = tlsOf('kubernetes-admin', 'system:masters', operatorsGroup);
 
-/** Returns a function that lets simulated time pass until its promise is settled. */
+/** Returns a function that runs the simulation until the promise passed to it settles. */
 export function runner(simulation: Simulation) {
   return async <T>(work: Promise<T>): Promise<T> => {
     let isDone = false;
@@ -26,7 +26,10 @@ export function runner(simulation: Simulation) {
   };
 }
 
-/** history-0 and sources that only have a journal, in simulated time. */
+/**
+ * A fixture that runs the history service (history-0) in a simulation. `names` are its sources: stub
+ * components that only serve a telemetry journal.
+ */
 export function simulatedHistory(names: readonly string[], options: Partial<HistoryConfig> = {}) {
   const simulation = createSimulation({ seed: 1 });
   const configOf = (world: World, tls: TlsMaterial) => {
@@ -42,14 +45,14 @@ export function simulatedHistory(names: readonly string[], options: Partial<Hist
   };
   return {
     simulation,
-    /** Returns the source's telemetry. */
+    /** Starts a stub component, and returns the telemetry through which a test writes its records. */
     startSource: async (name: string, services: readonly WireService[] = []) => {
       const world = simulation.world(name);
       const { listen, tls, telemetry, links, debug } = configOf(world, tlsOf(name));
       await serveWire({ world, telemetry, links }, { address: listen, tls, services: [debug, ...services] });
       return telemetry;
     },
-    /** history-0 checks permissions at the host `apiserver-0`. */
+    /** Starts history-0, which sends its access reviews to the host `apiserver-0`. */
     startHistory: async () => {
       const { world, faults } = faultyWorld(simulation.world('history-0'));
       const running = await startHistory(world, {

@@ -10,6 +10,7 @@ import { observationsOf } from '../src/sockets/service-observations.js';
 const clusterIp = '10.96.0.5';
 const primary = '10.244.1.2';
 
+/** Sets the endpoints of two Services: db, which has a cluster IP, and the headless Service peers. */
 function setEndpoints(directory: ServiceDirectory, addresses: string[], timeMs: number): ServiceDirectory {
   const ports = [{ name: 'sql', port: 5432 }];
   const note = <T extends KubeObject>(object: T) => directory.note({ object, timeMs, isDeleted: false });
@@ -38,7 +39,7 @@ function sample(flow: Partial<SocketFlow>, timeMs = 10_000) {
   };
 }
 
-t.test('what a flow proves about a Service', async (t) => {
+t.test('received data counts as a Service success, and a stalled connection as a failure', async (t) => {
   const directory = setEndpoints(new ServiceDirectory(), [primary], 1_000);
   const observe = (flow: Partial<SocketFlow>) =>
     observationsOf(sample(flow), directory).map(
@@ -46,21 +47,21 @@ t.test('what a flow proves about a Service', async (t) => {
     );
   const stall = { stalled: 1, stalledSinceMs: 5_000 };
   t.strictSame(observe({ receivedBytes: 9 }), ['shop/db:sql +1 -0']);
-  t.strictSame(observe({ sentBytes: 9 }), [], 'the kernel of a frozen pod still acknowledges');
+  t.strictSame(observe({ sentBytes: 9 }), [], 'sent data is not a success, because the kernel acknowledges it even for a frozen pod');
   t.strictSame(
     observe({ receivedBytes: 9, peerAddress: primary }),
     ['shop/peers:sql +1 -0'],
-    'not the cluster IP',
+    'a connection to a pod IP counts only for the headless Service',
   );
   t.strictSame(observe(stall), ['shop/db:sql +0 -1']);
   setEndpoints(directory, [], 6_000);
-  t.strictSame(observe({ receivedBytes: 9 }), [], 'a connection has outlived the endpoints');
+  t.strictSame(observe({ receivedBytes: 9 }), [], 'no success is counted while the Service has no endpoints');
   setEndpoints(directory, ['10.244.2.2'], 7_000);
-  t.strictSame(observe(stall), [], 'a connection to the old primary hangs after the failover');
+  t.strictSame(observe(stall), [], 'a stall from before the failover is not counted');
   t.strictSame(observe({ ...stall, peerAddress: primary }), []);
 });
 
-t.test('a pod on an unresponsive node is not observed, but keeps its name as a peer', async (t) => {
+t.test('a pod on an unresponsive node has no current sockets, but connections to it still show its name', async (t) => {
   const sockets = new ObservedSockets(
     silentTelemetry(createRealWorld({ host: 'test' }), 'history', 'history-0'),
   );

@@ -1,7 +1,10 @@
 import type { ConnectionCount } from '@kubelab/history/availability';
 import { at } from './evidence.js';
 
-/** One sample a second. */
+/**
+ * Returns one connection count per second between two times, given in seconds. Each has 5 successful
+ * connections, or none if `failed` is set.
+ */
 export function traffic(from: number, to: number, more: Partial<ConnectionCount> = {}): ConnectionCount[] {
   return Array.from({ length: to - from }, (_, index) => ({
     fromMs: at(from + index),

@@ -21,7 +21,10 @@ async function finish<T>(simulation: ReturnType<typeof createSimulation>, work: 
   return work;
 }
 
-/** The recorder alone, with a clock that the test sets. `startMs` is on the hour. */
+/**
+ * Opens the usage recorder without the rest of the history service, with a clock that the test sets.
+ * `startMs` is on the hour.
+ */
 async function openRecorder(bytesMax = 64 * 2 ** 20) {
   const simulation = createSimulation({ seed: 1 });
   const simulated = simulation.world('history-0');
@@ -89,7 +92,7 @@ const curves = ({ series }: UsageResponse, metric: 'cpu' | 'restarts' = 'cpu') =
   Object.fromEntries(series.map(({ name, curves }) => [name, curves[metric]]));
 const present = (curve: readonly (number | null)[] = []) => curve.filter((value) => value !== null);
 
-t.test('a time without samples is a gap, and pods are selected and added up', async (t) => {
+t.test('queries filter and sum pods, and return null for times without samples', async (t) => {
   const { add, queryHistory } = await openRecorder();
   for (const atMs of [0, 10_000, 40_000]) {
     await add(atMs, [pod('web-1', { cpu: 1 }), pod('db', { cpu: 4 }), pod('other', { cpu: 8 }, 'lab')]);
@@ -110,7 +113,7 @@ t.test('a time without samples is a gap, and pods are selected and added up', as
   t.strictSame([curves(top), top.isLimited], [{ other: line(8), db: line(4) }, true]);
 });
 
-t.test('long periods count each sample once, also late ones and after a restart', async (t) => {
+t.test('downsampling counts each sample once, even with late samples and a restart', async (t) => {
   const { add, queryHistory, restart, startMs } = await openRecorder();
   for (let atMs = 0; atMs < 25 * minuteMs; atMs += 10_000) {
     // One pod replaces the other in the middle of a step.
@@ -138,7 +141,7 @@ t.test('long periods count each sample once, also late ones and after a restart'
   t.ok((await queryHistory({ sinceMs: 0, untilMs: Number.MAX_SAFE_INTEGER })).points <= 720);
 });
 
-t.test('if samples are lost, summaries continue and are served instead', async (t) => {
+t.test('if the raw samples are lost, queries fall back to the summaries', async (t) => {
   const { add, queryHistory, restart } = await openRecorder();
   for (const minute of [0, 1, 2, 3]) await add(minute * minuteMs, [pod('db', { cpu: 1 })]);
   await restart('/data/usage');

@@ -11,8 +11,8 @@ export interface LocalAddressesOptions {
 }
 
 /**
- * Sets addresses of Services on an interface of this node. Level-triggered: sync() receives
- * the complete set of addresses.
+ * Assigns Service IPs to a network interface of this node, so that kube-proxy can listen on them.
+ * Level-triggered: sync() receives the complete set of addresses.
  */
 export class LocalAddresses {
   readonly #options: LocalAddressesOptions;
@@ -26,7 +26,8 @@ export class LocalAddresses {
 
   /**
    * Returns the wanted addresses that the interface does not have, because it was not found or `ip` failed.
-   * Addresses that are `inUse` are not removed, so that connections outlive their Service.
+   * Addresses that are `inUse` are not removed, so that open connections survive the deletion of their
+   * Service.
    */
   async sync(wanted: ReadonlySet<string>, inUse: readonly string[] = []): Promise<ReadonlySet<string>> {
     this.#work = this.#work.then(() => this.#change(wanted, new Set([...wanted, ...inUse])));

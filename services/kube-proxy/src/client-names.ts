@@ -7,12 +7,15 @@ import { type SocketAddress, SocketOwners } from './policy/socket-owners.adapter
 
 /** A new pod may connect before its address is in the API. Its name is looked up again after this time. */
 const lookupRetryMs = 300;
-/** The pods of other nodes are followed for this long after the last use. */
+/** The watch of all pods stops when no lookup has needed it for this long. */
 const followMs = 60_000;
-/** The search for a client's process takes at most this share of the time, after a first burst. */
+/**
+ * If pods run as host processes, identifying a client requires a slow search for the process that owns its
+ * socket. After an initial burst, these searches may use at most this fraction of the time.
+ */
 const searchShare = 0.1;
 const searchBurstMs = 1_000;
-/** Limit of searches in progress. Further clients stay unnamed. */
+/** The maximum number of concurrent searches. Further clients are not identified. */
 const searchesMax = 4;
 
 export interface ClientNamesOptions {
@@ -30,7 +33,7 @@ export function indexByAddress(pods: Informer<Pod>): (address: string) => string
   return (address) => index.get(address).map(keyOf)[0];
 }
 
-/** Finds out which pod has opened a recorded connection. */
+/** Identifies the client pod of a proxied connection, so that the connection's record can name it. */
 export class ClientNames {
   readonly #options: ClientNamesOptions;
   /**
@@ -74,7 +77,7 @@ export class ClientNames {
     const { world, ownPodAt } = this.#options;
     if (!address) return {};
     const clientPod = ownPodAt(address) ?? this.#otherPodAt(address);
-    // A flow must not be recorded later than the connection that follows its DNS query.
+    // Do not retry for UDP: the delay would record a DNS query after the connection that followed it.
     if (clientPod !== undefined || start.protocol === 'UDP') return { clientPod };
     return world.timers
       .sleep(lookupRetryMs)

@@ -11,7 +11,7 @@ export interface ClusterNodesOptions {
   readonly changed: () => void;
 }
 
-/** All nodes of the cluster. The watch starts on first use, because few Services need them. */
+/** A cache of all Node objects. The watch starts on first use, because few Services need them. */
 export class ClusterNodes {
   readonly #nodes: Informer<Node>;
   readonly #changed: () => void;
@@ -22,7 +22,7 @@ export class ClusterNodes {
     this.#changed = changed;
   }
 
-  /** Returns undefined until the nodes are known. Then `changed` is called. */
+  /** Returns undefined until the informer has synced. The change callback runs when it has. */
   list(): readonly Node[] | undefined {
     this.#start();
     return this.#nodes.synced ? this.#nodes.list() : undefined;

@@ -3,12 +3,15 @@ import type { EventInput } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import { lowPortsAdvice } from '@kubelab/world/helpers';
 
-/** Beyond this number of Services, the oldest is forgotten, and may get another event. */
+/**
+ * The maximum number of Services that are remembered as reported. The oldest entry is evicted, so that
+ * Service may get a second Event.
+ */
 const reportedMax = 4_096;
 
 /**
- * Reports Services with ports below 1024, at which an ordinary user cannot listen: one log line in total, and
- * one event for each Service.
+ * Reports Services with ports below 1024, which kube-proxy cannot bind without root: one log line in total,
+ * and one event for each Service.
  */
 export class DeniedPorts {
   readonly #options: DeniedPortsOptions;

@@ -1,3 +1,5 @@
+// The entry point of the API endpoint, the TCP load balancer in front of the apiservers.
+
 import { runComponent } from '@kubelab/component';
 import { derived } from '@kubelab/wire';
 import { parseForward, startEndpoint } from './endpoint.js';

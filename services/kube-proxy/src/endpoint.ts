@@ -16,7 +16,7 @@ export interface Forward {
 
 export interface EndpointConfig extends ComponentConfig {
   readonly forwards: MayChange<readonly Forward[]>;
-  /** The targets by their names in traces. Default: their hosts. */
+  /** Maps the names that traces show to backend addresses. A backend without a name is shown as its host. */
   readonly names?: MayChange<Readonly<Record<string, Address>>>;
 }
 
@@ -34,8 +34,8 @@ function parseAddress(text: string): Address {
 }
 
 /**
- * Starts a static TCP load balancer, to which kubectl connects. It does not terminate TLS. Each connection
- * goes to an apiserver that accepts it.
+ * Starts the API endpoint: the TCP load balancer in front of the apiservers, to which kubectl connects. It
+ * does not terminate TLS. Each connection goes to an apiserver that accepts it.
  */
 export async function startEndpoint(world: World, config: EndpointConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, names = {} } = config;

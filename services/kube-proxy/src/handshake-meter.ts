@@ -1,6 +1,6 @@
 import type { Tracer } from '@kubelab/telemetry';
 
-/** A shorter wait is ordinary latency. */
+/** The shortest wait that is recorded. Anything shorter is ordinary latency. */
 const slowMs = 1_000;
 
 /**
@@ -16,7 +16,10 @@ export class HandshakeMeter {
     this.#tracer = tracer;
   }
 
-  /** Call the returned function once: at the apiserver's first bytes, or when either side closes. */
+  /**
+   * Starts timing a new connection. Call the returned function once: at the apiserver's first bytes, or when
+   * either side closes.
+   */
   begin(server: string): (hasResponse: boolean) => void {
     const queue = this.#queues.get(server) ?? { sinceMs: this.#tracer.nowMs(), length: 0 };
     this.#queues.set(server, queue);

@@ -1,3 +1,6 @@
+// The entry point of the load balancer, which forwards published NodePorts from the user's machine to healthy
+// nodes.
+
 import { runComponent } from '@kubelab/component';
 import { parsePublishedPorts } from './load-balancer/published-ports.js';
 import { startLoadBalancer } from './load-balancer/start.js';

@@ -1,3 +1,5 @@
+// The entry point of kube-proxy.
+
 import { FlagError, runComponent } from '@kubelab/component';
 import { requireKernelSupport } from './nftables/sample-rules.js';
 import { startKubeProxy } from './start.js';
@@ -39,7 +41,8 @@ void runComponent({
       throw new FlagError(
         '--proxy-mode nftables needs pods with a network of their own: the kernel translates no loopback addresses. Use --runtime namespace, or --proxy-mode userspace',
       );
-    // `kubelab up` checks the kernel itself. In Compose, the set-up container lacks the privileges for that.
+    // On the loopback network, `kubelab up` has already checked the kernel. In Docker Compose, the setup
+    // container lacks the privileges for that check, so it runs here.
     if (proxyMode === 'nftables' && network === 'interface') await requireKernelSupport(world);
     return startKubeProxy(world, {
       ...config,

@@ -17,7 +17,9 @@ export interface NodeHosts {
    * from the wrong address.
    */
   readonly udp: readonly string[];
-  /** The addresses that no other node has. */
+  /**
+   * The node's InternalIPs. Unlike loopback and wildcard addresses, they are never shared with other nodes.
+   */
   readonly own: readonly string[];
   /** The addresses at which health checks of load balancers are served. */
   readonly health: readonly string[];

@@ -11,11 +11,11 @@ export interface NodePodsOptions extends Omit<HostPortsInput, 'pods'> {
   readonly log: Logger;
   readonly client: Client;
   readonly nodeName: string;
-  /** Called when the listeners have changed. */
+  /** Called when the hostPort listeners have changed. */
   readonly changed: () => void;
 }
 
-/** Watches the pods of this node, for their hostPorts and their names. */
+/** Watches the pods of this node, to serve their hostPorts and to look up pod names by IP address. */
 export class NodePods {
   readonly #options: NodePodsOptions;
   readonly #pods: Informer<Pod>;

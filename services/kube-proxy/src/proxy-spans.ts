@@ -2,14 +2,14 @@ import type { EndpointChange } from '@kubelab/client';
 import { isSampled, type Traceparent, type Tracer } from '@kubelab/telemetry';
 
 /**
- * Limit of Services that wait for their first byte, and of changes per sync. Beyond it the oldest Service is
- * dropped, and further changes of endpoints are not recorded.
+ * The maximum number of Services with a pending span, and of endpoint changes per sync. Beyond it the oldest
+ * Service is dropped, and further changes of endpoints are not recorded.
  */
 const waitingMax = 256;
 
 /**
- * Creates spans from the change of a Service or its endpoints to the new rules, and to the first
- * byte that is proxied with them. Also records new rules for incident reports.
+ * Extends the trace of a Service or endpoint change with two spans: one for the update of the proxy rules,
+ * and one for the first byte proxied afterwards. Also records new rules for incident reports.
  */
 export class ProxySpans {
   readonly #tracer: Tracer;

@@ -5,7 +5,7 @@ import type { World } from '@kubelab/world';
 import type { ProxySpans } from './proxy-spans.js';
 import { type RulesInput, serviceNameLabel } from './rules/rules.js';
 
-/** Further changes within one sync period are applied, but not traced. */
+/** The maximum number of traced changes per sync period. Further changes are applied without tracing. */
 const tracedChangesMax = 256;
 
 type Snapshot = Pick<RulesInput, 'services' | 'slices'>;
@@ -19,7 +19,10 @@ interface FeedOptions {
   readonly changed: () => void;
 }
 
-/** The Services and EndpointSlices that the rules reflect. With an EndpointPacer, they lag behind the API. */
+/**
+ * Watches the Services and EndpointSlices from which kube-proxy computes its rules. If an `EndpointPacer` is
+ * active, changes are deliberately delayed to imitate the propagation delay in Kubernetes.
+ */
 export class ServiceFeed {
   readonly services: Informer<Service>;
   readonly slices: Informer<EndpointSlice>;

@@ -23,7 +23,7 @@ import { ServiceFeed } from './service-feed.js';
 
 /** Changes within this time are applied together. */
 const syncDelayMs = 20;
-/** The interval of complete checks, which repeat failed external steps (`ip` commands). */
+/** The interval of full resyncs, which retry failed `ip` commands. */
 const resyncMs = 10_000;
 /** The retry delay for Service addresses, because the node's interface may not exist yet. */
 const addressRetryMs = 1_000;
@@ -45,7 +45,10 @@ export interface KubeProxyConfig extends ComponentConfig {
    * in use are tried every 250 ms.
    */
   readonly meetingAddress?: Address | undefined;
-  /** Replaces the sockets, on a simulated node. Its addresses need no interface. */
+  /**
+   * On a simulated node, creates a data plane without real sockets. Service addresses are then not assigned
+   * to an interface.
+   */
   readonly simulatedPlane?: (options: DataPlaneOptions) => ServicePlane;
 }
 
@@ -54,14 +57,15 @@ export interface RunningKubeProxy extends RunningComponent {
   readonly faults: Pick<PodFaults, 'add'>;
 }
 
-/** Serves the cluster's Services on this node. */
+/** Starts kube-proxy, which serves the cluster's Services on this node. */
 export async function startKubeProxy(world: World, config: KubeProxyConfig): Promise<RunningKubeProxy> {
   const { telemetry, links, tls, network } = config;
   const { log } = telemetry;
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
-  // This node's own object, which contains its zone. A node that is not registered yet has none.
+  // Watch only this node's Node object, which contains its zone. The object does not exist until the kubelet
+  // registers it.
   const fieldSelector = `metadata.name=${config.nodeName}`;
   const nodes = new Informer<Node>(client, nodeKind, { world, log, fieldSelector });
   const spans = new ProxySpans(telemetry.tracer);
@@ -201,7 +205,7 @@ function onTopologyChange(nodes: Informer<Node>, changed: () => void): void {
   nodes.handle({ changed: (node, old) => void (topologyKey(node) !== topologyKey(old) && changed()) });
 }
 
-/** Returns the kernel's part in serving Services. Undefined in the mode `userspace`. */
+/** Returns the manager of the nftables rules for Services, or undefined in userspace mode. */
 function kernelRules(
   { proxyMode, nodeName, nodeIp, nodeIpv6, network, simulatedPlane }: KubeProxyConfig,
   dependencies: Pick<NodeServicesOptions, 'world' | 'telemetry' | 'nodes' | 'watch'>,
@@ -241,7 +245,10 @@ function localNodeInput(node: Node | undefined, config: KubeProxyConfig) {
   };
 }
 
-/** Returns the input about other nodes, if a Service needs it. */
+/**
+ * Returns the `RulesInput` fields that depend on other nodes. Nodes are listed only if a Service needs those
+ * fields.
+ */
 function otherNodesInput(
   { services, slices }: Pick<RulesInput, 'services' | 'slices'>,
   { network, nodeName }: KubeProxyConfig,

@@ -4,7 +4,7 @@ import t from 'tap';
 import { DeniedPorts } from '../src/denied-ports.js';
 import { Binding } from '../src/proxy/binding.js';
 
-t.test('a kube-proxy that waits for the addresses of another one rarely wakes up', async (t) => {
+t.test('addresses held by another kube-proxy are retried every 10 s, and bound as soon as they are free', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('kube-proxy');
   const { log } = silentTelemetry(world, 'kube-proxy', 'test');
@@ -45,7 +45,7 @@ t.test('a kube-proxy that waits for the addresses of another one rarely wakes up
 });
 
 t.test(
-  'a port that an ordinary user cannot bind is reported once, in the log and at its Service',
+  'a port that an ordinary user cannot bind is reported once, in the log and as a Service Event',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('kube-proxy');

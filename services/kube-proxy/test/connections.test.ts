@@ -21,6 +21,7 @@ import { UdpProxy } from '../src/proxy/udp-proxy.adapter.js';
 import type { Backend } from '../src/rules/endpoints.js';
 
 const world = createRealWorld({ host: 'test' });
+/** Loopback addresses for each party. Nothing listens on `dead`. */
 const hosts = { balancer: '127.96.47.1', proxy: '127.96.47.2', pod: '127.64.47.1', dead: '127.64.47.2' };
 
 function dependenciesOf(role: Hop['role']) {
@@ -38,7 +39,7 @@ function listener(host: string, port: number, backends: readonly Backend[]) {
   return { key: host, host, port, service: 'default/web:http', backends, affinityMs: undefined };
 }
 
-t.test('a connection through the load balancer and kube-proxy is one trace, with its outcome', async (t) => {
+t.test('a connection through the load balancer and kube-proxy is recorded as one trace with its outcome', async (t) => {
   const server = createServer((socket) =>
     socket.on('data', (data) => (String(data) === 'crash' ? socket.resetAndDestroy() : socket.end('answer'))),
   );
@@ -72,6 +73,7 @@ t.test('a connection through the load balancer and kube-proxy is one trace, with
     telemetry.messages.follow((record) => {
       if (joiner.add(record, 0) && record.hop?.outcome !== 'open') hops += 1;
     });
+  // Sends a request through both proxies, and returns the joined connection record. Its `way` lists the hops.
   const request = async (backends: readonly Backend[], text = 'ask', nodes = [node]) => {
     balancer.apply([{ ...listener(hosts.balancer, port, nodes), preferred: { backends: nodes } }]);
     proxy.apply([listener(hosts.proxy, port, backends)]);

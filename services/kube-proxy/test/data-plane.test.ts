@@ -168,7 +168,7 @@ t.test('changed endpoints apply to new connections; existing ones continue', asy
 });
 
 t.test(
-  'a removed listener accepts no connections, and existing ones may end within the drain time',
+  'a removed listener accepts no connections, and closes existing ones after the drain time',
   async (t) => {
     const a = await startBackend(t, 'a');
     const { proxy } = startProxy(t, 400);
@@ -205,7 +205,7 @@ t.test('a connection outlives its Service, and keeps its address in use', async 
   t.strictSame(proxy.hostsInUse(), []);
 });
 
-t.test('connections that Kubernetes would have failed count as retried', async (t) => {
+t.test('connections that plain round robin would have sent to a dead backend count as retried', async (t) => {
   const outcomes: string[] = [];
   const telemetry = silentTelemetry(world, 'kube-proxy', 'test');
   // With a stopped clock, the dead backend is tried once and then avoided.
@@ -271,7 +271,7 @@ t.test(
   },
 );
 
-t.test('a hostPort does not wait for a pod with a network of its own', async (t) => {
+t.test('a hostPort does not wait for a pod in a separate network namespace', async (t) => {
   const { proxy } = startProxy(t);
   const port = await freePort();
   proxy.apply([{ ...listener(port, [{ host: '192.0.2.7', port, name: 'pod' }]), afterBackend: true }]);

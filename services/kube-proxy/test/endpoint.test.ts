@@ -1,3 +1,5 @@
+// Tests the API endpoint, the TCP load balancer in front of the apiservers.
+
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -17,6 +19,7 @@ async function serve(name: string): Promise<{ readonly address: Address; close()
 }
 
 async function start(t: Test, backend: Address) {
+  // Open and close a server to find a free port for the endpoint.
   const front = await serve('');
   front.close();
   // The proxy uses real sockets. Only the debug service is in the simulated network.
@@ -40,7 +43,7 @@ async function start(t: Test, backend: Address) {
   return { front, forwards, simulation, tracer: telemetry.tracer };
 }
 
-t.test('new connections go to the apiservers that are listed now', async (t) => {
+t.test('new connections follow a change of the apiserver list', async (t) => {
   const [first, second] = [await serve('first'), await serve('second')];
   t.teardown(first.close);
   t.teardown(second.close);
@@ -51,7 +54,7 @@ t.test('new connections go to the apiservers that are listed now', async (t) => 
 });
 
 t.test(
-  'an `api.hung` step for stalled handshakes lasts until a client that is still connected gets a response',
+  'a recorded handshake stall ends at the first response to a client that is still connected',
   async (t) => {
     const server = createServer({ allowHalfOpen: true }).listen(0, host);
     await once(server, 'listening');

@@ -1,3 +1,5 @@
+// Without root, kube-proxy also serves each port below 1024 on a fallback port that is 61,000 higher.
+
 import t from 'tap';
 import { withFallbackPorts } from '../src/rules/fallback-ports.js';
 

@@ -50,7 +50,10 @@ function linkToDb(faults: PodFaults, protocol: 'TCP' | 'UDP'): Link {
   return link ?? assert.fail('there are no faults');
 }
 
-/** The effects on two packets from app to db, over consecutive network segments. */
+/**
+ * A reference model that treats each fault as one hop of the path from app to db. Returns the arrival times
+ * of two UDP datagrams, the delay of a TCP chunk, and whether TCP is reset.
+ */
 function expectedEffects(list: readonly DesiredFault<PodNetworkFault>[]): object {
   const onPath = list
     .map(({ fault }) => fault)
@@ -70,7 +73,7 @@ function expectedEffects(list: readonly DesiredFault<PodNetworkFault>[]): object
 }
 
 t.test(
-  'after any sequence of injections and heals, a link has the effect of the listed faults',
+  'after any sequence of injections and heals, a link has the combined effect of the active faults',
   async (t) => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const simulation = createSimulation({ seed });

@@ -1,3 +1,5 @@
+// Tests the translation of NetworkPolicies to nftables commands.
+
 import type { EndpointSlice, NetworkPolicy, NetworkPolicySpec, Pod } from '@kubelab/api';
 import { PolicyIndex } from '@kubelab/network-policy';
 import t from 'tap';
@@ -5,6 +7,10 @@ import { tableChange } from '../src/nftables/table-change.js';
 import { filterTable } from '../src/policy/filter-table.js';
 
 const table = 'ip kubelab_test';
+/**
+ * Returns a pod whose app label is the first part of its name. Addresses below 100 are on the local node-1,
+ * and the rest are on node-2.
+ */
 const pod = (name: string, number: number): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
@@ -122,7 +128,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
   );
 });
 
-t.test('an unknown table is replaced as a whole, in the same transaction', async (t) => {
+t.test('a table whose current contents are unknown is deleted and recreated in one transaction', async (t) => {
   const { apply } = tableChange(table, undefined, rules([fromWeb], [pod('db-0', 2)]));
   t.match(apply, /^add table ip kubelab_test\ndelete table ip kubelab_test\nadd table ip kubelab_test\n/);
   t.match(apply, /\nadd chain ip kubelab_test forward \{ type filter hook forward /);

@@ -52,7 +52,7 @@ function listenerOf(spec: Service['spec'], slice: EndpointSlice): DesiredListene
 
 const names = (backends: readonly Backend[] = []) => backends.map(({ name }) => name).join(' ');
 
-t.test('a published NodePort leads to the nodes that serve it, and first to those with pods', async (t) => {
+t.test('a published NodePort forwards to the nodes that serve it, and prefers nodes with endpoints', async (t) => {
   const all = listenerOf({}, podsOn(1, 1, 3));
   t.equal(names(all?.backends), 'node-1 node-2 node-3');
   t.equal(names(all?.preferred?.backends), 'node-1 node-1 node-3');
@@ -74,7 +74,7 @@ t.test('nodes that are excluded or created manually get no connections', async (
   t.strictSame(targets, [{ name: 'node-1', host: '10.0.0.1' }]);
 });
 
-t.test("kube-proxy passes the load balancer's connections to its own pods, unless they refuse", async (t) => {
+t.test("kube-proxy sends load balancer connections to pods on its node, unless those pods refuse them", async (t) => {
   const [, listener] = desiredListeners({
     services: [service()],
     slices: [podsOn(1, 2)],
@@ -91,7 +91,7 @@ t.test("kube-proxy passes the load balancer's connections to its own pods, unles
   t.strictSame(chooseTwice('172.30.64.1'), ['node-1', 'node-2']);
 });
 
-t.test('connections avoid nodes that accept them but do not respond to health checks', async (t) => {
+t.test('the load balancer avoids nodes that fail health checks, even if they accept connections', async (t) => {
   const startBackend = async (host: string, name: string) => {
     const server = createServer((socket) => socket.end(name)).listen(0, host);
     t.teardown(() => server.close());
@@ -140,7 +140,7 @@ t.test('connections avoid nodes that accept them but do not respond to health ch
   for (const { name } of nodes) states.set(`kube-proxy of ${name}`, 'dead');
   t.equal(await reachedNodes(), 'node-1 node-2', 'if all checks fail, they are ignored');
   states.delete('kube-proxy of node-3');
-  t.equal(await reachedNodes(), 'node-3', 'a node without pods passes connections on');
+  t.equal(await reachedNodes(), 'node-3', 'a node without pods is used if it is the only healthy node');
   serve(backends.slice(0, 2));
   t.equal(await reachedNodes(), 'refused', 'with the policy Local, a node without pods is not used');
   states.clear();
@@ -152,7 +152,7 @@ t.test('connections avoid nodes that accept them but do not respond to health ch
   );
 });
 
-t.test('a Service shows where its ports are published, with advice for the other ports', async (t) => {
+t.test('the annotation lists the published ports, and unpublished ports get a warning', async (t) => {
   const ports = [
     { port: 80, nodePort: 30_099 },
     { port: 80, nodePort: 30_099, protocol: 'UDP' },

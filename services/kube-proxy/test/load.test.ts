@@ -1,4 +1,5 @@
-// Own process: it measures memory.
+// Load tests of the TCP proxy. They are in a separate file, and thus a separate process, because one test
+// measures memory use.
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -68,8 +69,8 @@ async function startProxy(t: Test) {
 }
 
 /**
- * Sends a text on a new connection, ends its side, and returns everything that
- * comes back, or the error's code.
+ * Sends a text on a new connection, half-closes it, and returns everything that comes back, or the error's
+ * code.
  */
 function sendRequest(port: number, text: string | Uint8Array): Promise<string> {
   return new Promise((resolve) => {
@@ -101,7 +102,7 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
     const [old, ...others] = backends;
     backends = [...others, await startBackend(t, echo)];
     await serve(backends);
-    // The process exits a little later, when it has accepted everything that was under way.
+    // Close the removed backend a little later, once it has accepted the connections in flight.
     await world.timers.sleep(50);
     old?.close();
   }
@@ -171,7 +172,7 @@ t.test('large, random, half-open and slow connections do not affect others', asy
   t.pass('the backend connections close when the clients disconnect');
 });
 
-t.test('a client that still sends gets the response of a server that closes the connection', async (t) => {
+t.test('a client receives the response even if the server closes the connection during the upload', async (t) => {
   const { port, serve } = await startProxy(t);
   const server = await startBackend(t, (socket) => {
     socket.once('data', () => socket.pause().write('too large', () => socket.destroy()));
@@ -193,7 +194,7 @@ t.test('without Node.js internals, the proxy falls back to ordinary sockets', as
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true });
   const target = await startBackend(t, echo);
   const closed: string[] = [];
-  // Before it listens, a server has no handle to take connections from.
+  // Calling this before listen() forces the fallback, because the server has no internal handle yet.
   acceptStreams(server, (client) => {
     const options = {
       timers: world.timers,

@@ -63,7 +63,7 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
   proxies.push(waiting);
   last?.proxy.apply(listeners.map((listener) => ({ ...listener, backends: [] })));
   while (waiting.proxy.bound().length < listeners.length) await world.timers.sleep(5);
-  t.pass('a neighbour also takes over when the holder has no endpoints left');
+  t.pass('another kube-proxy also takes over an address whose current holder has no endpoints left');
 });
 
 t.test('a healthCheckNodePort responds like in Kubernetes', async (t) => {

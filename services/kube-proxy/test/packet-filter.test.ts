@@ -8,6 +8,7 @@ import { PacketFilter } from '../src/policy/packet-filter.js';
 const real = createRealWorld({ host: 'kube-proxy-test' });
 const { log } = silentTelemetry(real, 'kube-proxy', 'test');
 
+/** Returns a Node whose NetworkPolicies condition says whether it can filter packets. */
 const node = (status: 'True' | 'False'): Node => ({
   apiVersion: 'v1',
   kind: 'Node',
@@ -33,8 +34,8 @@ const deny: NetworkPolicy = {
 };
 
 /**
- * A filter with the given policies, which records the commands that it runs. Every run ends with the next of
- * `exitCodes`, or 0.
+ * A filter with the given policies, which records the commands that it runs. Each command exits with the next
+ * of `exitCodes`, or 0.
  */
 function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: number[] = []) {
   const runs: string[] = [];
@@ -78,7 +79,7 @@ function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: numbe
   return { filter, apply };
 }
 
-t.test('the table exists as long as there are policies', async (t) => {
+t.test('the nftables table exists only while there are NetworkPolicies', async (t) => {
   const policies = [deny];
   const { filter, apply } = filterWith(policies, node('True'));
   t.teardown(() => filter.stop());

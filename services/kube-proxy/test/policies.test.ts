@@ -56,6 +56,7 @@ const routesOf = (
     ...more,
   }).map((listener) => [listener.key, ...backendsFor(listener, client).map(({ host }) => host)].join(' '));
 
+/** One endpoint on each node. "1.1" and "1.2" are short stand-ins for pod IPs. */
 const onBothNodes = [endpoint('1.1', 'node-1'), endpoint('1.2', 'node-2')];
 const local = { type: 'LoadBalancer', externalTrafficPolicy: 'Local' };
 
@@ -96,7 +97,7 @@ t.test('a node with both IP families serves NodePorts at addresses of both', asy
   ]);
 });
 
-t.test('externalTrafficPolicy Local: clients outside use the endpoints of the node', async (t) => {
+t.test('externalTrafficPolicy Local: external clients use only the endpoints on this node', async (t) => {
   const balancer = service(local, [{ ip: '10.97.0.1' }]);
   const inside = { insideSources: [cidr('10.244.1.0/24')] };
   const all = ['10.96.0.9:80 1.1 1.2', '0.0.0.0:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'];
@@ -113,12 +114,12 @@ t.test('externalTrafficPolicy Local: clients outside use the endpoints of the no
   t.strictSame(
     routesOf([balancer], onBothNodes, { ...inside, client: '127.0.0.1' }),
     all,
-    'so does the node itself',
+    'processes on the node use all endpoints',
   );
   t.strictSame(
     routesOf([balancer], onBothNodes, { ...inside, client: '10.97.0.1' })[2],
     all[2],
-    'load balancer as client',
+    'a client with the load balancer IP as its source uses all endpoints',
   );
   const shared = { ownHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };
   t.strictSame(
@@ -204,7 +205,7 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
   t.strictSame(check('node-1', [service({ ...local, externalTrafficPolicy: 'Cluster' })]), []);
 });
 
-t.test('hostPorts lead to the pod, at all addresses of the node or at one', async (t) => {
+t.test('a hostPort forwards to its pod from all node addresses, or only from its hostIP', async (t) => {
   const pod = (name: string, ports: ContainerPort[], more = {}): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',

@@ -1,3 +1,5 @@
+// Tests how the userspace proxy enforces NetworkPolicies on connections to Services.
+
 import { spawn } from 'node:child_process';
 import { connect, createServer, type Server } from 'node:net';
 import { text } from 'node:stream/consumers';
@@ -59,7 +61,7 @@ t.test('policies apply to clients of a Service', async (t) => {
 });
 
 t.test(
-  'a node with its own machine always reaches its own pods, but not the pods of other nodes',
+  'on separate machines, a node is exempt from policies only for its local pods',
   async (t) => {
     const connection = {
       client: { address: service, port: 40_000 },

@@ -8,6 +8,7 @@ import type { DesiredListener } from '../src/rules/rules.js';
 
 const world = createRealWorld({ host: 'kube-proxy-test' });
 
+/** Starts a TCP server that responds with its own IP address. */
 function startBackend(host: string): Promise<Server> {
   const server = createServer((socket) => socket.end(host));
   return new Promise((resolve) => server.listen(0, host, () => resolve(server)));
@@ -19,6 +20,7 @@ function portOf(server: Server): number {
   return address.port;
 }
 
+/** Connects to the Service, and returns the backend's address or the error code. */
 function sendRequest(port: number): Promise<string> {
   return new Promise((resolve) => {
     let text = '';
@@ -33,6 +35,7 @@ function sendRequest(port: number): Promise<string> {
 
 t.test('connections use round robin, skip a dead backend, and are refused without backends', async (t) => {
   const servers = await Promise.all(['127.64.9.2', '127.64.9.3'].map(startBackend));
+  // Listen briefly to find a free port for the Service.
   const portHolder = await startBackend('127.96.7.1');
   const port = portOf(portHolder);
   await new Promise((resolve) => portHolder.close(resolve));

@@ -1,3 +1,5 @@
+// Tests the nftables rules that kube-proxy generates for Services.
+
 import { type EndpointSlice, parseCidr, type Service, type ServiceSpec } from '@kubelab/api';
 import t from 'tap';
 import { isInKernel, serviceTable } from '../src/nftables/service-table.js';
@@ -46,7 +48,10 @@ function tableOf(services: readonly Service[], slices: readonly EndpointSlice[])
   });
 }
 
-/** The elements and chains that Services add. Hashes are numbered. */
+/**
+ * Formats the set elements and chain rules that Services add. Hashes in names are replaced by #1, #2 and so
+ * on.
+ */
 function textOf({ sets, chains }: NftTable): string[] {
   const hashes: string[] = [];
   const lines = [
@@ -159,7 +164,7 @@ t.test('loadBalancerSourceRanges apply to the node itself, too', async (t) => {
   ]);
 });
 
-t.test('the rules for IPv6 are those for IPv4 with other addresses', async (t) => {
+t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t) => {
   const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
   const [clusterIPs, balancers] = [
     ['10.96.0.7', 'fd00:96::7'],
@@ -221,7 +226,7 @@ t.test('the rules for IPv6 are those for IPv4 with other addresses', async (t) =
   );
 });
 
-t.test('the kernel does not translate loopback addresses', async (t) => {
+t.test('listeners and endpoints on loopback addresses are left out of the kernel rules', async (t) => {
   const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
   const hosts = (endpoint: string) =>
     desiredListeners({

@@ -1,3 +1,6 @@
+// Runs silent-host.ts, which disconnects a network peer, and checks that proxied TCP connections time out or
+// survive just like direct connections.
+
 import { execFile, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -22,6 +25,7 @@ t.test('an unresponsive peer has the same effect with and without the proxy', { 
     timeout,
   });
   const { direct = {}, ...proxied }: SilenceReport = JSON.parse(stdout);
+  // Of the eight kinds of client, four time out during the outage and four survive it.
   t.strictSame(
     Object.values(direct).map(({ outcome }) => normalizeOutcome(outcome)),
     [...Array(4).fill('ETIMEDOUT'), ...Array(4).fill('survived')],
@@ -38,7 +42,7 @@ t.test('an unresponsive peer has the same effect with and without the proxy', { 
         title,
       );
       if (outcome !== 'survived')
-        t.ok(Math.abs(afterMs - expected.afterMs) < 4_000, 'at about the same time');
+        t.ok(Math.abs(afterMs - expected.afterMs) < 4_000, 'the proxied connection fails within 4 s of the direct connection');
     }
   }
 });

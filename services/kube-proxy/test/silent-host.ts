@@ -1,6 +1,7 @@
 /**
- * Runs in a network namespace of its own. It opens the same kinds of connections to a second namespace,
- * directly and through the proxy, unplugs that namespace for a while, and prints a SilenceReport.
+ * Helper program for silence.long.test.ts, which starts it in a new network namespace. The program opens the
+ * same kinds of connections to a second namespace, directly and through the proxy, takes the second
+ * namespace's link down for a while, and prints a SilenceReport.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,18 +16,23 @@ import { SilenceMirror } from '../src/proxy/silence-mirror.adapter.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 
 interface Result {
-  /** An error code, `closed`, or `survived` if the connection has echoed all bytes after healing. */
+  /**
+   * An error code, `closed`, or `survived` if the connection has echoed all bytes after the link is restored.
+   */
   readonly outcome: string;
   readonly afterMs: number;
 }
 
-/** By path and by kind of client. */
+/** The result of each connection, keyed by its entry in `paths` and then by its entry in `clients`. */
 export type SilenceReport = Record<string, Record<string, Result>>;
 
-/** Longer than the ten keepalive probes of Node.js. */
+/** How long the link stays down: longer than Node.js needs to send its ten keepalive probes. */
 const cutMs = 17_000;
 const localIp = '10.9.0.1';
 const remoteIp = '10.9.0.2';
+/**
+ * Runs in the second namespace: an echo server that also connects back to each port that it reads from stdin.
+ */
 const remoteProgram = `
   const echo = (socket) => socket.on('error', () => {}).pipe(socket);
   net.createServer(echo).listen(7000, '::', () => console.log('listening'));

@@ -1,3 +1,6 @@
+// Tests kube-proxy's strict mode, in which a connection to a dead endpoint is not retried on another
+// endpoint.
+
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { createSimulation } from '@kubelab/world';
@@ -24,6 +27,7 @@ t.test('a strict proxy chooses at random, never retries, and ignores failures', 
   const choices = (affinityMs?: number) =>
     Array.from({ length: 400 }, () => balancer.choose({ ...listener, affinityMs }, choice)?.name);
   balancer.failed(dead, 0);
+  // The dead backend still gets about half of the 400 connections.
   t.ok(Math.abs(choices().filter((name) => name === 'dead').length - 200) < 40);
   t.match(choices().join(), 'dead,dead,dead');
   t.equal(balancer.choose(listener, { ...choice, refused: [dead] }), undefined);

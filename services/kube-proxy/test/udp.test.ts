@@ -56,7 +56,10 @@ async function freePort(t: Test): Promise<number> {
   return port;
 }
 
-/** The returned function sends a datagram and returns its response, the error's code, or `silence`. */
+/**
+ * The returned function sends a datagram and returns its response, the error's code, or `silence` if nothing
+ * arrives within 2 s.
+ */
 async function connectClient(t: Test, port: number): Promise<(text: string) => Promise<string>> {
   const socket = createSocket('udp4');
   t.teardown(() => socket.close());
@@ -186,7 +189,7 @@ t.test('a datagram from port 0 reaches a backend, and its response is dropped', 
   const bound = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
   await serve([a]);
   const [listener] = bound().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
-  // Only root can send such a datagram.
+  // Only root can send from port 0, so the test emits the event itself.
   listener?.emit('message', Buffer.from('1'), { address: host, port: 0, family: 'IPv4', size: 1 });
   while (a.received.length === 0) await world.timers.sleep(10);
   t.equal(await (await connectClient(t, port))('2'), 'a:2');

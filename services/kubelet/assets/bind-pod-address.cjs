@@ -1,11 +1,11 @@
-// Loaded before the pod's own code (NODE_OPTIONS=--require), so that it uses the pod's address as if the pod had a network
-// of its own: a server that listens on all addresses of the machine gets the pod's instead, and connections to pods and
-// Services come from there. Names of the cluster are found, too.
+// Preloaded into a pod's Node.js programs (NODE_OPTIONS=--require) to imitate a pod network. Servers that
+// listen on a wildcard address are bound to the pod IP instead, and connections to pods and Services use the
+// pod IP as their source. Also enables cluster DNS lookups.
 'use strict';
 const net = require('node:net');
 if (process.env.KUBELAB_DNS) require('./cluster-names.cjs');
 const address = process.env.POD_IP;
-/** The hosts that stand for all addresses. Node.js treats null like a missing host. */
+/** The wildcard hosts. Node.js treats null like a missing host. */
 const everywhere = new Set(['0.0.0.0', '::', '', undefined, null]);
 const listen = net.Server.prototype.listen;
 
@@ -24,12 +24,12 @@ net.Server.prototype.listen = function listenOnPodAddress(...args) {
 };
 
 const networkOf = (text) => text.split('.', 2).join('.');
-/** The first two numbers of the addresses of pods and of Services. */
+/** The first two octets of the pod network and of the Service network. */
 const clusterNetworks = [address, process.env.KUBERNETES_SERVICE_HOST].filter(Boolean).map(networkOf);
 const { connect } = net.Socket.prototype;
 /**
- * If many connections have just ended, Linux searches long for a free port of a given address. So only this number of
- * connections per minute come from the pod's address, and further ones from the machine's.
+ * After many connections have closed, Linux is slow to find a free port on a specific address. So only this
+ * many connections per minute are bound to the pod IP. Further connections use the machine's address.
  */
 const connectionsPerMinuteMax = 2_000;
 let connections = 0;
@@ -40,7 +40,7 @@ function bindToPodAddress(target, _port, family) {
   const thisMinute = Math.floor(Date.now() / 60_000);
   connections = thisMinute === minute ? connections + 1 : 1;
   minute = thisMinute;
-  // If the program has chosen an address of its own, this fails and changes nothing.
+  // If the program has already bound the socket, this bind() fails harmlessly.
   if (connections <= connectionsPerMinuteMax) this._handle?.bind?.(address, 0);
 }
 

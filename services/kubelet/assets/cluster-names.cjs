@@ -1,6 +1,7 @@
-// Loaded by bind-pod-address.cjs in pods that use the cluster's DNS servers. The process runtime cannot always give them
-// a resolv.conf of their own, so dns.lookup(), which connections use, asks these servers for names of the cluster, as
-// the search list of a pod would. All other names are looked up as before.
+// Loaded by bind-pod-address.cjs in pods that use the cluster's DNS servers. The process runtime cannot
+// always give a pod its own resolv.conf. So this file patches dns.lookup(), which Node.js uses for
+// connections, to query cluster DNS with the pod's search list. Names outside the cluster still go to the
+// system resolver.
 'use strict';
 const dns = require('node:dns');
 const { isIP } = require('node:net');
@@ -29,7 +30,9 @@ function candidates(name) {
 /** The search list comes first for names with fewer dots than `ndots`, and last for others (resolv.conf(5)). */
 const isClusterFirst = (name) => isInZone(withoutRoot(name)) || name.split('.').length <= ndots;
 
-/** Its questions come from the pod's address, so that NetworkPolicies apply to them. */
+/**
+ * Creates a resolver that sends its queries from the pod IP, so that NetworkPolicies apply to the queries.
+ */
 function resolverOfPod() {
   const made = new dns.promises.Resolver({ timeout: 2_000, tries: 2 });
   made.setServers(servers);
@@ -57,7 +60,7 @@ async function addressesOf(name, family) {
 async function findInCluster(hostname, family) {
   for (const name of candidates(hostname)) {
     const found = await addressesOf(name, family).catch((cause) => {
-      // The error of getaddrinfo() when no server answers.
+      // Imitate the error that getaddrinfo() returns when no server responds.
       const error = new Error(`getaddrinfo EAI_AGAIN ${hostname}`, { cause });
       throw Object.assign(error, { errno: -3001, code: 'EAI_AGAIN', syscall: 'getaddrinfo', hostname });
     });
@@ -69,6 +72,7 @@ async function findInCluster(hostname, family) {
 const settingsOf = (given) => (typeof given === 'object' && given !== null ? given : { family: given });
 const familyOf = ({ family = 0 }) => ({ IPv4: 4, IPv6: 6 })[family] ?? (Number(family) || 0);
 
+/** Whether the hostname may resolve to a name in the cluster's DNS zone. */
 const isOurs = (hostname) => typeof hostname === 'string' && candidates(hostname).length > 0;
 
 /** Looks up a name that has candidates in the cluster, like dns.promises.lookup(). */
@@ -93,7 +97,7 @@ async function find(hostname, given) {
 dns.lookup = function clusterLookup(...args) {
   const [hostname, second] = args;
   const callback = args.at(-1);
-  // The original function checks the arguments, and throws for wrong ones.
+  // Invalid arguments also go to the original dns.lookup(), which throws the usual error.
   if (!isOurs(hostname) || typeof callback !== 'function') return lookup.apply(dns, args);
   const given = second === callback ? undefined : second;
   find(hostname, given).then(

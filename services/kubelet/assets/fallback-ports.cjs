@@ -1,5 +1,6 @@
 // Preloaded instead of bind-pod-address.cjs if the node may not bind privileged ports. kube-proxy then serves
-// such a Service port on a fallback port (services/kube-proxy/src/rules/fallback-ports.ts), and this file connects there.
+// such a Service port on a fallback port (services/kube-proxy/src/rules/fallback-ports.ts), and this file
+// redirects the pod's connections to the fallback port.
 'use strict';
 const { readFileSync } = require('node:fs');
 const net = require('node:net');
@@ -14,7 +15,10 @@ const serviceNetwork = networkOf(process.env.KUBERNETES_SERVICE_HOST ?? '');
 const isPrivileged = (port) =>
   port < 1024 && port < Number(readFileSync('/proc/sys/net/ipv4/ip_unprivileged_port_start', 'utf8'));
 
-/** A Service's name is resolved by now. Only the socket's handle can still change the port. */
+/**
+ * Handles `connectionAttempt`, which fires after DNS resolution. At that point, the port can only be changed
+ * by patching the socket's internal handle.
+ */
 function useFallbackPort(address, port) {
   const handle = this._handle;
   if (!handle || networkOf(address) !== serviceNetwork || !isPrivileged(port)) return;
@@ -27,7 +31,7 @@ function useFallbackPort(address, port) {
 
 const { connect } = net.Socket.prototype;
 net.Socket.prototype.connect = function connectToFallbackPort(...args) {
-  // A pod can point the variable at localhost, or at another cluster.
+  // Do not redirect if the pod has set KUBERNETES_SERVICE_HOST to localhost or to another cluster.
   if (!/^127\.[1-9]/.test(serviceNetwork)) return connect.apply(this, args);
   this.off('connectionAttempt', useFallbackPort).on('connectionAttempt', useFallbackPort);
   return connect.apply(this, args);

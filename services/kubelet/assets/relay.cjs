@@ -5,7 +5,8 @@
 const { createWriteStream } = require('node:fs');
 const { connect } = require('node:net');
 
-// Not process.stdout: pipe() never ends it, so the other side would not learn that the connection has closed.
+// Use a separate stream, because pipe() never closes process.stdout, so the kubelet would not learn that the
+// connection has closed.
 const output = createWriteStream('', { fd: 1 });
 const socket = connect({
   host: '127.0.0.1',

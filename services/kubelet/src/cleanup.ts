@@ -25,13 +25,17 @@ const killedWaitMs = 5_000;
 interface StopOptions {
   readonly dataDirectory: string;
   readonly network?: 'loopback' | 'interface';
-  /** The rest of the cluster keeps running, so a partitioned node must stay unreachable. */
+  /**
+   * Leaves injected network faults in place. Set if the rest of the cluster keeps running, so that a
+   * partitioned node stays unreachable.
+   */
   readonly keepsCuts?: boolean;
 }
 
 /**
  * Kills every container that a kubelet recorded below its data directory. For use after the kubelet has
- * stopped permanently. Resolves when the processes are gone, with a message if some may be left. Idempotent.
+ * stopped permanently. Resolves when the processes are gone, with a warning if the cleanup may be incomplete.
+ * Idempotent.
  */
 export async function stopAllPods(world: World, options: StopOptions): Promise<string | undefined> {
   const { dataDirectory, keepsCuts = false } = options;
@@ -57,7 +61,10 @@ export async function stopAllPods(world: World, options: StopOptions): Promise<s
   return [warning, ...problems].filter(Boolean).join('; ') || undefined;
 }
 
-/** Completes a power-off that was interrupted between cutting the network and killing the pods. */
+/**
+ * Completes an injected power-off fault that was interrupted between disconnecting the network and killing
+ * the pods.
+ */
 export async function finishPowerOff(world: World, options: StopOptions): Promise<string | undefined> {
   const file = await readFaultFile(world, options.dataDirectory);
   if (!file?.faults.some(({ fault }) => fault.action === 'powerOff')) return undefined;
@@ -138,7 +145,7 @@ async function markInterrupted(world: World, pods: string): Promise<void> {
       try {
         await writeRecord(world, `${directory}/${interruptedFile}`, {});
       } catch (error) {
-        // A kubelet that still runs has just removed this old run.
+        // Ignore notFound: a running kubelet may have just removed this old container's directory.
         if (!(error instanceof DiskError) || error.code !== 'notFound') throw error;
       }
     }

@@ -1,3 +1,6 @@
+// Kills the containers of one pod, without needing a running kubelet. assets/disk-guard.sh runs this program
+// when the pod's disk is forcibly detached.
+
 import { createRealWorld } from '@kubelab/world';
 import { killPod } from './cleanup.js';
 

@@ -4,14 +4,14 @@ import { type Message, noBytes, WireError, type WireService, type WireStream } f
 import { propertiesOf } from '@kubelab/world/helpers';
 
 /**
- * Serves `kubelab image` for a store that the command cannot see, such as a volume of Docker. Only for
- * operators. Problems that the user can fix are `failedPrecondition`.
+ * Serves `kubelab image` when the CLI cannot access the image store directly, as with a Docker volume.
+ * Callers need an operator certificate. Problems that the user can fix are `failedPrecondition`.
  * - `images.list` {} -> ImageListing
  * - `images.pull` { name, credentials?, pin? } -> { names }
  * - `images.remove` { names } -> { names }
- * - `images.load` { path, isFolder, name? } is a stream. The kubelet asks with { read: RELATIVE_PATH }. The
- *   caller sends the content as payloads and then { end: true }, or { absent: true }. The kubelet's last
- *   message is { names }.
+ * - `images.load` { path, isFolder, name? } is a stream. The kubelet requests each file with { read:
+ *   RELATIVE_PATH }. The caller sends the content as payloads and then { end: true }, or { absent: true }.
+ *   The kubelet's last message is { names }.
  */
 export function imageService(images: ImageManager): WireService {
   return {

@@ -1,3 +1,6 @@
+// Entry point of the log writer, which copies container output to log files. It is a separate process, so
+// that logging continues while the kubelet is down.
+
 import { LogWriter } from './log/writer.adapter.js';
 
 const [dataDirectory] = process.argv.slice(2);
@@ -5,6 +8,6 @@ if (dataDirectory === undefined) {
   process.stderr.write('usage: log-writer-main.js DATA_DIRECTORY\n');
   process.exit(2);
 }
-// Ignore the signals of a terminal. Pods survive them, and their logs must still be written.
+// Pods keep running after Ctrl-C or a closed terminal, so the log writer must too.
 for (const signal of ['SIGHUP', 'SIGINT'] as const) process.on(signal, () => undefined);
 new LogWriter(dataDirectory).start(() => process.exit(0));

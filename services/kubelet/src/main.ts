@@ -33,7 +33,7 @@ function readOciRuntime(text: string) {
   return name;
 }
 
-/** With two addresses or ranges, the first is IPv4. */
+/** Validates --node-ip and --pod-cidr. For dual-stack, each flag lists IPv4 first and IPv6 second. */
 function addressesOf(
   [nodeIp = '', nodeIpv6]: readonly string[],
   [podCidr = '', ipv6Cidr]: readonly string[],

@@ -10,7 +10,7 @@ if (imageStore === undefined || imageDirectory === undefined) {
   process.stderr.write('usage: prepare-images-main.js IMAGE_STORE IMAGE_DIRECTORY NAME...\n');
   process.exit(2);
 }
-process.umask(0o022); // As in the kubelet.
+process.umask(0o022); // Use the kubelet's umask, so that file modes match.
 const world = createRealWorld({ host: 'prepare-images' });
 const images = new NamespaceImages({
   world,

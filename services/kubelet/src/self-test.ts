@@ -9,7 +9,7 @@ import { openRuntime, type RuntimeCondition } from './runtime/open.js';
 
 const execTimeoutMs = 10_000;
 const testName = 'proof';
-/** An image of the catalogue, which needs no registry. */
+/** A built-in image, which needs no registry. */
 const image = 'kubelab/echo';
 const container: Container = { name: testName, image, resources: { limits: { cpu: '1', memory: '128Mi' } } };
 const pod: Pod = {
@@ -36,14 +36,15 @@ export interface NodeCapabilities {
   readonly conditions: readonly RuntimeCondition[];
   /** Whether pods can have `hostUsers: false`. */
   readonly userNamespaces: boolean;
-  /** Why a command cannot have a terminal. Absent if it can, or if it was not tried. */
+  /** Why exec with a TTY failed. Omitted if it worked or was not tested. */
   readonly terminalProblem?: string;
 }
 
 /**
- * Starts a container as a kubelet does, runs a command in it, and stops it. Rejects with RuntimeError if a
- * step fails. The caller must run in its own network and pid namespace, so that the node's interfaces and
- * processes disappear when it exits. It must also remove the node's cgroup.
+ * Checks that this machine can run containers: starts a container as a kubelet does, runs a command in it,
+ * and stops it. Rejects with RuntimeError if a step fails. The caller must run in its own network and pid
+ * namespace, so that the node's interfaces and processes disappear when it exits. It must also remove the
+ * node's cgroup.
  */
 export async function selfTestContainers(world: World, options: SelfTestOptions): Promise<NodeCapabilities> {
   const { runtime, conditions, handlers } = await openRuntime({

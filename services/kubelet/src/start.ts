@@ -64,8 +64,8 @@ import { streamingHandlers } from './streaming/service.js';
 import { varLogReader } from './streaming/var-log.js';
 
 /**
- * Kubernetes' default for memory. For the disk it is an amount instead of a percentage, because
- * only the free space is measured.
+ * The default of `--eviction-hard`. The memory threshold is Kubernetes' default. The disk threshold is an
+ * amount instead of a percentage, because only the free space is measured.
  */
 export const evictionHardDefault = 'memory.available<100Mi,nodefs.available<512Mi';
 
@@ -81,7 +81,10 @@ export interface KubeletConfig extends ComponentConfig {
   readonly network: NetworkMode;
   /** Default: `process`. */
   readonly runtime?: RuntimeName;
-  /** The program that runs the containers of the namespace runtime. Default: the best that is installed. */
+  /**
+   * The program that runs the containers of the namespace runtime. Defaults to the first available of crun,
+   * runc and the built-in runtime.
+   */
   readonly ociRuntime?: OciRuntimeName | undefined;
   /**
    * The CIDR of Services. Needed by the namespace runtime with network loopback, whose pods do not share
@@ -96,13 +99,16 @@ export interface KubeletConfig extends ComponentConfig {
   readonly dataDirectory: string;
   /** The folder of the local provisioner's volumes. An absolute path. Default: each volume's own path. */
   readonly localVolumeDirectory?: string | undefined;
-  /** The folder of the cloud provider's disks. An absolute path. Default: this node cannot use them. */
+  /**
+   * The folder of the cloud provider's disks. An absolute path. If omitted, the node cannot mount cloud
+   * disks.
+   */
   readonly diskDirectory?: string | undefined;
   /** An absolute path. */
   readonly imageDirectory: string;
   /** Only for the namespace runtime: the folder of images from registries. An absolute path. */
   readonly imageStore?: string | undefined;
-  /** Undefined: nothing is fetched from registries. */
+  /** If undefined, image pulls are disabled. */
   readonly registries?: RegistrySettings | undefined;
   /** The parent of the pods' cgroups, relative to the cgroup mount point. Default: the root. */
   readonly cgroupRoot?: string | undefined;
@@ -113,7 +119,7 @@ export interface KubeletConfig extends ComponentConfig {
   /** The folder of static pods. An absolute path. */
   readonly podManifestPath?: string | undefined;
   readonly shutdown?: ShutdownPeriods;
-  /** Undefined: pods resolve names like this machine. */
+  /** If undefined, pods use the machine's resolver configuration. */
   readonly clusterDns?: (ClusterDns & Pick<DnsServers, 'endpoints'>) | undefined;
   /** The base for the pods' resolv.conf files. Default: /etc/resolv.conf. */
   readonly resolvConf?: string;
@@ -218,6 +224,9 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   };
 }
 
+/**
+ * Returns the hooks that simulate a failure or pause of the whole machine, by killing or freezing all pods.
+ */
 function machineControl(
   world: World,
   config: KubeletConfig,
@@ -260,7 +269,10 @@ async function dnsOf(world: World, config: KubeletConfig, pod: Pod) {
   return podDns(pod, { isolatedPods, ...clusterDns }, await readResolvConf(world, resolvConf));
 }
 
-/** Apiservers connect to a kubelet at its node's InternalIP, which may differ from its own address. */
+/**
+ * Apiservers connect to a kubelet at its node's InternalIP, which may differ from the kubelet's listen
+ * address.
+ */
 async function serveAtNodeIp(
   context: WireContext,
   { listen, nodeIp, tls }: KubeletConfig,

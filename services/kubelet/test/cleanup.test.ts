@@ -19,7 +19,7 @@ interface ContainerRecord {
   readonly process?: { readonly pid: number; readonly startToken: string };
 }
 
-t.test('a container that its kubelet did not record in time leaves nothing behind', async (t) => {
+t.test('a container is cleaned up even if the kubelet died before recording its process', async (t) => {
   const directory = freshDirectory();
   const api = new PodApi();
   const kubelet = await startKubelet(directory, api);
@@ -28,7 +28,10 @@ t.test('a container that its kubelet did not record in time leaves nothing behin
   const isRunning = (name: string) => api.pod(name)?.status?.phase === 'Running';
   await eventually('they run', () => ['known', 'unknown', 'taken-up'].every(isRunning));
   await kubelet.stop();
-  /** Leaves the state of a kubelet that was killed between a container's start and its record. */
+  /**
+   * Simulates a kubelet that was killed after starting a container, but before saving its process to
+   * container.json.
+   */
   const eraseProcessRecord = async (name: string) => {
     const path = `${directory}/node/pods/uid-${name}/containers/main_0/container.json`;
     const file = await readRecord<ContainerRecord>(world, path);
@@ -98,15 +101,15 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   kubelet = await startKubelet(first, api);
   await kubelet.runtime.StopContainer(`uid-${name}_main_0`, 0);
   t.equal(await filesAt(1), 'filled\n');
-  t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 0, 'no rerun while the node stays up');
+  t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 0, 'a kubelet restart alone does not rerun init containers');
   await kubelet.stop();
   await stopAllPods(world, { dataDirectory: `${first}/node` });
-  t.notOk(await world.disk.exists(`/dev/shm/kubelab-uid-${name}`), 'the memory is released');
+  t.notOk(await world.disk.exists(`/dev/shm/kubelab-uid-${name}`), 'the in-memory volume is removed');
   await world.disk.rename(first, second);
   kubelet = await startKubelet(second, api);
   t.equal(await filesAt(2), 'filled\n');
   t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 1);
-  t.notOk(await world.disk.exists(first), 'nothing is written to the old place');
+  t.notOk(await world.disk.exists(first), 'the old data directory is not recreated');
   await kubelet.stop();
   api.remove('pods', `default/${name}`);
   kubelet = await startKubelet(second, api);

@@ -1,3 +1,6 @@
+// Test fixture: runs the kubelet's pod sync loop with a real container runtime against PodApi, an in-memory
+// fake of the apiserver.
+
 import { tmpdir } from 'node:os';
 import { type Pod, podKind } from '@kubelab/api';
 import { Client, EventRecorder } from '@kubelab/client';
@@ -31,7 +34,10 @@ export interface TestKubelet<R extends ContainerRuntime = ContainerRuntime> {
   destroy(): Promise<void>;
 }
 
-/** Not t.testdir(), which would be removed before the processes in it have exited. */
+/**
+ * Returns a new temporary path. t.testdir() is unsuitable, because tap would remove the directory before the
+ * processes in it have exited.
+ */
 export const freshDirectory = () => `${tmpdir()}/kubelab-kubelet-${world.random.id(8)}`;
 
 export function openProcessRuntime(directory: string): Promise<ProcessRuntime> {
@@ -50,7 +56,8 @@ export function openProcessRuntime(directory: string): Promise<ProcessRuntime> {
 }
 
 /**
- * Starts the part of a kubelet that runs pods. The data directory may contain the state of an earlier one.
+ * Starts the part of a kubelet that runs pods. The data directory may contain the state of an earlier
+ * kubelet.
  */
 export function startKubelet(directory: string, api: PodApi): Promise<TestKubelet<ProcessRuntime>> {
   return startKubeletOn(openProcessRuntime, directory, api);
@@ -119,6 +126,7 @@ export function shellPod(name: string, script: string, more: object = {}, contai
   };
 }
 
+/** Polls `check` for about 8 s, and returns its first result that is neither undefined nor false. */
 export async function eventually<T>(what: string, check: () => T | undefined | false): Promise<T> {
   for (let attempt = 0; attempt < 320; attempt += 1) {
     const found = check();

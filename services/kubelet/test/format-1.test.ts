@@ -1,3 +1,5 @@
+// Tests that the kubelet's state files stay compatible across kubelab upgrades and downgrades.
+
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { createRealWorld } from '@kubelab/world';

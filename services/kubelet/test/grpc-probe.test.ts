@@ -3,7 +3,11 @@ import { createServer } from 'node:http2';
 import t from 'tap';
 import { grpcProbe } from '../src/probes/grpc.adapter.js';
 
-/** The gRPC status and the body for each service. Other services get no response. */
+/**
+ * The fake health server's gRPC status and hex body, by service name. A body is a 5-byte frame header
+ * followed by `0801` (SERVING) or `0802` (NOT_SERVING). `cut` is truncated, `long` is oversized, `none` is
+ * NOT_FOUND, and `old` is UNIMPLEMENTED. Other services get no response.
+ */
 const responses: Readonly<Record<string, readonly [status: number, hex: string]>> = {
   '': [0, '00000000020801'],
   db: [0, '00000000020802'],
@@ -21,6 +25,7 @@ t.test('a gRPC probe calls the health service, and closes its connection', async
     stream.on('error', () => stream.destroy());
     stream.on('data', (part: Buffer) => parts.push(part));
     stream.on('end', () => {
+      // The service name follows the 5-byte frame header and the field's tag and length.
       const response = responses[Buffer.concat(parts).subarray(7).toString()];
       if (response === undefined || stream.destroyed || stream.closed) return;
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });

@@ -31,6 +31,10 @@ interface Fleet {
   stop(): void;
 }
 
+/**
+ * Starts hollow (simulated) nodes against a fake apiserver, in virtual time. Passing a stopped cluster reuses
+ * its API and clock, which simulates a kubelet restart.
+ */
 function startFleet(
   count: number,
   options: { readonly on?: Fleet; readonly startDelayMs?: number } = {},
@@ -98,7 +102,7 @@ const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0]
 const readyOf = (pod: Pod | undefined) =>
   pod?.status?.conditions?.find(({ type }) => type === 'Ready')?.status;
 
-t.test('durations, and the behaviour of hollow pods from annotations', async (t) => {
+t.test('durations are parsed, and annotations set a hollow container\'s run time and exit code', async (t) => {
   const durations = { '250ms': 250, '1m30s': 90_000, '1.5s': 1_500, '0': 0, '1h': 3_600_000 };
   for (const [text, ms] of Object.entries(durations)) t.equal(periodMs(text), ms, text);
   for (const text of ['', '5', 's', '5s x', '-1s']) t.equal(periodMs(text), undefined, text);
@@ -132,7 +136,7 @@ t.test('the timing wheel runs due tasks in order and once, and has no timer when
   t.equal(ran.length, 3);
 });
 
-t.test('nodes are registered, and their leases are spread over the period', async (t) => {
+t.test('nodes are registered, and their lease renewals are spread evenly over time', async (t) => {
   const cluster = startFleet(200);
   await cluster.pass(minute);
   t.ok(cluster.nodes.registered);
@@ -187,7 +191,7 @@ t.test('hollow pods run with any RuntimeClass', async (t) => {
   cluster.stop();
 });
 
-t.test('a hollow pod gets an address of its node and runs, in one write; then it is deleted', async (t) => {
+t.test('a hollow pod is Running with an IP from its node\'s CIDR after one status write, and can be deleted', async (t) => {
   const cluster = startFleet(3);
   cluster.add('web', { node: 2 });
   await cluster.pass(1_000);
@@ -307,7 +311,7 @@ t.test('rules and annotations change pods that already run', async (t) => {
   await cluster.pass(minute);
   cluster.setRules({ a: '[{ readyDelay: 5s }]' });
   await cluster.pass(2_000);
-  t.equal(cluster.api.count('PATCH pods/status'), 1, 'a delay that is over changes nothing');
+  t.equal(cluster.api.count('PATCH pods/status'), 1, 'a readyDelay that has already elapsed causes no status write');
   cluster.setRules({ b: '[{ ready: false }]', a: '[{ ready: true }]', c: '[{ redy: true }]' });
   await cluster.pass(2_000);
   t.equal(readyOf(cluster.pod('web')), 'False');
@@ -319,7 +323,7 @@ t.test('rules and annotations change pods that already run', async (t) => {
   cluster.stop();
 });
 
-t.test('a node forgets a pod whose successor of the same name is elsewhere or not scheduled', async (t) => {
+t.test('a node cleans up a pod whose same-named replacement is on another node or unscheduled', async (t) => {
   for (const nodeName of ['hollow-1', '']) {
     const cluster = startFleet(2);
     cluster.add('db-0');
@@ -348,7 +352,7 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
   second.add('new');
   await second.pass(5_000);
   t.strictSame(second.pod('web')?.status, before);
-  t.not(second.pod('new')?.status?.podIP, before?.podIP, 'a taken address is not given again');
+  t.not(second.pod('new')?.status?.podIP, before?.podIP, 'an IP that is in use is not assigned again');
   await second.pass(35_000);
   t.equal(mainStatus(second.pod('ends'))?.restartCount, 0);
   await second.pass(10_000);
@@ -367,7 +371,7 @@ t.test('500 nodes and 2,000 pods: every pod runs after one status write', async 
   const statuses = cluster.api.writes
     .slice(before)
     .filter(({ request }) => request.path.endsWith('/status')).length;
-  t.equal(statuses, 2_000, 'one write each');
+  t.equal(statuses, 2_000, 'one status write per pod');
   t.equal(new Set(pods.map((status) => status?.podIP)).size, 2_000);
   cluster.stop();
 });

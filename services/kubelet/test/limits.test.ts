@@ -14,7 +14,7 @@ const mebi = 2 ** 20;
 const noUse: LocalStorageUsage = { volumes: new Map(), containers: new Map(), total: 0 };
 const withStorageLimit = (amount: string) => ({ resources: { limits: { 'ephemeral-storage': amount } } });
 
-t.test('messages for pods that exceed their storage limits', async (t) => {
+t.test('each exceeded storage limit has Kubernetes\' eviction message', async (t) => {
   const emptyDir = { volumes: [{ name: 'cache', emptyDir: { sizeLimit: '1Mi' } }] };
   const cases: readonly [string, Pod, Partial<LocalStorageUsage>, string | undefined][] = [
     ['a full volume', shellPod('p', '', emptyDir), { volumes: new Map([['cache', mebi]]) }, undefined],
@@ -68,7 +68,7 @@ t.test('pods without storage limits are not measured; critical pods are not evic
   t.strictSame(evicted, ['greedy']);
 });
 
-t.test('the disk usage is that of all files, at any depth', async (t) => {
+t.test('disk usage includes files in nested folders', async (t) => {
   const folder = freshDirectory();
   t.teardown(() => world.disk.remove(folder));
   await world.disk.makeDirectory(`${folder}/a/b`);
@@ -83,7 +83,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
-  // dash keeps the text in memory.
+  // Allocates memory by storing a large string in a shell variable.
   const allocateScript = (megabytes: number) =>
     `x=$(head -c ${megabytes}000000 /dev/zero | tr '\\0' a); echo grown; sleep 60`;
   const memory = (amount: string) => ({ resources: { limits: { memory: amount } } });
@@ -91,7 +91,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
   api.putPod(shellPod('greedy', allocateScript(16), never, memory('10Mi')));
   api.putPod(shellPod('modest', allocateScript(2), never, memory('10Mi')));
   api.putPod(shellPod('free', allocateScript(16), never));
-  // Like a server with preforked workers: each has the text, but they share its pages.
+  // Like a server with preforked workers: each worker inherits the string, but the memory pages are shared.
   const workers = 'for one in 1 2 3 4 5 6 7 8 9; do (sleep 60; :) & done';
   api.putPod(
     shellPod('forked', allocateScript(16).replace('echo', `${workers}; echo`), never, memory('100Mi')),
@@ -139,7 +139,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
   });
 });
 
-t.test('a pod above its pod-level memory limit loses its largest container', async (t) => {
+t.test('the largest container is OOM-killed when a pod exceeds its pod-level memory limit', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
@@ -161,7 +161,7 @@ t.test('a pod above its pod-level memory limit loses its largest container', asy
   t.equal(runs.find(({ name }) => name === 'small')?.state, 'CONTAINER_RUNNING');
 });
 
-t.test('a pod runs with a volume whose mountPath is a parent of its own folder', async (t) => {
+t.test('a pod runs with a volume whose mountPath is an ancestor of the pod\'s host directory', async (t) => {
   const api = new PodApi();
   const directory = freshDirectory();
   const kubelet = await startKubelet(directory, api);

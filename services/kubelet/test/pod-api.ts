@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import { MemoryApi } from '@kubelab/client/memory-api';
 
-/** A MemoryApi with methods for the pods of the namespace `default`. */
+/** An in-memory fake apiserver for kubelet tests, with helpers for pods in the `default` namespace. */
 export class PodApi extends MemoryApi {
   putPod(pod: Pod, trace?: string): void {
     this.put('pods', pod, trace);

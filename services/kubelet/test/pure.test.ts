@@ -1,3 +1,5 @@
+// Unit tests for small kubelet helpers that need no running kubelet.
+
 import { quantityValue } from '@kubelab/api/quantity';
 import t from 'tap';
 import { readMachine } from '../src/machine/machine.adapter.js';
@@ -24,7 +26,7 @@ t.test('the back-off doubles up to 300 s', async (t) => {
   }
 });
 
-t.test('addresses are taken from the CIDR, except those at its boundaries and those in use', async (t) => {
+t.test('pod IP allocation skips reserved and used addresses of the CIDR', async (t) => {
   t.equal(addressAt('127.64.1.0/24', 2), '127.64.1.2');
   t.equal(nextAddress('10.0.0.0/29', new Set(['10.0.0.2']), 1), 3);
   t.equal(nextAddress('10.0.0.0/30', new Set(['10.0.0.2']), 1), undefined);
@@ -38,7 +40,7 @@ t.test('a path below a mount is mapped to its host directory', async (t) => {
   );
 });
 
-t.test('a change that the kubelet itself made causes no further work', async (t) => {
+t.test('isOwnWrite recognizes watch events that only echo a status write by the kubelet', async (t) => {
   const pod = (metadata: object, phase = 'Running') => ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -86,7 +88,7 @@ t.test('the command and args of a container override the entrypoint and cmd of i
   t.equal(commandLine({ entrypoint: ['node'], cmd: ['app.js'] }, [], ['-v']), 'node -v');
 });
 
-t.test('a pod range without a gateway is an error', async (t) => {
+t.test('a pod CIDR without a gateway address is an error', async (t) => {
   t.equal(gatewayOf('fd00:1::/64'), 'fd00:1::1');
   t.throws(() => gatewayOf('fd00:1::/200'), /'fd00:1::\/200' has no address for a gateway/);
 });

@@ -5,7 +5,7 @@ import t from 'tap';
 import { NodeRoutes } from '../src/node/routes.js';
 import { eventually, world } from './cluster.js';
 
-t.test('a refused or lost route is set again; a node has routes only to other nodes', async (t) => {
+t.test('a node adds routes to other nodes only, retries on failure, and restores a deleted route', async (t) => {
   const node = (name: string, number: number): Node => ({
     apiVersion: 'v1',
     kind: 'Node',
@@ -14,6 +14,7 @@ t.test('a refused or lost route is set again; a node has routes only to other no
     status: { addresses: [{ type: 'InternalIP', address: `10.0.0.${number}` }] },
   });
   const commands: string[] = [];
+  // A fake `ip` command that fails twice and then succeeds.
   const run: typeof world.processes.run = async ({ args }) => {
     commands.push(args.join(' '));
     const exitCode = commands.length < 3 ? 2 : 0;
@@ -30,6 +31,7 @@ t.test('a refused or lost route is set again; a node has routes only to other no
     close: async () => undefined,
   });
   const { log } = silentTelemetry(world, 'kubelet', 'test');
+  // The route to 10.244.2.0/24 via 10.0.0.2, in the format of /proc/net/route.
   let table = 'eth0\t0002F40A\t0200000A\t0003\t0\t0\t0\t00FFFFFF\t0\t0\t0\n';
   const disk = { ...world.disk, readFile: async () => new TextEncoder().encode(table) };
   const timers: typeof world.timers = Object.assign(Object.create(world.timers), {

@@ -2,13 +2,16 @@ import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { virtualKubelet } from './virtual-kubelet.js';
 
-/** Tests graceful node shutdown (KEP-2000) with 30 s, of which the last 10 s are for critical pods. */
+/**
+ * Tests graceful node shutdown (KEP-2000) with a grace period of 30 s, of which the last 10 s are for
+ * critical pods.
+ */
 const stopsAfter = (value: string) => ({ 'hollow.kubelab.dev/stop-delay': value });
 const conditionOf = (pod: Pod | undefined, type: string) =>
   pod?.status?.conditions?.find((condition) => condition.type === type);
 
 t.test(
-  'the node becomes NotReady, then its pods stop, critical ones last; all report the reason',
+  'shutdown marks the node NotReady, stops critical pods last, and sets the reason on each pod',
   async (t) => {
     const kubelet = virtualKubelet();
     kubelet.add('web', {}, stopsAfter('5s'));
@@ -38,6 +41,7 @@ t.test(
       reason: 'NodeShutdown',
       message: 'Pod was rejected: Pod was rejected as the node is shutting down.',
     });
+    // The fake runtime records stops as `<time in ms> stop <container> <grace period in ms>`.
     const stops = kubelet.runtime.calls.filter((line) => / (stop|not ready)/.test(line));
     const timeOfCall = (text: string) => Number(stops.find((line) => line.includes(text))?.split(' ')[0]);
     t.equal(stops[0]?.split(' ').slice(1).join(' '), 'not ready');
@@ -50,7 +54,7 @@ t.test(
   },
 );
 
-t.test('a pod that ignores SIGTERM is killed when the grace period of its group ends', async (t) => {
+t.test('a pod that ignores SIGTERM is killed when the shutdown grace period for regular pods ends', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('deaf', { terminationGracePeriodSeconds: 3600 }, stopsAfter('3600s'));
   await kubelet.pass(1_000);

@@ -1,3 +1,5 @@
+// Tests how the kubelet reads the listening ports, traffic and stalled connections of pods from the kernel.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
@@ -12,14 +14,17 @@ import { SocketSampler } from '../src/stats/sockets/socket-sampler.js';
 
 const podIp = '127.96.9.1';
 const peerIp = '127.96.9.2';
-/** Listens on an IPv6 socket, as Java does, and copies its stdin to one connection and back. */
+/**
+ * The program that acts as the pod. It runs an echo server on an IPv4-mapped IPv6 address, as Java servers
+ * do, and pipes its stdin and stdout through a connection to the peer.
+ */
 const program = `
   const server = net.createServer((socket) => socket.pipe(socket)).listen(0, '::ffff:${podIp}', () => {
     console.log(String(server.address().port));
     process.stdin.pipe(net.connect(process.argv[1], '${peerIp}')).pipe(process.stdout);
   });`;
 
-t.test('between scans, known connections and all listeners stay current', async (t) => {
+t.test('a read without a full scan still updates listeners and known connections', async (t) => {
   const table = new SocketTable();
   const reader = new NetworkReader(table, '');
   const server = createServer((socket) => socket.on('error', () => undefined).pipe(socket)).listen(0, podIp);
@@ -78,7 +83,7 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
   t.strictSame(
     (await sampler.sample()).pods.map(({ pod, listening }) => ({ pod, listening })),
     [{ pod: 'default/db', listening: [{ protocol: 'TCP', address: podIp, port }] }],
-    'without the sockets of other processes, and without the pod that cannot be read',
+    'sockets of other processes and unreadable pods are omitted',
   );
 
   pod.stdin.write('x'.repeat(300));
@@ -90,12 +95,13 @@ t.test("a pod's listeners, flows and stalls come from the kernel", async (t) => 
     out: { peerAddress: peerIp, port: peerPort, stalled: 0, sentBytes: 300, receivedBytes: 70 },
   });
 
+  // A minimum TTL of 255 makes the peer drop the pod's packets, which stalls the connection.
   setSocketOptions([{ descriptor: outgoing._handle.fd, options: [{ name: 'IP_MINTTL', value: 255 }] }]);
   pod.stdin.write('lost');
   while ((await flows()).out?.stalled !== 1) await sleep(200);
   t.hasStrict(
     await flows(),
     { in: { stalled: 0 }, out: { stalled: 1, sentBytes: 0 } },
-    'idle is not stalled',
+    'an idle connection does not count as stalled',
   );
 });

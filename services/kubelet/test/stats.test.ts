@@ -69,7 +69,7 @@ t.test('the summary and the metrics endpoints report the same snapshot', async (
   t.match(kubeletMetrics(snapshot), '\nkubelet_running_containers{container_state="running"} 2\n');
 });
 
-t.test('after a single sample there is no rate yet', async (t) => {
+t.test('the usage report omits a container that has no CPU rate yet', async (t) => {
   t.strictSame(usageReport(snapshot, 10_000), {
     timeMs: snapshot.timeMs,
     windowMs: 10_000,
@@ -107,7 +107,7 @@ t.test('the usage of real processes includes their child processes', async (t) =
   t.ok((busy?.processes ?? 0) > (idle?.processes ?? 0), 'child processes are counted');
 });
 
-t.test('the summary has pressure stall metrics only where the kernel has them', async (t) => {
+t.test('the summary has pressure stall metrics only where the kernel provides them', async (t) => {
   const pressureFrom = (name: string) =>
     cgroupPressure(async (file) =>
       file === name ? 'some avg10=1.50 avg60=0.25 avg300=0.05 total=42\n' : '',

@@ -1,3 +1,5 @@
+// Tests the kubelet's streaming handlers: exec, attach and port-forward.
+
 import { createServer } from 'node:net';
 import { channelHead, channels } from '@kubelab/api';
 import { type Message, type StreamMessage, WireError, type WireStream } from '@kubelab/wire';
@@ -17,7 +19,7 @@ import {
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
-/** The apiserver's side of a stream. */
+/** Acts as the apiserver on a stream to the kubelet: sends input and records the kubelet's messages. */
 class Caller {
   readonly #abort = new AbortController();
   readonly #incoming: Message[] = [];
@@ -150,7 +152,7 @@ t.test('exec runs in the container, with its environment', async (t) => {
   await t.rejects(unknownContainer.served, { code: 'notFound', message: 'container not found ("other")' });
 });
 
-t.test('a terminal has echo, a size, and one output', async (t) => {
+t.test('exec with a TTY echoes input, applies resizes and sets TERM', async (t) => {
   const kubelet = await startWithPod(t, 'tty', 'sleep 60');
   const { caller, served } = call(
     kubelet,
@@ -283,7 +285,7 @@ t.test('attach to a container with a terminal uses the terminal', async (t) => {
   t.equal(container?.state, 'CONTAINER_RUNNING', 'the container keeps running after a detach');
 });
 
-t.test('a command in a terminal gets SIGTERM, then SIGKILL, like all others', async (t) => {
+t.test('a container with a TTY is stopped with SIGTERM, then SIGKILL', async (t) => {
   // In a pod's command, `$$` stands for a single dollar sign.
   const script = 'trap "" HUP; trap "echo asked" TERM; echo $$$$; while :; do sleep 0.1; done';
   const kubelet = await startWithPod(t, 'hold', script, { restartPolicy: 'Never' }, { tty: true });
@@ -319,7 +321,7 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
   await t.rejects(refused.served, { code: 'failedPrecondition', message: /connection refused/ });
 });
 
-t.test('names in a tar archive are those in the container', (t) => {
+t.test('tar commands get host paths, but store container paths in the archive', (t) => {
   const mounts = [{ containerPath: '/data', hostPath: '/node/v.1/x' }];
   t.strictSame(execArgv(['tar', 'cf', '-', '/data/a'], mounts), [
     'tar',

@@ -15,11 +15,13 @@ import { eventually, freshDirectory, log, main, PodApi, shellPod, startKubelet, 
 interface Run {
   readonly pod: string;
   readonly attempt: number;
-  /** Absent: the container has exited. */
+  /** Total CPU time. Omitted for a container that has exited. */
   readonly cpuSeconds?: number;
+  /** The total number of network bytes that the pod has received. */
   readonly bytes?: number;
 }
 
+/** Builds a node's cumulative usage counters at the time `seconds`, with one container per pod. */
 function counters(seconds: number, runs: readonly Run[]): Counters {
   const idOf = ({ pod, attempt }: Run) => `${pod}_main_${attempt}`;
   const times = { createdAtMs: 1, startedAtMs: 1, finishedAtMs: 0 };
@@ -105,7 +107,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
   t.strictSame(
     [first.cpu, first.received, first.restarts],
     [undefined, undefined, 0],
-    'no spike after a start',
+    'the first sample has no rates',
   );
 });
 
@@ -189,6 +191,6 @@ t.test('cgroup and network counters are parsed with the right units', async (t) 
   );
 });
 
-t.test("labels have only the escapes of Prometheus' format", async (t) => {
+t.test("Prometheus label values escape only quotes, backslashes and newlines", async (t) => {
   t.equal(family('m', 'gauge', '', [{ labels: { a: '"\\\n\t' }, value: 1 }])[2], 'm{a="\\"\\\\\\n\t"} 1');
 });

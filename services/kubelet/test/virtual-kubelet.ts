@@ -11,10 +11,11 @@ import { TimingWheel } from '../src/runtime/hollow/timing-wheel.js';
 import { PodApi } from './pod-api.js';
 
 /**
- * A hollow runtime in which the test defines the results of commands, and which
- * records all calls with their times.
+ * A simulated container runtime that starts no processes. Tests define the results of exec commands and
+ * inspect the recorded calls.
  */
 export class ScriptedRuntime extends HollowRuntime {
+  /** One line per call, starting with the virtual time in ms, such as `1000 stop main_0 30000`. */
   readonly calls: string[] = [];
   /** Results by the first word of the command. Other commands succeed. */
   readonly commands = new Map<string, () => ExecResult>();
@@ -56,22 +57,25 @@ export interface VirtualKubelet {
   readonly runtime: ScriptedRuntime;
   pod(name: string): Pod | undefined;
   add(name: string, spec: object, annotations?: Readonly<Record<string, string>>): void;
-  /** Replaces the pod's spec. */
+  /** Overwrites the given fields of the pod's spec. */
   change(name: string, spec: object): void;
   remove(name: string, graceSeconds?: number): void;
   evict(name: string, message: string): void;
-  /** The pods' part of a node shutdown (KEP-2000). */
+  /** Stops the pods during a graceful node shutdown (KEP-2000). */
   readonly shutdown: NodeShutdown;
   /** Returns the events of all pods as `REASON: message`, in the order in which they were written. */
   events(): string[];
   /** Advances virtual time. */
   pass(ms: number): Promise<void>;
-  /** Replaces the pod manager, which forgets everything about the running pods. */
+  /** Simulates a kubelet restart: the pod manager loses its in-memory state, but containers keep running. */
   restart(): void;
   stop(): void;
 }
 
-/** Creates a kubelet's pod manager in virtual time. A container `{ name: 'main' }` runs forever. */
+/**
+ * Creates a test kubelet: the real pod manager with a simulated runtime, an in-memory apiserver and virtual
+ * time. By default, a pod has one container, `main`, which never exits.
+ */
 export function virtualKubelet(
   allocatable: Readonly<Record<string, string>> = { cpu: '2' },
   kubernetesVersion?: World['kubernetesVersion'],

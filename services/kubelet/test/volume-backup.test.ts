@@ -1,3 +1,6 @@
+// Tests how the kubelet backs up a volume as a tar stream and restores it. A restore first stages the files
+// in a temporary directory, and then installs them.
+
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { Readable } from 'node:stream';
@@ -11,7 +14,10 @@ import { type Header, tarHeader } from '../src/backup/tar-header.js';
 const volume = 'volumes/v';
 const foldersIn = (root: string) => volumeFolders({ volumes: `${root}/volumes`, disks: undefined });
 
-/** Reads the volume. `afterChunk` is called after each chunk, with the number of chunks so far. */
+/**
+ * Returns the tar stream of the volume, and `gaps`: warnings about data that was not backed up reliably.
+ * `afterChunk` is called after each chunk, with the number of chunks so far.
+ */
 async function read(root: string, afterChunk?: (pieces: number) => unknown, recordedPath?: string) {
   const pieces: Uint8Array[] = [];
   const gaps: string[] = [];
@@ -23,7 +29,7 @@ async function read(root: string, afterChunk?: (pieces: number) => unknown, reco
   return { entries: Buffer.concat(pieces), gaps };
 }
 
-/** Lists everything that a backup keeps of each file. */
+/** Lists each file with the metadata that a backup must preserve. */
 function listing(folder: string): string[] {
   const format = '%P|%y|%m|%U|%G|%n|%l|%Ts\\n';
   return execFileSync('find', [folder, '-printf', format], { encoding: 'latin1' }).split('\n').sort();
@@ -97,7 +103,7 @@ function writeRandomTree(top: string, seed: number): void {
 }
 
 t.test(
-  'generated trees with holes come back, also by tar; KUBELAB_BACKUP_SEEDS sets their number',
+  'random trees with sparse files are restored exactly (KUBELAB_BACKUP_SEEDS sets how many)',
   async (t) => {
     const root = `${t.testdir()}/trees`;
     for (let seed = 1; seed <= Number(process.env.KUBELAB_BACKUP_SEEDS ?? 3); seed += 1) {
@@ -106,7 +112,7 @@ t.test(
       t.strictSame(
         [gaps, entries.length < 4 * 2 ** 20],
         [[], true],
-        `seed ${seed} is whole, and has no holes stored`,
+        `seed ${seed} is backed up completely, without storing holes`,
       );
       const cut = (seed * 100_003) % entries.length;
       await foldersIn(`${root}/b`).stage(
@@ -127,6 +133,7 @@ t.test(
 t.test('files that change during a backup are reported, and the rest can be restored', async (t) => {
   const root = t.testdir();
   const [top, file] = [`${root}/${volume}`, `${root}/${volume}/d/f`];
+  // Each case has the chunk after which the volume changes, the change, and the expected warning.
   const cases: [number, () => void, RegExp][] = [
     [4, () => fs.truncateSync(file), /d\/f" shrank .* 1737856 zero bytes/],
     [4, () => fs.appendFileSync(file, 'x'), /d\/f" changed/],
@@ -137,7 +144,7 @@ t.test('files that change during a backup are reported, and the rest can be rest
   for (const [step, change, gap] of cases) {
     fs.mkdirSync(`${top}/d`, { recursive: true });
     fs.writeFileSync(file, Buffer.alloc(2_000_000, 1));
-    // The times of files advance in ticks of up to 10 ms.
+    // Sleep before the change, because file timestamps can be as coarse as 10 ms.
     const { entries, gaps } = await read(root, (pieces) => pieces === step && sleep(25).then(change));
     t.match(gaps, [gap]);
     await foldersIn(root).stage(volume, Readable.from([entries]));

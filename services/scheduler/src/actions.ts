@@ -21,10 +21,13 @@ import type { PodInfo } from './framework/pod-info.js';
 import { claimKind, resourceClaimKind, volumeKind } from './informers.js';
 import { selectedNodeAnnotation } from './plugins/volume-claims.js';
 
-/** Limit of retries after conflicts. Pods that share a claim update it concurrently. */
+/**
+ * The maximum number of retries when a ResourceClaim update conflicts. Conflicts occur when several pods that
+ * share a claim are bound concurrently.
+ */
 const conflictsMax = 5;
 
-/** Carries out the plugins' actions through an apiserver. */
+/** Performs the API writes that scheduler plugins request, such as binding or preempting a pod. */
 export class ApiActions implements SchedulerActions {
   readonly #client: Client;
   readonly #events: EventWriter;
@@ -35,7 +38,7 @@ export class ApiActions implements SchedulerActions {
     readonly client: Client;
     readonly events: EventWriter;
     readonly world: World;
-    /** Returns the trace of a pod by its key. The binding continues it. */
+    /** Returns the trace context for a pod key, so that the bind request joins the pod's trace. */
     readonly traceOf: (pod: string) => Traceparent | undefined;
   }) {
     this.#traceOf = dependencies.traceOf;

@@ -1,3 +1,5 @@
+// Runs the extension points that follow the choice of a node: Reserve, Permit, PreBind, Bind and PostBind.
+
 import type { PermitWait, Plugin } from './framework/contract.js';
 import type { NodeInfo } from './framework/node-info.js';
 import type { PodInfo } from './framework/pod-info.js';
@@ -6,7 +8,7 @@ import { failure, type Status, unschedulable } from './framework/status.js';
 
 type Sleep = (delayMs: number, signal: AbortSignal) => Promise<void>;
 
-/** Runs reserve of every plugin. Returns the status of the first one that rejects the pod. */
+/** Runs the Reserve plugins. Returns the status of the first plugin that rejects the pod. */
 export function reserve(profile: Profile, info: PodInfo, node: NodeInfo): Status | undefined {
   for (const plugin of profile.plugins.reserve) {
     const status = plugin.reserve?.(info, node);
@@ -16,8 +18,8 @@ export function reserve(profile: Profile, info: PodInfo, node: NodeInfo): Status
 }
 
 /**
- * Runs permit of every plugin, which ends the scheduling cycle. Returns a rejection, or the permits
- * that the binding must wait for.
+ * Runs the Permit plugins, the last step of the scheduling cycle. Returns a rejection, or the permits that
+ * the binding must wait for.
  */
 export function permit(profile: Profile, info: PodInfo, nodeName: string): Status | readonly PermitWait[] {
   const waits: PermitWait[] = [];
@@ -30,7 +32,7 @@ export function permit(profile: Profile, info: PodInfo, nodeName: string): Statu
   return waits;
 }
 
-/** Undoes reserve: runs unreserve of every plugin in reverse order. */
+/** Rolls back the Reserve plugins in reverse order. */
 export function unreserve(profile: Profile, info: PodInfo, nodeName: string): void {
   for (const plugin of [...profile.plugins.reserve].reverse()) plugin.unreserve?.(info, nodeName);
 }
@@ -52,7 +54,7 @@ export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): 
   return status;
 }
 
-/** Runs preBind of every plugin, then bind of the first plugin that handles the pod, then postBind. */
+/** Runs all PreBind plugins, then the Bind plugins until one binds the pod, then all PostBind plugins. */
 export async function bindPod(
   profile: Profile,
   info: PodInfo,

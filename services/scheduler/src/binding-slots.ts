@@ -1,7 +1,7 @@
 /**
- * Limits the number of bindings with concurrent calls to the apiserver. A binding that only waits (for a
- * permit, or for a volume to be provisioned) releases its slot, so that a missing provisioner does not delay
- * other pods. Slots are granted in the order of the requests.
+ * A semaphore that limits how many pod bindings call the apiserver concurrently. A binding that only waits
+ * (for a permit, or for a volume to be provisioned) releases its slot, so that a missing provisioner does not
+ * delay other pods. Slots are granted in the order of the requests.
  */
 export class BindingSlots {
   readonly #waiting: (() => void)[] = [];
@@ -11,7 +11,7 @@ export class BindingSlots {
     this.#freeSlots = count;
   }
 
-  /** Returns false if no slot is free; `take` then waits for one. */
+  /** Acquires a slot without waiting. Returns false if no slot is free. */
   tryTake(): boolean {
     if (this.#freeSlots === 0) return false;
     this.#freeSlots -= 1;
@@ -32,7 +32,7 @@ export class BindingSlots {
     else next();
   }
 
-  /** Releases the caller's slot while `wait` runs, and takes one again afterwards. */
+  /** Releases the caller's slot while `wait` runs, and reacquires a slot afterwards. */
   async without<T>(wait: () => Promise<T>): Promise<T> {
     this.give();
     try {

@@ -15,6 +15,7 @@ import type { Nominator } from './queue/nominator.js';
 import type { SchedulingQueue } from './queue/scheduling-queue.js';
 import type { StatusWriter } from './status-writer.js';
 
+/** The parts of the scheduler that informer events update. */
 export interface EventTargets {
   readonly informers: Informers;
   readonly cache: SchedulerCache;
@@ -23,11 +24,14 @@ export interface EventTargets {
   readonly traces?: PodTraces | undefined;
   /** Whether the pod belongs to one of this scheduler's profiles. */
   isMine(pod: Pod): boolean;
-  /** Undefined while another scheduler is the leader. */
+  /** Returns the scheduling queue, or undefined while another scheduler is the leader. */
   queue(): SchedulingQueue | undefined;
 }
 
-/** Updates the cache and the queue with the informers' events. The cache is updated on standby too. */
+/**
+ * Updates the cache and the queue with the informers' events. The cache is updated even while this scheduler
+ * is not the leader.
+ */
 export function addEventHandlers(targets: EventTargets): void {
   const { informers, cache, queue } = targets;
   const pods = new PodEvents(targets);
@@ -132,15 +136,15 @@ class PodEvents {
     if (activeQueue === undefined) return;
     const info = createPodInfo(pod);
     if (before !== undefined && before.status?.nominatedNodeName !== pod.status?.nominatedNodeName)
-      // An assumed pod already takes up room on its node.
+      // An assumed pod needs no nomination, because its resources already count on its node.
       nominator.set(info, cache.isAssumed(key) ? '' : (pod.status?.nominatedNodeName ?? ''));
     if (before !== undefined && activeQueue.has(key)) activeQueue.update(info, targetPodEvents(before, pod));
     else if (!cache.isAssumed(key)) {
       nominator.set(info, pod.status?.nominatedNodeName ?? '');
       activeQueue.add(info);
     }
-    // The pod lost its nominated node to a pod of higher priority, so it needs a new attempt. After a failed
-    // binding, it waits for its back-off instead.
+    // Retry a pod immediately if it lost its nominated node to a higher-priority pod. If a failed binding
+    // cleared the nomination (SchedulerError), the pod waits for its back-off instead.
     const isDisplaced = before?.status?.nominatedNodeName && !pod.status?.nominatedNodeName;
     if (isDisplaced && !pod.status?.conditions?.some(({ reason }) => reason === 'SchedulerError'))
       activeQueue.activate(key);

@@ -4,17 +4,20 @@ import type { Logger, Traceparent } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { seriesEventKind } from './informers.js';
 
-/** Limit of Events that wait to be written. Further ones are dropped, and their number is logged. */
+/** The maximum number of queued Events. Additional Events are dropped, and their number is logged. */
 const waitingMax = 10_000;
 /** The same concurrency limit as for bindings, so that Events keep up with bindings. */
 const writesMax = 64;
-/** Limit of Events that may become a series. Beyond it, each repetition is an Event of its own. */
+/**
+ * The maximum number of Events tracked for deduplication. Each repetition of an untracked Event is written as
+ * a separate Event.
+ */
 const repeatableMax = 10_000;
 /** A series ends after this long without a repetition. */
 const seriesIdleMs = 360_000;
 /** An ongoing series is written this often, so that its Event does not expire. */
 const refreshMs = 1_800_000;
-/** An Event's name has at most 253 characters, of which the time takes 17. */
+/** An Event's name has at most 253 characters, of which the timestamp suffix takes 17. */
 const prefixLengthMax = 236;
 
 const reasons = {
@@ -26,7 +29,7 @@ const reasons = {
 interface EventInput {
   readonly reason: keyof typeof reasons;
   readonly note: string;
-  /** The pod for which another one is preempted. */
+  /** The preemptor, for a Preempted Event. */
   readonly related?: Pod;
   readonly trace?: Traceparent | undefined;
 }
@@ -48,12 +51,13 @@ interface WriterDependencies {
 }
 
 /**
- * Writes Events of events.k8s.io in the background, like kube-scheduler (KEP-383). A repetition for an
- * unchanged pod starts a series. Later repetitions are counted in memory until the series ends.
+ * Writes Events of events.k8s.io in the background, like kube-scheduler (KEP-383). A repeated
+ * FailedScheduling Event for an unchanged pod starts an event series. Later repetitions are counted in memory
+ * until the series ends.
  */
 export class EventWriter {
   readonly #dependencies: WriterDependencies;
-  /** By the uid and resourceVersion of the pod. */
+  /** Recent FailedScheduling Events, keyed by the pod's UID and resourceVersion. */
   readonly #repeatable = new Map<string, EventSeries>();
   readonly #waiting = new Set<EventSeries>();
   #timer: Timer | undefined;
@@ -94,7 +98,7 @@ export class EventWriter {
 
   #buildEvent(pod: Pod, { reason, note, related }: EventInput, nowMs: number): KubeObject {
     const profile = (related ?? pod).spec?.schedulerName;
-    // Names contain the time in nanoseconds, so that a pod's Events are listed in their order.
+    // Names contain the time in nanoseconds, so that a pod's Events are listed in chronological order.
     const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n;
     this.#lastNanos = nanos > this.#lastNanos ? nanos : this.#lastNanos + 1n;
     const { name, namespace = 'default', uid } = pod.metadata;

@@ -40,6 +40,7 @@ function kindOf(name: string, candidates = kinds): KindInfo {
   return found;
 }
 
+/** The events.k8s.io Event kind, which the scheduler uses to write event series. */
 export const seriesEventKind = kindOf('Event', viewKinds);
 export const claimKind = kindOf('PersistentVolumeClaim');
 export const resourceClaimKind = kindOf('ResourceClaim');

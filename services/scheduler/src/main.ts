@@ -1,3 +1,6 @@
+// The entry point of the scheduler process. Runs kubelab's scheduler, or an external scheduler binary if the
+// flags name one.
+
 import { clientFlags, programOf, runComponent } from '@kubelab/component';
 import { readUserFile, withFileName } from '@kubelab/world';
 import { startScheduler } from './start.js';

@@ -2,12 +2,12 @@ import { isSampled, type Span, type Traceparent, type Tracer } from '@kubelab/te
 import type { Profile } from './framework/profile.js';
 import { type PluginTimes, timedProfile } from './framework/timed-profile.js';
 
-/** Limit of waiting pods with a sampled trace. The oldest is dropped. */
+/** The maximum number of stored trace contexts. Beyond this, the oldest entry is dropped. */
 const podsMax = 4_096;
 
 /**
- * The current trace of each waiting pod: that of the latest write, then of the scheduling cycle, then of the
- * binding. Only sampled traces are stored.
+ * Stores the trace context of each pending pod, so that its scheduling and binding spans join the trace of
+ * the API request that last wrote the pod. Only sampled traces are stored.
  */
 export class PodTraces {
   readonly #tracer: Tracer | undefined;
@@ -34,7 +34,7 @@ export class PodTraces {
     if (this.#byKey.size > 0) this.#byKey.delete(key);
   }
 
-  /** Starts a span as a child of the pod's trace. It becomes the pod's current trace. */
+  /** Starts a span as a child of the pod's trace. The new span becomes the parent of the pod's next span. */
   begin(name: string, key: string): Span | undefined {
     const span = this.#tracer?.start(name, 'internal', this.of(key));
     if (span === undefined) return undefined;

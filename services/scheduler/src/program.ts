@@ -15,7 +15,7 @@ import { leaseName, type SchedulerConfig } from './start.js';
 
 /**
  * Runs an external program, such as kube-scheduler, instead of the built-in scheduler. `configPath` is the
- * cluster's configuration, or empty.
+ * cluster's KubeSchedulerConfiguration file, or an empty string.
  */
 export async function startProgram(
   world: World,
@@ -47,8 +47,9 @@ export async function startProgram(
 }
 
 /**
- * With a configuration file, kube-scheduler ignores --kubeconfig. So it gets a copy of the user's file, or
- * else of the cluster's, that names the kubeconfig.
+ * kube-scheduler ignores --kubeconfig when it has a configuration file. This function therefore copies the
+ * file, sets clientConnection.kubeconfig in the copy, and points --config at the copy. A --config in the
+ * program's arguments takes precedence over `clusterPath`.
  */
 export async function withConfigCopy(
   { disk }: Pick<World, 'disk'>,
@@ -77,8 +78,8 @@ export async function withConfigCopy(
 }
 
 /**
- * The program records no decisions. For a pod that has a node, `kubelab why` reports only which client bound
- * it.
+ * Serves `kubelab why` for an external scheduler, which records no decisions. For a bound pod, the response
+ * has only the node and the scheduler name.
  */
 function whyService(client: Client, { path }: ProgramConfig, isActive: () => boolean): WireService {
   const refuse = (): never => {

@@ -8,7 +8,7 @@ const exponentialBuckets = (first: number, count: number) =>
 
 type Result = 'scheduled' | 'unschedulable' | 'error';
 
-/** The scheduler's metrics, with the names of kube-scheduler (docs: Kubernetes Metrics Reference). */
+/** The scheduler's metrics, named like those of kube-scheduler in the Kubernetes Metrics Reference. */
 export class SchedulerMetrics {
   readonly #world: Pick<World, 'clock'>;
   readonly #attempts: Counter;

@@ -32,9 +32,11 @@ import { decisionAnnotation, journalDecision, parseDecisionAnnotation } from './
 import { SchedulerMetrics } from './scheduler-metrics.js';
 import { type SchedulingFailure, StatusWriter } from './status-writer.js';
 
-/** Limit of bindings that call the apiserver concurrently with the next cycles. */
+/** The maximum number of bindings that call the apiserver concurrently. */
 const bindingsMax = 64;
-/** Cycles run for this long without a pause. Then incoming events are handled. */
+/**
+ * How long the scheduling loop runs before it yields to the event loop, so that watch events are processed.
+ */
 const timeSliceMs = 5;
 const expireEveryMs = 5_000;
 
@@ -42,7 +44,7 @@ export interface SchedulerDependencies {
   readonly world: World;
   readonly log: Logger;
   readonly tracer?: Tracer | undefined;
-  /** Passes the decisions that placed pods to history-0. */
+  /** Receives successful scheduling decisions, which the history service stores. */
   readonly journal?: Journal;
   /** The name of this instance. */
   readonly name?: string;
@@ -52,8 +54,8 @@ export interface SchedulerDependencies {
 }
 
 /**
- * Finds a node for every pod without one. It decides about one pod at a time, while
- * earlier bindings run concurrently.
+ * Assigns pending pods to nodes. Scheduling cycles run one pod at a time, while earlier bindings run
+ * concurrently.
  */
 export class Scheduler {
   readonly #dependencies: SchedulerDependencies;
@@ -135,7 +137,10 @@ export class Scheduler {
     this.#events.stop();
   }
 
-  /** Returns the decisions about a pod, latest first. history-0 stores those of other schedulers. */
+  /**
+   * Returns the decisions about a pod, latest first. Decisions made by other scheduler instances are
+   * available from the history service.
+   */
   decisions(pod: string): DecisionRecord[] {
     const remembered = this.#decisionLog.of(pod);
     if (remembered.length > 0) return remembered;
@@ -372,7 +377,10 @@ export class Scheduler {
     this.#metrics?.bound(queued);
   }
 
-  /** Takes back the decision for a node. Other pods may fit there now, so they are tried again. */
+  /**
+   * Releases what was reserved for a pod that could not be bound, and requeues the pods that may now fit on
+   * the node.
+   */
   #undo(queue: SchedulingQueue, profile: Profile, info: PodInfo, nodeName: string): void {
     unreserve(profile, info, nodeName);
     this.#cache.forget(info);
@@ -404,7 +412,8 @@ export class Scheduler {
       return;
     }
     const { nominatedNode, plugins } = decision;
-    // If the cluster has no nodes, no plugin rejected the pod. It then waits for the first node.
+    // If the cluster has no nodes, no plugin rejected the pod. Use the hints of these two plugins, so that
+    // adding a node requeues the pod.
     const waitsFor = plugins.size === 0 ? new Set(['NodeName', 'NodeUnschedulable']) : plugins;
     this.#requeueAndReport(queue, queued, waitsFor, { reason: 'Unschedulable', message, nominatedNode });
   }
@@ -444,6 +453,7 @@ interface PendingBinding {
   readonly startedMs: number;
 }
 
+/** Links a scheduling step in the cluster's timeline to its pod and to the earlier steps that led to it. */
 function subjectAndCauses(pod: Pod, isRetry: boolean): Pick<Step, 'causes'> & { subject: Subject<'pod'> } {
   const subject = podSubject(pod);
   // Only pods with an owner have a step `pod.created`. For any other pod, the cause would match an earlier

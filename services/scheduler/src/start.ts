@@ -12,11 +12,13 @@ export interface SchedulerConfig extends ComponentConfig {
   readonly apiservers: MayChange<readonly Address[]>;
   /** The path of a kubeconfig, whose apiserver is used instead of `apiservers`. */
   readonly kubeconfig?: string | undefined;
-  /** The text of a KubeSchedulerConfiguration. Undefined: use Kubernetes' defaults. */
+  /** The text of a KubeSchedulerConfiguration. If omitted, Kubernetes' defaults apply. */
   readonly configuration?: string | undefined;
 }
 
-/** Starts a scheduler. If there are several, only the holder of the Lease kube-scheduler makes decisions. */
+/**
+ * Starts a scheduler. With several replicas, only the holder of the `kube-scheduler` Lease schedules pods.
+ */
 export async function startScheduler(world: World, config: SchedulerConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, name, kubeconfig } = config;
   const { log } = telemetry;
@@ -39,8 +41,8 @@ export async function startScheduler(world: World, config: SchedulerConfig): Pro
     client,
     name: leaseName,
     identity: name,
-    // In an external cluster, do not watch the Lease holder's process: its loopback address may be on another
-    // machine.
+    // Standbys normally watch the leader's process for faster failover. This is disabled for an external
+    // cluster, where the leader's loopback address may refer to another machine.
     watchable: kubeconfig === undefined ? watchableProcess(context, { name, address, tls }) : undefined,
     lead: (signal) => scheduler.lead(signal),
   });

@@ -4,20 +4,20 @@ import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { truncateMessage } from './framework/fit-error.js';
 
-/** Limit of concurrent patches. */
+/** The maximum number of concurrent status patches. */
 const writesMax = 16;
 
 export interface SchedulingFailure {
   readonly reason: 'Unschedulable' | 'SchedulerError';
   readonly message: string;
-  /** '' removes a nomination; undefined leaves it unchanged. */
+  /** An empty string clears status.nominatedNodeName; undefined leaves it unchanged. */
   readonly nominatedNode?: string | undefined;
 }
 
 /**
- * Writes the reasons why pods wait to their conditions, concurrently with the cycles. If a pod
- * has several pending changes, only the latest is written, so the number of pending writes
- * never exceeds the number of pods.
+ * Writes the reason why a pod could not be scheduled to its PodScheduled condition, in the background. If a
+ * pod has several pending changes, only the latest is written, so the number of pending writes never exceeds
+ * the number of pods.
  */
 export class StatusWriter {
   readonly #dependencies: { readonly world: World; readonly log: Logger; readonly client: Client };
@@ -51,8 +51,8 @@ export class StatusWriter {
   }
 
   /**
-   * Like drop(), and resolves when no write of the pod is under way. A late write would overwrite the
-   * condition PodScheduled.
+   * Discards the pod's pending change and waits for any write in flight. Called before binding, because a
+   * late write would set PodScheduled back to False.
    */
   async finish(key: string): Promise<void> {
     this.drop(key);
@@ -96,7 +96,7 @@ export class StatusWriter {
     const { namespace, name } = pod.metadata;
     try {
       await client.for<Pod>(podKind).patch({ namespace, name, subresource: 'status' }, 'strategic', {
-        // The uid prevents a change of another pod with the same name.
+        // The UID ensures that a recreated pod with the same name is not patched.
         metadata: { uid: pod.metadata.uid },
         status,
       });

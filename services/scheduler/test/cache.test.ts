@@ -57,7 +57,7 @@ t.test('a pod counts on its observed node, not on the assumed one', async (t) =>
   t.strictSame([cache.node('a')?.milliCpu, cache.node('b')?.milliCpu], [0, 1_000]);
 });
 
-t.test('pods of a node that is added later count from then on', async (t) => {
+t.test('pods that were seen before their node are counted once the node is added', async (t) => {
   const cache = new SchedulerCache();
   cache.putPod(info('x', { on: 'a', ...withRequests('1') }), 'a');
   cache.putNode(node('a'));
@@ -130,7 +130,7 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
   t.strictSame(counts(), {});
 });
 
-t.test('counts that missed too many changes are computed again, with the same result', async (t) => {
+t.test('domain counts are recomputed correctly after the change log overflows', async (t) => {
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();
   cache.putNode(node('a', { labels: { [zone]: 'a' } }));
@@ -146,7 +146,7 @@ t.test('counts that missed too many changes are computed again, with the same re
   t.equal(snapshot.count(byZone).in('a'), 1);
 });
 
-t.test('lowest() returns the lowest count, and can override the count of one domain', async (t) => {
+t.test('DomainCounts finds the lowest pod count, optionally overriding the count of one domain', async (t) => {
   const cache = new SchedulerCache();
   const counts = new DomainCounts(byZone);
   t.equal(counts.lowest(), 0, 'without domains');

@@ -11,7 +11,7 @@ function profileOf(text: string) {
   return createProfile(first, handle);
 }
 
-t.test('the default profile runs all plugins in the order of Kubernetes', async (t) => {
+t.test('the default profile runs all plugins in the same order as kube-scheduler', async (t) => {
   const { plugins } = profileOf('{}');
   const names = Object.fromEntries(
     Object.entries(plugins).map(([point, all]) => [point, all.map(({ name }) => name)]),
@@ -65,7 +65,7 @@ t.test('plugins can be disabled and weighted at one extension point or at all of
   t.strictSame([weights.get('NodeResourcesFit'), weights.get('NodeAffinity')], [5, 7]);
 });
 
-t.test('several profiles, sampling and backoff', async (t) => {
+t.test('backoff settings are parsed, and a profile can override percentageOfNodesToScore', async (t) => {
   const configuration = parseConfiguration(
     `${head}percentageOfNodesToScore: 30\npodInitialBackoffSeconds: 2\npodMaxBackoffSeconds: 20\nprofiles: [{}, { schedulerName: packer, percentageOfNodesToScore: 50 }]`,
   );

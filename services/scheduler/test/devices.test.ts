@@ -1,3 +1,5 @@
+// Tests the search for devices that satisfy a ResourceClaim (Dynamic Resource Allocation).
+
 import type { DeviceClaim, ResourceSlice } from '@kubelab/api';
 import t from 'tap';
 import { poolFinder } from '../src/devices/pools.js';
@@ -14,6 +16,10 @@ const onBus = (bus: number) => ({
   selectors: [{ cel: { expression: `device.attributes["d"].bus == ${bus}` } }],
 });
 
+/**
+ * A ResourceSlice with one device per entry of `buses`. Each device is named by its index and has the entry
+ * as its `bus` attribute.
+ */
 function slice(buses: readonly number[], generation = 1, resourceSliceCount = 1): ResourceSlice {
   const devices = buses.map((int, index) => ({ name: String(index), attributes: { bus: { int } } }));
   return {
@@ -22,6 +28,7 @@ function slice(buses: readonly number[], generation = 1, resourceSliceCount = 1)
   };
 }
 
+/** Returns the names of the allocated devices, joined by commas, or the reason why the search failed. */
 function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
   const requests = requestsOf(
     [{ ...baseObject('ResourceClaim'), spec: { devices } }],
@@ -34,7 +41,7 @@ function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
   return typeof result === 'string' ? result : result.map(({ offered }) => offered.device.name).join();
 }
 
-t.test('an earlier request gives up the device that a later request needs', async (t) => {
+t.test('the search backtracks when an earlier request took the device that a later request needs', async (t) => {
   const requests = [request('any'), request('special', onBus(7))];
   t.equal(search({ requests }, slice([7, 8])), '1,0');
   const constraints = [{ matchAttribute: 'd/bus' }];

@@ -1,4 +1,4 @@
-// The events after which a plugin lets a pod that it rejected be tried again (KEP-4247).
+// Tests queueing hints (KEP-4247): which cluster events requeue a pod that a plugin rejected.
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import type { ClusterEvent, NodeEventKind, PodEventKind } from '../src/queue/cluster-event.js';
@@ -64,6 +64,10 @@ const claims = (...names: string[]) => ({
   volumes: names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } })),
 });
 
+/**
+ * Each case has a plugin, a title, the rejected pod, the events that must requeue the pod, and the events
+ * that must not.
+ */
 const cases: [
   plugin: string,
   waitsFor: string,

@@ -1,3 +1,5 @@
+// Tests scheduler features that were added after Kubernetes 1.34.
+
 import { type DeviceToleration, declaredFeaturesOf, newestVersion } from '@kubelab/api';
 import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
@@ -20,7 +22,7 @@ t.test('a pod with a RestartAllContainers rule needs a node that declares the fe
   t.has(nodeEvents(node('b'), upgraded), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
 });
 
-t.test('a tainted device goes only to a request that tolerates the taint', async (t) => {
+t.test('a tainted device is allocated only to a request that tolerates the taint', async (t) => {
   const decide = (effect: string, device: string, tolerations?: DeviceToleration[]) => {
     const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu', tolerations } }];
     const devices = [{ name: 'broken', taints: [{ key: 'broken', effect: 'NoExecute' }] }, { name: 'good' }];
@@ -57,7 +59,7 @@ t.test('the node with the most storage is preferred, from 1.37 on', async (t) =>
   t.equal(outcome(cluster({ nodes, listers, kubernetesVersion: newestVersion }).decide(withClaim)), 'b');
 });
 
-t.test('a CSI driver can keep pods from the nodes that lack it', async (t) => {
+t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver', async (t) => {
   const name = 'kubelab.dev/local';
   const listers = {
     storageClasses,

@@ -1,3 +1,6 @@
+// Table tests for the filters on resources, taints, node affinity and host ports. Test nodes have 4 CPUs and
+// 8Gi of memory by default.
+
 import type { Node, Pod, Toleration } from '@kubelab/api';
 import t from 'tap';
 import { cluster, container, node, outcome, pod, withRequests } from './support.js';

@@ -1,3 +1,6 @@
+// Table tests for the InterPodAffinity plugin. Nodes a1 and a2 are in zone a, and b1 is in zone b. The
+// "symmetry" cases test the terms of existing pods against the incoming pod.
+
 import type { Namespace, Pod, PodAffinityTerm } from '@kubelab/api';
 import t from 'tap';
 import { type ClusterOptions, cluster, listerOf, node, outcome, pod, scoresOf, zone } from './support.js';

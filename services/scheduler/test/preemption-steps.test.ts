@@ -27,6 +27,7 @@ const onlyASchedulable = [
   node('b', { labels: { [zone]: 'b' }, unschedulable: true }),
 ];
 
+/** Schedules a pod, and returns the sorted names of the pods that it preempts, joined by commas. */
 async function victimsOf(shape: ClusterOptions, wanted: Pod): Promise<string> {
   const { decide, preempted } = cluster(shape);
   decide(wanted);
@@ -102,7 +103,7 @@ t.test('the search stops with enough candidates, if one of them violates no disr
   }
 });
 
-t.test('a nominated pod waits only for victims of preemption, on a node that it can still use', async (t) => {
+t.test('a nominated pod preempts again unless a victim is still terminating on a usable nominated node', async (t) => {
   const cases: [PodOptions, condition: object, victims: string][] = [
     [{}, {}, ''],
     [{ deleting: false }, {}, 'y'],
@@ -129,7 +130,7 @@ t.test('a nominated pod waits only for victims of preemption, on a node that it 
   }
 });
 
-t.test('a pod is held back while its victims are deleted, and lower nominations are cleared', async (t) => {
+t.test('a preemptor is gated while its victims are deleted, and lower-priority nominations are cleared', async (t) => {
   for (const [isDue, isRefused, expected] of [
     [false, false, []],
     [true, false, ['activate']],
@@ -153,7 +154,7 @@ t.test('a pod is held back while its victims are deleted, and lower nominations 
   }
 });
 
-t.test('the priority of a victim counts before its age', async (t) => {
+t.test('victims are chosen by priority first, then by age', async (t) => {
   const pods = [1, 2].map((priority) =>
     pod(`p${priority}`, {
       on: 'a',

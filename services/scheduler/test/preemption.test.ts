@@ -1,3 +1,5 @@
+// Tests which victims and which node the DefaultPreemption plugin chooses. Each test node has 4 CPUs.
+
 import type { Node, Pod, PodDisruptionBudget } from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
@@ -304,7 +306,7 @@ t.test('a what-if request does not preempt pods', async (t) => {
   t.strictSame(preempted, []);
 });
 
-t.test('a scheduling cycle that simulated preemption leaves the counts unchanged', async (t) => {
+t.test('a scheduling cycle that simulated preemption leaves the topology spread counts unchanged', async (t) => {
   const spread = {
     labels: { app: 's' },
     topologySpreadConstraints: [

@@ -26,6 +26,10 @@ function setUp(more: readonly Plugin[] = []) {
   });
   queue.start();
   const add = (pending: Pod) => queue.add(createPodInfo(pending));
+  /**
+   * Takes the next pod and fails its attempt: as rejected by `plugin`, or with an error if no plugin is
+   * given.
+   */
   const refuse = (plugin?: string) => {
     const queued = queue.tryTake();
     if (queued === undefined) throw new Error('nothing to take');
@@ -95,7 +99,7 @@ t.test('a backoff ends early if no pod is active, except after an error', async 
   );
 });
 
-t.test('pods that no event helps are tried again after five minutes', async (t) => {
+t.test('unschedulable pods that no event requeues are retried after five minutes', async (t) => {
   const { queue, add, refuse, at: advanceTo } = setUp();
   add(pod('p'));
   refuse('NodeResourcesFit');
@@ -161,7 +165,7 @@ t.test('activate ends the backoff', async (t) => {
   t.equal(queue.sizes.active, 1);
 });
 
-t.test('take() waits, and ends when the queue is closed', async (t) => {
+t.test('take() waits for a pod, and returns undefined once the queue is closed', async (t) => {
   const { queue, add } = setUp();
   const first = queue.take();
   add(pod('p'));
@@ -415,7 +419,7 @@ for (const { plugin, wanted, event, title, helps } of hints) {
   });
 }
 
-t.test('the heap returns the smallest item, equal ones in order, and can remove any', async (t) => {
+t.test('KeyedHeap pops items in ascending order, and can replace and remove items by key', async (t) => {
   const heap = new KeyedHeap<number>((x, y) => x - y);
   for (const [key, value] of [
     ['a', 3],

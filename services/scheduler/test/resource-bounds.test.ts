@@ -1,3 +1,5 @@
+// Tests boundary values in the resource filter and in the resource and image scores.
+
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import { resourcesFit } from '../src/plugins/resources-fit.js';
@@ -9,6 +11,10 @@ const tenOfEach = { more: Object.fromEntries(resources.map((name) => [name, '10'
 const requesting = (requests: Record<string, string>, on?: string) =>
   pod(on ?? 'p', { on, containers: [container(requests)] });
 
+/**
+ * Runs the NodeResourcesFit filter on a node with 10 of each resource, where one bound pod already requests
+ * `used`.
+ */
 function filterResult(used: Record<string, string>, wanted: Record<string, string>, pods = '2'): string {
   const { cache, snapshot } = cluster({
     nodes: [node('a', { pods, ...tenOfEach })],
@@ -22,7 +28,7 @@ function filterResult(used: Record<string, string>, wanted: Record<string, strin
 }
 
 for (const name of resources) {
-  t.test(`${name}: a pod may take all that is left; preemption helps up to the node's size`, async (t) => {
+  t.test(`${name}: a request above the free amount is unschedulable, above capacity unresolvable`, async (t) => {
     const [unschedulable, unresolvable] = [
       `unschedulable: Insufficient ${name}`,
       `unresolvable: Insufficient ${name}`,
@@ -34,12 +40,12 @@ for (const name of resources) {
     t.equal(
       filterResult({ [name]: '12' }, { cpu: '1', memory: '1', [name]: '0' }),
       'fits',
-      'overcommitted, but not requested',
+      'an overcommitted resource is ignored if the pod does not request it',
     );
     t.equal(filterResult({}, { [name]: '11' }, '1'), `unresolvable: Too many pods, Insufficient ${name}`);
   });
 
-  t.test(`${name}: the score counts bound pods and the new one, but no absent resource`, async (t) => {
+  t.test(`${name}: the score counts bound and incoming pods, and skips unrequested resources`, async (t) => {
     const config = configOf(fit, {
       scoringStrategy: { type: 'LeastAllocated', resources: [{ name }, { name: 'a.io/other' }] },
     });

@@ -1,3 +1,5 @@
+// Tests the DynamicResources plugin, which allocates devices to the ResourceClaims of a pod.
+
 import { type Pod, type ResourceResourceClaim as ResourceClaim, statusErrors } from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
@@ -25,7 +27,7 @@ const allocatedOn = (name: string, ...users: string[]) => ({
 const podWithClaims = (...names: string[]) =>
   pod('p', { resourceClaims: names.map((name) => ({ name, resourceClaimName: name })) });
 
-/** Nodes a and b, and one device on b. */
+/** Creates a cluster with these claims, nodes a and b, and a single device on node b. */
 function clusterWithClaims(...claims: ResourceClaim[]) {
   const spec = {
     driver: 'd',
@@ -112,7 +114,7 @@ t.test('a reserved device is unavailable to other pods until its binding fails',
   t.equal(feasibleNodes(testCluster, podWithClaims('y')), 'b');
 });
 
-t.test('only missing allocations and reservations are written, and a written one stays', async (t) => {
+t.test('only missing allocations and reservations are written, and unreserve keeps written allocations', async (t) => {
   const testCluster = clusterWithClaims(
     claim('x'),
     claim('y'),
@@ -125,7 +127,7 @@ t.test('only missing allocations and reservations are written, and a written one
   t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
 });
 
-t.test('a claim on an unusable node loses its devices, unless another pod uses it', async (t) => {
+t.test('a claim allocated on an unusable node is deallocated, unless another pod uses it', async (t) => {
   for (const [users, message, expected] of [
     [['p'], /deallocation of/, ['free x']],
     [['p', 'q'], /still not schedulable/, []],
@@ -136,7 +138,7 @@ t.test('a claim on an unusable node loses its devices, unless another pod uses i
   }
 });
 
-t.test('a pod is tried again if its claim changes, or if another one frees its devices', async (t) => {
+t.test('a pod is tried again if its claim changes, or if another claim frees its devices', async (t) => {
   const table = new HintTable(clusterWithClaims(claim('x')).profile);
   const helps = (object: ResourceClaim, before?: ResourceClaim, wanted = podWithClaims('x')) =>
     table.helps('DynamicResources', createPodInfo(wanted), { kind: 'ResourceClaim/Change', object, before });

@@ -86,7 +86,7 @@ t.test(
   },
 );
 
-t.test('a burst of pods never exceeds the capacity of a node, although the watch is late', async (t) => {
+t.test('a burst of pods never exceeds the capacity of a node, even before the watch reports the bindings', async (t) => {
   const { api, run, on, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   const names = Array.from({ length: 20 }, (_, index) => `p${index}`);
@@ -295,7 +295,7 @@ t.test('the decision that placed a pod goes to the journal, and not into the pod
   t.match(kept, [{ uid, decision: { node: nodeOf('p'), refused: [{ nodes: ['c'] }], scores } }]);
 });
 
-t.test('failures of an unchanged pod become a series, whose count is written when it ends', async (t) => {
+t.test('repeated failures of an unchanged pod form an event series whose final count is written', async (t) => {
   const { api, run: advance, put } = await setUp(t);
   api.put('nodes', node('a', { unschedulable: true }));
   put(pod('p'));
@@ -306,7 +306,7 @@ t.test('failures of an unchanged pod become a series, whose count is written whe
   t.match(api.list('events'), { length: 2, 1: { series: { count: 4 } } });
 });
 
-t.test('the annotation of an earlier release still explains its pod', async (t) => {
+t.test('a decision that an older release stored in a pod annotation is still returned', async (t) => {
   const { run, scheduler, put } = await setUp(t);
   const counts = { timeMs: 1, tookMs: 1, attempt: 1, nodes: 2, looked: 2, feasible: 2 };
   const table = { plugins: [['TaintToleration', 3]], scores: [['a', 300, 100]] };
@@ -336,7 +336,7 @@ t.test('the annotation of an earlier release still explains its pod', async (t) 
     t.equal(
       parseDecisionAnnotation('default/p', text),
       undefined,
-      'an annotation from another writer is ignored',
+      'a malformed annotation is ignored',
     );
 });
 
@@ -374,7 +374,7 @@ t.test(
   },
 );
 
-t.test('a pod waits until its ResourceClaim exists and is allocated, then follows the devices', async (t) => {
+t.test('a pod waits until its ResourceClaim exists and is allocated, then binds to the node of its devices', async (t) => {
   const { api, run: advance, on: nodeOf, condition, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   put(pod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));

@@ -1,3 +1,5 @@
+// Table tests for the score plugins. Test nodes have 4 CPUs and 8Gi of memory by default.
+
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { feasibleNodesWanted } from '../src/framework/schedule-pod.js';
@@ -8,7 +10,7 @@ interface Case extends ClusterOptions {
   readonly plugin: string;
   /** The pod to schedule. */
   readonly wanted: Pod;
-  /** Undefined: the plugin does not score the pod. */
+  /** The expected score by node name, or undefined if the plugin skips scoring. */
   readonly want: Record<string, number> | undefined;
 }
 
@@ -32,7 +34,7 @@ const image = (sizeMi: number, name = 'web:latest') => ({
 });
 
 const cases: readonly Case[] = [
-  // (4000-1000)/4000 and (8-2)/8: 75 each.
+  // 3 of 4 CPUs and 6 of 8 GiB remain free, so both resources score 75.
   {
     title: 'LeastAllocated: the mean of what is left',
     plugin: fit,
@@ -120,7 +122,7 @@ const cases: readonly Case[] = [
     nodes: twoNodes,
     want: { a: 100, b: 100 },
   },
-  // 3/4 and 1/4: half of the difference is 0.25.
+  // CPU is 75% used and memory 25%. The standard deviation is 0.25, so the score is 75.
   {
     title: 'balance: unequal shares',
     plugin: balanced,
@@ -165,7 +167,7 @@ const cases: readonly Case[] = [
     nodes: [node('a', { taints: softTaints('k') }), node('b', { taints: softTaints('l') })],
     want: { a: 100, b: 0 },
   },
-  // 511.5 MiB on half of the nodes: (255.75 - 23) / (1000 - 23) of 100.
+  // A 512 MiB image on half of the nodes counts as 256 MiB, which scores 100 * (256 - 23) / (1000 - 23).
   {
     title: 'images that are there, damped by how few nodes have them',
     plugin: 'ImageLocality',
@@ -230,7 +232,7 @@ for (const [nodes, percentage, want] of [
   [200, 10, 100],
 ] as const) {
   t.test(
-    `of ${nodes} nodes ${want} feasible ones are enough at ${percentage ?? 'the default'} percent`,
+    `of ${nodes} nodes ${want} feasible nodes end the search at ${percentage ?? 'the default'} percent`,
     async (t) => {
       t.equal(feasibleNodesWanted(nodes, percentage), want);
     },
@@ -245,5 +247,5 @@ t.test('the next search starts where the last one ended', async (t) => {
     const decision = decide(pod(`p${round}`));
     if (decision.kind === 'fits') for (const { name } of decision.feasible) seen.add(name);
   }
-  t.equal(seen.size, 300, 'three searches of 144 nodes each have seen all');
+  t.equal(seen.size, 300, 'three searches of 144 nodes each cover all nodes');
 });

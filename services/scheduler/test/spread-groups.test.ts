@@ -1,4 +1,5 @@
-// The nodes and pods that count for a pod's topology spread constraints.
+// Tests which nodes and pods are counted for topology spread constraints. Expected values list the feasible
+// nodes: 'ab' means nodes a and b, and '' means none.
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
 import {
@@ -14,7 +15,7 @@ import {
 } from './support.js';
 import { meta, nodes } from './volume-objects.js';
 
-t.test('pods with the same selector but other policies do not share their counts', async (t) => {
+t.test('pods with the same selector but different node inclusion policies do not share cached counts', async (t) => {
   const taints = [{ key: 'k', effect: 'NoSchedule' }];
   const testCluster = cluster({
     nodes: [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' }, taints })],
@@ -61,7 +62,7 @@ t.test("default constraints count the pods that match the pod's Services and its
   }
 });
 
-t.test('a nominated pod in the emptiest zone raises the minimum, too', async (t) => {
+t.test('a nominated pod in the emptiest zone also raises the global minimum used for the skew', async (t) => {
   const testCluster = cluster({ nodes, pods: [pod('x', { on: 'b', ...withZoneSpread() })] });
   testCluster.nominator.set(createPodInfo(pod('first', withZoneSpread())), 'a');
   t.equal(feasibleNodes(testCluster, pod('p', withZoneSpread())), 'a');

@@ -1,3 +1,6 @@
+// Fixtures for scheduler tests: builders for nodes and pods, and a cluster that runs scheduling cycles
+// without an apiserver.
+
 import type { Container, KubeObject, Node, Pod, Taint } from '@kubelab/api';
 import { SchedulerCache } from '../src/cache/cache.js';
 import { Snapshot } from '../src/cache/snapshot.js';
@@ -18,7 +21,7 @@ export interface NodeOptions {
   readonly labels?: Record<string, string>;
   readonly taints?: Taint[];
   readonly unschedulable?: boolean;
-  /** Further allocatable resources. */
+  /** Additional allocatable resources, such as extended resources. */
   readonly more?: Record<string, string>;
   readonly images?: { names: string[]; sizeBytes: number }[];
 }
@@ -189,7 +192,9 @@ export function cluster(shape: ClusterOptions): TestCluster {
   };
 }
 
-/** Returns the chosen node's name, or the reason why there is none, without the part of postFilter. */
+/**
+ * Returns the chosen node's name, or the failure message without the suffix that postFilter plugins append.
+ */
 export function outcome(decision: Decision): string {
   if (decision.kind === 'fits') return decision.node.name;
   return decision.message.replace(/(?<=\.) (not found|([a-z ]+, )?preemption: .*)$/, '');
@@ -237,7 +242,7 @@ export const withAntiAffinity = (...terms: Term[]) => ({
   affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
 });
 
-/** A pod of the app web, which is spread over zones. */
+/** Pod options with the label app=web and a hard constraint that spreads such pods across zones. */
 export const withZoneSpread = (more: object = {}) => ({
   labels: { app: 'web' },
   topologySpreadConstraints: [{ maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...termFor('web'), ...more }],

@@ -1,3 +1,5 @@
+// Table tests for the PodTopologySpread plugin. Nodes a1 and a2 are in zone a, and b1 is in zone b.
+
 import type { Pod, ReplicaSet, Service, TopologySpreadConstraint } from '@kubelab/api';
 import t from 'tap';
 import {
@@ -213,7 +215,8 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   want: Record<string, number> | undefined;
 })[] = [
   { title: 'no pods: equal scores', wanted: podWithSpread(soft()), want: { a1: 100, a2: 100, b1: 100 } },
-  // Zone a has two pods, which gives 2 ln 4 = 3; the other zone has none, which gives 0.
+  // Zone a has two pods, so its raw score is round(2 * ln 4) = 3, and that of zone b is 0. Normalization
+  // inverts the order.
   {
     title: 'fewer is better',
     wanted: podWithSpread(soft()),

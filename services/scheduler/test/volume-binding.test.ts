@@ -1,4 +1,5 @@
-// The steps of VolumeBinding between the choice of a node and the pod's binding.
+// Tests the Reserve and PreBind steps of the VolumeBinding plugin. The StorageClass `made` has a dynamic
+// provisioner.
 import { type PersistentVolume, type PersistentVolumeClaim, statusErrors } from '@kubelab/api';
 import t from 'tap';
 import { createPodInfo } from '../src/framework/pod-info.js';
@@ -21,7 +22,10 @@ const pvcWithSelectedNode = {
   metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'a' }, ...meta('data') },
 };
 
-/** Reserves node a for a pod with these claims. */
+/**
+ * Runs Reserve on node `a` for a pod with these PVCs. The returned `bind` runs PreBind, and resolves with
+ * 'bound' or the error message.
+ */
 function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume[]) {
   const wanted = podWithPvcs(...claims.map(({ metadata }) => metadata.name));
   const state = { claims, pods: [wanted], nodes: [...nodes], nowMs: 0, meanwhile: () => {} };

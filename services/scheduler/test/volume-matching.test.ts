@@ -1,3 +1,6 @@
+// Tests on which nodes a pod's volumes can be used. Expected values list the feasible nodes: 'ab' means nodes
+// a and b, and '' means none.
+
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
 import { cluster, feasibleNodes, listerOf, node, outcome, pod, zone } from './support.js';
@@ -22,7 +25,7 @@ const baseObject = <Kind extends string>(kind: Kind, name: string) => ({
   metadata: { name },
 });
 
-t.test('a PVC gets a free volume that matches it, or the one that names it', async (t) => {
+t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it', async (t) => {
   const fast = (spec: PersistentVolume['spec'] = {}) =>
     volume('v', { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'], ...spec }, { disk: 'fast' });
   const data = claim('data', {
@@ -53,7 +56,7 @@ t.test('a PVC gets a free volume that matches it, or the one that names it', asy
   }
 });
 
-t.test('a PVC that names a volume counts as bound only when the binder has completed it', async (t) => {
+t.test('a PVC that names a volume counts as bound only once the binding is marked complete', async (t) => {
   const metadata = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' }, ...meta('done') };
   const claims = [
     claim('late'),

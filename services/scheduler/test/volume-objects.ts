@@ -1,3 +1,5 @@
+// Builders of PVCs, PVs and other storage objects for the scheduler's volume tests.
+
 import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
 import { listerOf, node, pod, zone } from './support.js';
 
@@ -55,6 +57,10 @@ export const storageClass = (
   volumeBindingMode: 'WaitForFirstConsumer',
   ...more,
 });
+/**
+ * `late` binds existing PVs only, `made` provisions dynamically, and `zonal` provisions in zone b only. These
+ * three use WaitForFirstConsumer; `now` uses Immediate binding.
+ */
 export const storageClasses = listerOf([
   storageClass('late', 'kubernetes.io/no-provisioner'),
   storageClass('made', 'kubelab.dev/local'),

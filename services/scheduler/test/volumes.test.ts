@@ -1,3 +1,5 @@
+// Table tests for the volume plugins, on nodes a and b. volume-objects.ts defines the StorageClasses.
+
 import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import t from 'tap';
 import type { Handle } from '../src/framework/contract.js';

@@ -1,3 +1,6 @@
+// Tests the RPC methods through which `kubelab why` queries a scheduler's decisions and requests dry runs
+// (what-if).
+
 import { noBytes } from '@kubelab/wire';
 import t from 'tap';
 import type { DecisionRecord } from '../src/record/decision-record.js';
@@ -63,7 +66,7 @@ t.test('a standby scheduler responds only if the request allows it', async (t) =
   });
 });
 
-t.test('decisions are found by name; a what-if pod gets defaults', async (t) => {
+t.test('decisions are looked up by pod key, and API defaults are applied to a what-if pod', async (t) => {
   t.match(await query('debug.decisions', { pod: 'default/p' }), {
     decisions: [{ pod: 'default/p' }],
     pod: { node: 'a' },

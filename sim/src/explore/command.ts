@@ -3,7 +3,10 @@ import { importWith } from '../planted/load.adapter.js';
 import { type Exploration, explore } from './explore.js';
 import type { Bounds } from './group.js';
 
-/** Each search finishes within a minute on an idle core, except the last one, which takes several. */
+/**
+ * The limits of each search. The first two searches take under a minute on an idle CPU, and the third takes
+ * several minutes.
+ */
 const boundsDefault: readonly Bounds[] = [
   { members: 3, campaigns: 2, proposals: 1, crashes: 0, deviations: 0 },
   { members: 3, campaigns: 2, proposals: 1, crashes: 1, deviations: 0 },
@@ -11,8 +14,8 @@ const boundsDefault: readonly Bounds[] = [
 ];
 
 /**
- * Explores the states of the Raft core within each of the bounds, until a property is violated. Returns false
- * in that case.
+ * Model-checks the Raft core: runs one exhaustive search per entry of `boundsDefault` and prints its result.
+ * Stops and returns false at the first safety violation.
  */
 export async function runExplore(options: {
   readonly statesMax: number;

@@ -3,13 +3,18 @@ import { messageOf } from '@kubelab/world/helpers';
 import { Violation } from '../invariants.js';
 import { type Action, type Bounds, RaftGroup, type RaftUnderTest } from './group.js';
 
-/** Result of a search. `complete`: all runs within the bounds were searched, not only the shortest ones. */
+/** The result of a model-checking search. A run is one sequence of actions. */
 export interface Exploration {
   readonly states: number;
   readonly transitions: number;
   /** All runs with at most this many steps were searched. */
   readonly depth: number;
+  /**
+   * Whether every run within the bounds was explored. False if the search stopped at the state limit or at a
+   * violation.
+   */
   readonly complete: boolean;
+  /** The first violation found. `story` lists the steps that lead to it. */
   readonly violation:
     | { readonly property: string; readonly message: string; readonly story: readonly string[] }
     | undefined;
@@ -26,10 +31,10 @@ interface SearchNode {
 }
 
 /**
- * Searches all runs of a Raft group. Messages and disks keep their order, except for a limited
- * number of deviations; timeouts, proposals and crashes may happen at any moment (delay bounding: Emmi,
- * Qadeer, Rakamaric, POPL 2011). The search is breadth-first, up to `statesMax` states. States that are equal
- * in everything that affects their future are searched once.
+ * Model-checks a Raft group by exploring all its executions within `bounds`. Messages and disk writes
+ * complete in order, except for a limited number of losses and reorderings; timeouts, proposals and crashes
+ * may happen at any moment (delay bounding: Emmi, Qadeer, Rakamaric, POPL 2011). The search is breadth-first,
+ * up to `statesMax` states. Equivalent states are explored only once.
  */
 export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
   const { statesMax, progress } = options;

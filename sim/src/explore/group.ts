@@ -9,7 +9,7 @@ import {
 import { RaftInvariants } from '../invariants.js';
 import type { StoreBug } from '../planted/bugs.js';
 
-/** A message to be delivered, or a write to be finished. Oldest first. */
+/** An undelivered message or an unfinished disk write. The group queues these oldest first. */
 type Pending =
   | { readonly type: 'message'; readonly message: RaftMessage }
   | { readonly type: 'write'; readonly at: number };
@@ -41,8 +41,8 @@ export interface Bounds {
 
 const electionTicks = 4;
 /**
- * All timeouts are as long as possible. After electionTicks, a member then grants votes, but does not
- * campaign yet.
+ * The fixed value of Raft's random source, which maximizes the randomized election timeout. After
+ * `electionTicks` ticks, a member is willing to vote but does not campaign yet.
  */
 const longestTimeout = 0.99;
 const names = ['a', 'b', 'c', 'd', 'e'];
@@ -56,15 +56,18 @@ interface Member {
   writing: Ready | undefined;
 }
 
-/** The Raft implementation to search, and the bug that is planted, if any. */
+/** The Raft implementation to check. A bug can be planted on purpose, to verify that the search finds it. */
 export interface RaftUnderTest {
-  /** Default: without planted bugs. */
+  /** Defaults to the unmodified Raft core. */
   readonly core?: { readonly Raft: typeof Raft };
   /** Bugs in the persistence code lie outside the core, so the group's simulated disks imitate them. */
   readonly plantedBug?: StoreBug | undefined;
 }
 
-/** Raft members, with their disks and all undelivered messages. Only actions change it. */
+/**
+ * The state that the model checker in explore.ts explores: Raft members, their disks and all undelivered
+ * messages. The state changes only through `apply`.
+ */
 export class RaftGroup {
   readonly #bounds: Bounds;
   readonly #plantedBug: StoreBug | undefined;
@@ -91,8 +94,8 @@ export class RaftGroup {
   }
 
   /**
-   * Returns the possible next actions. At first all members are equal and only a campaign matters,
-   * so the first member starts it.
+   * Returns the possible next actions. The members are symmetric at the start, so the only initial action is
+   * a campaign by the first member.
    */
   enabled(): Action[] {
     if (this.#remaining.campaign === this.#bounds.campaigns) return [{ type: 'campaign', at: 0 }];
@@ -157,7 +160,10 @@ export class RaftGroup {
     }
   }
 
-  /** Groups with equal keys have the same future and the same history for the properties. */
+  /**
+   * Serializes everything that affects future behavior or the invariant checks, so that the search can skip
+   * duplicate states.
+   */
   get key(): string {
     const pending = this.#pending.map((item) =>
       item.type === 'write' ? item.at : formatMessage(item.message),
@@ -165,7 +171,7 @@ export class RaftGroup {
     return JSON.stringify([this.#members, pending, this.#remaining, [...this.#history].sort()]);
   }
 
-  /** Describes leaders, terms and commit indexes for people. */
+  /** Returns a readable summary of each member's role, term, log and commit index. */
   describe(): string {
     return this.#members
       .map(({ name, raft }) => {
@@ -308,7 +314,7 @@ function describePending(item: Pending | undefined, what: string): string {
     : `${formatMessage(item.message)} ${what}`;
 }
 
-/** Everything that the receiver can see of a message. */
+/** Formats all fields of a message that affect the receiver, because the text is part of the state key. */
 function formatMessage(message: RaftMessage): string {
   const { type, from, to, term } = message;
   switch (message.type) {

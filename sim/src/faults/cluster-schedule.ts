@@ -1,7 +1,12 @@
+// Generates the random fault schedule for a simulation of a whole cluster.
+
 import type { Random } from '@kubelab/world';
 import { type HostFault, partitionHost } from './host-fault.js';
 
-/** An entry of a fault schedule. Any subset of the entries can be run by itself. */
+/**
+ * An entry of a fault schedule. Entries are independent, so a failing schedule can be shrunk by dropping
+ * entries.
+ */
 export interface ClusterEntry {
   readonly id: number;
   readonly atMs: number;
@@ -15,8 +20,8 @@ const durationMsMax = 40_000;
 export interface FaultHosts {
   readonly all: readonly string[];
   /**
-   * Hosts of watchers. They are never stopped, because their observations are checked, but may
-   * be cut off, slowed and paused.
+   * The hosts of the clients that check watch events. These hosts can be partitioned, slowed or paused, but
+   * are never killed, because that would lose their observations.
    */
   readonly watchers: readonly string[];
 }
@@ -42,7 +47,7 @@ function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHo
   ];
 }
 
-/** Draws faults up to `untilMs`. Several may be active at once. */
+/** Generates random faults between `fromMs` and `untilMs`. Several faults may be active at once. */
 export function drawClusterFaults(
   random: Random,
   hosts: FaultHosts,

@@ -1,8 +1,8 @@
 import { describeFault, type Fault } from '@kubelab/chaos';
 
 /**
- * The faults of a real cluster that simulated hosts can have. Targets are names of hosts. A killed process
- * starts again after `durationMs`, and `fsyncDelayMs` is the longest time of a sync.
+ * The subset of kubelab's chaos faults that the simulator supports. Targets are host names. In the simulator,
+ * a killed process restarts after `durationMs`, and `fsyncDelayMs` is the upper bound of a sync's duration.
  */
 export type HostFault = Fault & { readonly kind: 'kill' | 'pause' | 'partition' | 'link' | 'disk' | 'clock' };
 

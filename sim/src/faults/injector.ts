@@ -15,9 +15,12 @@ export interface InjectorDependencies {
   note(text: string): void;
 }
 
-/** Applies the effects of faults to the simulated world, as chaos-0 applies them to components. */
+/** Applies the effects of faults to the simulated world, as the chaos service does in a real cluster. */
 export class FaultInjector {
-  /** Times when something was broken or repaired. Leases may live longer afterwards. */
+  /**
+   * The times at which a fault started or ended. The lease checks allow etcd leases to expire late after
+   * these times.
+   */
   readonly disturbedAtMs: number[] = [];
   readonly #dependencies: InjectorDependencies;
 
@@ -25,7 +28,7 @@ export class FaultInjector {
     this.#dependencies = dependencies;
   }
 
-  /** Announces and injects the faults of one entry of a schedule. */
+  /** Records and injects the faults of one entry of a schedule. */
   begin(id: number, faults: readonly HostFault[]): void {
     for (const [index, fault] of faults.entries()) {
       this.announce(
@@ -38,7 +41,10 @@ export class FaultInjector {
     }
   }
 
-  /** Without `durationMs`, the fault lasts until heal(). */
+  /**
+   * Adds a fault to the timeline and the recording, without injecting it. A fault without `durationMs` lasts
+   * until heal().
+   */
   announce(id: string, fault: object, text: string, durationMs: number | undefined): void {
     const { note, recorder, simulation } = this.#dependencies;
     note(`[${id}] ${text}`);
@@ -62,7 +68,10 @@ export class FaultInjector {
     });
   }
 
-  /** Repairs all links and resumes all hosts. `recover` does the rest for each host. */
+  /**
+   * Repairs all links and resumes all hosts. Calls `recover` for each host, so that the caller can restart it
+   * or repair its disk.
+   */
   heal(recover: (name: string) => void): void {
     const { note, recorder, simulation, hosts } = this.#dependencies;
     note('everything is mended');
@@ -75,7 +84,10 @@ export class FaultInjector {
     }
   }
 
-  /** Also restarts the member, as a supervisor would, because it stops taking part after a disk error. */
+  /**
+   * Clears a disk fault and restarts the etcd member, because a member stops participating in Raft after a
+   * disk error.
+   */
   repairDisk(name: string, fault: 'full' | 'failing'): void {
     const { simulation } = this.#dependencies;
     simulation.diskFaults(name)[fault] = false;

@@ -11,18 +11,21 @@ import {
   type StoreEntry,
 } from './store-schedule.js';
 
-/** Longest duration of a hunt (a series of leader crashes), in case no leader is elected. */
+/** The time limit for a series of leader crashes (the fault kind `hunt`), in case no leader is elected. */
 const huntMsMax = 6_000;
 const checkEveryMs = 5;
 const corruptionDownMs = 120;
 
-/** Executes a schedule of faults, and repairs everything at the end. */
+/**
+ * Injects a schedule of faults into the simulated etcd cluster. `heal` repairs the cluster at the end of the
+ * run.
+ */
 export class FaultRunner {
   readonly #simulation: Simulation;
   readonly #store: SimulatedStore;
   readonly #operator: EtcdAdmin;
   readonly injector: FaultInjector;
-  /** Only one hunt runs at a time. */
+  /** The deadline of the current series of leader crashes. No other series starts while one is running. */
   #huntUntilMs = 0;
   #isHealed = false;
 
@@ -94,9 +97,9 @@ export class FaultRunner {
   }
 
   /**
-   * Crashes one leader after the other. Some are cut off for a moment first, so that proposals stay on
-   * them alone; others can still replicate. All return soon. Entries of several terms are then on some of
-   * the members (Raft paper, figure 8).
+   * Crashes successive leaders and restarts each shortly afterwards. Some leaders are partitioned first, so
+   * that their latest entries are not replicated. The members end up with uncommitted entries from different
+   * terms, as in figure 8 of the Raft paper.
    */
   #crashLeaders(strikes: LeaderCrash[]): void {
     if (this.#simulation.nowMs < this.#huntUntilMs) return;
@@ -122,7 +125,10 @@ export class FaultRunner {
     crashNextLeader();
   }
 
-  /** The member must notice the damage and refuse to start. The others continue without it. */
+  /**
+   * Crashes a member, flips a bit in its write-ahead log and restarts it. The member must detect the
+   * corruption and refuse to start. Skipped if the cluster would lose its quorum.
+   */
   #corruptLog(name: string, at: number): void {
     const isMember = this.#store.members().includes(name);
     if (this.#isHealed || !isMember || !this.#store.canSpare(name)) return;

@@ -1,20 +1,22 @@
+// Generates the random fault schedule for a simulation of an etcd cluster.
+
 import { formatDuration, type LinkDisturbance } from '@kubelab/chaos';
 import type { Random } from '@kubelab/world';
 import { type Direction, type HostFault, partitionHost } from './host-fault.js';
 
 /**
- * An entry of a schedule, including all its random parameters. The schedule is drawn from the seed before
- * the run, so that any part of it can be run again to shrink it.
+ * An entry of a schedule, including all its random parameters. The schedule is drawn from the seed before the
+ * run, so that a failing schedule can be shrunk by replaying subsets of its entries.
  */
 export type StoreEntry = { readonly id: number; readonly atMs: number } & TargetedFault;
 
 interface TargetedFault {
-  /** A member by its number, or the leader at that time. If there is none, nothing happens. */
+  /** A member by its number, or the leader at that time. The fault is skipped if there is no such member. */
   readonly target?: number | 'leader';
   readonly fault: SimulatedFault | ((target: string, members: readonly string[]) => HostFault[]);
 }
 
-/** Faults that only the simulated store has. */
+/** Faults that exist only in the etcd simulation. */
 export type SimulatedFault =
   | { readonly kind: 'failingDisk'; readonly durationMs: number }
   /** One leader after the other crashes, some after being cut off, and returns soon (paper, figure 8). */
@@ -59,7 +61,7 @@ function weightedFaults(random: Random): (readonly [weight: number, draw: () => 
     [1.5, () => partition('leader', 400 + upTo(800), direction())],
     [1, () => linkNoise(drawMs(), { ...rates(), jitterMs: upTo(40) })],
     [0.7, () => faultOn(member(), { kind: 'pause', durationMs: drawMs() })],
-    // Long enough for the others to elect another leader.
+    // The pause is long enough for the other members to elect a new leader.
     [1, () => pausedLeader({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],
     [0.5, () => faultOn('leader', { kind: 'pause', durationMs: 400 + upTo(800) })],
     [1, () => faultOn(member(), { kind: 'disk', durationMs: drawMs(), fsyncDelayMs: 20 + upTo(300) })],
@@ -95,7 +97,9 @@ function linkNoise(durationMs: number, disturbance: LinkDisturbance): TargetedFa
   return { fault: () => [{ kind: 'link', from: '*', to: '*', durationMs, ...disturbance }] };
 }
 
-/** The leader is paused, and still cut off when it resumes. It then acts on stale knowledge. */
+/**
+ * Pauses the leader and keeps it partitioned after it resumes, so that it still believes it is the leader.
+ */
 function pausedLeader({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: number }): TargetedFault {
   return {
     target: 'leader',
@@ -108,7 +112,7 @@ function pausedLeader({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: numb
 
 /**
  * Draws the schedule of a seed up to `untilMs`. Several faults may be active at once. Each run omits some
- * kinds, which leaves more room for the others (swarm testing, Groce et al. 2012).
+ * kinds, so that the remaining kinds occur more often (swarm testing, Groce et al. 2012).
  */
 export function drawFaults(random: Random, everyMsMax: number, untilMs: number): StoreEntry[] {
   const chosen = weightedFaults(random).map(([weight, draw]) => ({
@@ -129,8 +133,8 @@ export function drawFaults(random: Random, everyMsMax: number, untilMs: number):
     });
     if (kind !== undefined) faults.push({ id: faults.length, atMs, ...kind.draw() });
   }
-  // A member with a damaged log stays down, and blocks further changes of the membership. So only the last
-  // such fault is kept, which also leaves a majority.
+  // A member with a damaged log stays down, and blocks further changes of the membership. Keep only the last
+  // log corruption, which also preserves the quorum.
   const surplus = faults.filter(({ fault }) => 'kind' in fault && fault.kind === 'rot').slice(0, -1);
   return faults.filter((entry) => !surplus.includes(entry));
 }

@@ -1,3 +1,6 @@
+// Checks the incident reports of the history service (history-0) against what actually happened in a
+// simulation. Each check yields a message per mismatch.
+
 import type { Interval } from '@kubelab/history/availability';
 import type { Incident, IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import { brokenInvariants } from '@kubelab/history/invariants';
@@ -9,9 +12,10 @@ const toleranceMs = 500;
 /** The start of a pause or partition cannot be observed, so its reported time is less exact. */
 const estimateToleranceMs = 2_500;
 
-/** The events of one schedule, as seen without history-0. */
+/** What happened during one fault schedule, recorded independently of the history service. */
 export interface GroundTruth {
   readonly faults: readonly Fault[];
+  /** The component, pod and node events that the simulation observed. */
   readonly facts: readonly ObservedEvent[];
   readonly electionsMs: readonly number[];
   /** The periods during which the client's writes were pending. */
@@ -193,7 +197,7 @@ function* workedAgain(truth: GroundTruth, incidents: readonly Incident[]): Itera
   }
 }
 
-/** No timeline says `up` while the client was failing. */
+/** An availability timeline must not show `up` while the client's requests were failing. */
 function* noFalseHealth(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const { title, effect } of incidents) {
     for (const { target, intervals } of effect?.timelines ?? []) {

@@ -1,3 +1,6 @@
+// Simulated clients that measure API and Service outages, as a reference for checking the history service's
+// incident reports.
+
 import { ApiError, type EndpointSlice, endpointSliceKind } from '@kubelab/api';
 import { Client, connectApiserver, Informer } from '@kubelab/client';
 import type { RunningComponent } from '@kubelab/component';
@@ -21,9 +24,15 @@ export interface Period {
   readonly toMs: number;
 }
 
-/** Writes through each apiserver in turn, without waiting for responses. It knows nothing of history-0. */
+/**
+ * Measures write outages by continuously creating ConfigMaps, round-robin across the apiservers, without
+ * waiting for earlier responses.
+ */
 export class SteadyWriter {
-  /** Each wait lasts from the first write after a success until the next success. */
+  /**
+   * The periods in which writes were pending. Each runs from the first write sent after a success to the next
+   * success.
+   */
   readonly waits: Period[] = [];
   /** After this time the write rate drops, unless a write is pending. Writes are expensive to simulate. */
   alertUntilMs = 0;
@@ -36,7 +45,7 @@ export class SteadyWriter {
     const writers = apiservers.map((address) => {
       const connect = () => connectApiserver(context, { addresses: [address], tls });
       let idleConnection: ReturnType<typeof connect> | undefined;
-      // Like an HTTP client, it opens a new connection unless one is idle.
+      // Like an HTTP client, reuse the idle connection if there is one, and otherwise open a new connection.
       return async () => {
         const transport = idleConnection ?? connect();
         idleConnection = undefined;

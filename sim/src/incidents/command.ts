@@ -1,3 +1,6 @@
+// The simulator command that injects random fault schedules into a cluster, and checks that the incident
+// reports match the outages that clients observed.
+
 import type { Incident } from '@kubelab/history/incidents';
 import type { HistoryBug } from '../planted/bugs.js';
 import { runSeeds } from '../seeds.adapter.js';
@@ -9,12 +12,16 @@ import { Trial } from './trial.js';
 export const schedulesPerSeed = 8;
 
 interface IncidentsCommand {
-  /** `print` runs one seed and prints its reports; a `worker` prints a line of JSON for each seed. */
+  /**
+   * `many` distributes seeds over worker processes. `print` runs one seed and prints its reports. `worker`
+   * prints a line of JSON for each seed.
+   */
   readonly mode: 'many' | 'print' | 'worker';
   readonly from: number;
   readonly count: number;
   readonly step: number;
   readonly jobs: number;
+  /** A bug to plant in the history service on purpose, to verify that the checks detect it. */
   readonly planted: HistoryBug | undefined;
   readonly json: boolean;
   readonly print: (line: string) => void;
@@ -49,7 +56,10 @@ async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand)
   return { seed, violation: violations.length === 0 ? undefined : violations };
 }
 
-/** Returns whether all reports agree with the clients or, with a planted bug, whether one does not. */
+/**
+ * Returns true if all reports match the clients' observations. With a planted bug, the `many` mode instead
+ * returns true if at least one seed detects the bug.
+ */
 export async function runIncidentsCommand(command: IncidentsCommand): Promise<boolean> {
   const { mode, from, count, step, jobs, planted, json, print } = command;
   const report = (result: Result) => {

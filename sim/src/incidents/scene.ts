@@ -26,7 +26,8 @@ const store = {
 };
 
 /**
- * An event that was observed without history-0. Its kind and subject are named like those of incident steps.
+ * An event recorded independently of the history service. Its kind and subject are named like those of
+ * incident steps.
  */
 export interface ObservedEvent {
   readonly kind: string;
@@ -35,7 +36,8 @@ export interface ObservedEvent {
 }
 
 /**
- * A simulated cluster with history-0, and an independent observer (the witness) that watches pods and nodes.
+ * A simulated cluster for testing the incident reports of the history service (history-0). A separate client
+ * watches pods and nodes and records what happened, for comparison with the reports.
  */
 export class IncidentScene {
   readonly simulation: Simulation;

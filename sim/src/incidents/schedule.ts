@@ -1,6 +1,12 @@
+// Generates the random fault schedules that are used to test incident reports.
+
 import type { Random } from '@kubelab/world';
 
-/** etcd faults are listed more often, because they disturb each other's reports most. */
+/**
+ * Pairs of action and target. `leader` and `follower` are etcd members, and `change` breaks a Service's
+ * selector or port. Faults of the etcd leader are repeated to make them more likely, because overlapping etcd
+ * faults are the hardest to report correctly.
+ */
 const faultChoices = [
   ['kill', 'leader'],
   ['kill', 'leader'],
@@ -23,10 +29,11 @@ export interface PlannedFault {
   readonly role: (typeof faultChoices)[number][1];
   /** The time since the previous fault. */
   readonly gapMs: number;
+  /** How long the fault lasts before it is repaired. */
   readonly lastsMs: number;
 }
 
-/** A fault as it was carried out. Times are milliseconds since the epoch. */
+/** A fault that was injected, with its actual target and times. Times are milliseconds since the epoch. */
 export interface Fault extends PlannedFault {
   /** A host, or the name of a Service. */
   readonly victim: string;
@@ -40,12 +47,15 @@ export interface Fault extends PlannedFault {
 
 const gapMsMax = 30_000;
 /**
- * history-0 needs 8 s to report a component as unresponsive, and several seconds to report failing
- * connections as an outage.
+ * The minimum duration of each fault, so that the fault is reported. The history service needs 8 s to report
+ * a component as unresponsive, and several seconds to report failing connections as an outage.
  */
 const durationMsMin = { kill: 1_000, pause: 3_500, isolate: 9_000, change: 15_000 };
 
-/** Returns two or three faults. Short gaps are more likely, and one in eight is 0. */
+/**
+ * Returns two or three faults. Short gaps are more likely, and one gap in eight is 0, which makes two faults
+ * simultaneous.
+ */
 export function drawSchedule(random: Random): PlannedFault[] {
   return Array.from({ length: 2 + random.int(2) }, (_, at) => {
     const [action, role] = faultChoices[random.int(faultChoices.length)] ?? faultChoices[0];

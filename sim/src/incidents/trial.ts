@@ -9,8 +9,8 @@ import { IncidentScene } from './scene.js';
 import type { Fault, PlannedFault } from './schedule.js';
 
 /**
- * The pod of `web` dies with its node. These other Services get faulty patches instead, and their node never
- * fails.
+ * The Services that `change` faults break with a bad patch. Their pods run on `safeNode`, which never fails.
+ * Node failures affect only the pod of a fourth Service, `web`.
  */
 const patchedServices = ['shop', 'cart', 'mail'];
 const fastWritesMs = 1_000;
@@ -18,10 +18,13 @@ const safeNode = 'node-3';
 /** After the last repair, the incidents have this long to be resolved. */
 const resolveWaitSeconds = { first: 4, max: 60 };
 
-/** A simulated cluster with steady clients, in which schedules are played one after the other. */
+/**
+ * Runs fault schedules one after another against a simulated cluster under constant client load, and collects
+ * the incident reports of the history service (history-0).
+ */
 export class Trial {
   readonly scene: IncidentScene;
-  /** The module with which history-0 starts. */
+  /** The exports of the history service module. `retold` overwrites them to plant a bug. */
   readonly #history: object;
   readonly #caller: ServiceCaller;
   readonly #writer: SteadyWriter;
@@ -126,7 +129,7 @@ export class Trial {
     return (await scene.summaries(startMs)).every(({ state }) => state === 'resolved');
   }
 
-  /** The preferred victim comes first. */
+  /** Returns the hosts or Services that a fault can target, in order of preference. */
   #candidates({ role, action }: PlannedFault): string[] {
     const { store, machines } = this.scene.cluster;
     if (action === 'change') return patchedServices;
@@ -159,7 +162,10 @@ export class Trial {
     fault.toMs = scene.nowMs;
   }
 
-  /** Resolves once connections fail, which needs the API and a controller-manager. */
+  /**
+   * Applies a bad patch to the Service and waits until connections fail. This is delayed while the API or the
+   * controller-manager is down.
+   */
   async #breakService(fault: Fault, spec: object): Promise<void> {
     fault.sentMs = this.scene.nowMs;
     await this.#patchService(fault.victim, spec);

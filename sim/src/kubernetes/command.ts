@@ -8,16 +8,23 @@ const seedsDefault = 20;
 const plantedSeedsMax = 200;
 const bugColumnWidth = 26;
 
+/** The parsed flags of `npm run sim -- --cluster`. */
 export interface ClusterCommand {
   readonly seed: number | undefined;
   readonly seeds: number | undefined;
   readonly from: number;
+  /** A worker process runs every Nth seed of its range. */
   readonly step: number;
   readonly minutes: number | undefined;
+  /**
+   * The name of a controller bug to insert on purpose, or `all`. Used to verify that the simulation detects
+   * bugs.
+   */
   readonly planted: string | undefined;
   readonly jobs: number;
   readonly logs: boolean;
   readonly json: boolean;
+  /** Whether to reduce a failing run to the fewest faults and actions that still fail. */
   readonly shrinks: boolean;
   readonly isWorker: boolean;
   /** Receives the recording of a single seed. */
@@ -30,7 +37,10 @@ export interface Output {
   readonly progress: (text: string) => void;
 }
 
-/** Runs `npm run sim -- --cluster`. Returns false if a property was violated. */
+/**
+ * Runs `npm run sim -- --cluster`, which simulates whole clusters under random faults. Returns false if an
+ * invariant was violated or, when searching for planted bugs, if a bug went undetected.
+ */
 export function runClusterCommand(command: ClusterCommand, output: Output): Promise<boolean> {
   const { planted, seed, isWorker } = command;
   const bug = planted !== undefined && isControllerBug(planted) ? planted : undefined;

@@ -5,12 +5,14 @@ import { startHistory } from '@kubelab/history-service';
 import { startScheduler } from '@kubelab/scheduler';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 
-/* The control plane on simulated hosts, for the simulation and for the browser tab. */
+/* Starts the real control plane components on simulated hosts. Used by the simulator and by the cluster that runs inside a browser tab. */
 
 export const wirePort = 6_444;
 const memberPort = 2_380;
 
-/** Each component runs on a host with the same name. */
+/**
+ * Returns the address of a component's internal RPC server. Each simulated host is named after its component.
+ */
 export function wireAddressOf(host: string): Address {
   return { host, port: host.startsWith('etcd-raft-') ? memberPort : wirePort };
 }
@@ -21,7 +23,7 @@ export function wireAddressesOf(hosts: readonly string[]): Record<string, Addres
 
 export const apiservers: readonly Address[] = ['apiserver-0', 'apiserver-1'].map(wireAddressOf);
 
-/** The simulated network uses only the identity, without cryptography. */
+/** Returns TLS material without keys, because the simulated network checks only the identity. */
 export function tlsOf(commonName: string, organizations: readonly string[] = []): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations } };
 }

@@ -22,7 +22,10 @@ import type { Machine } from './machine.js';
 
 const serviceLabel = 'kubernetes.io/service-name';
 
-/** Lists all differences between the cluster and its specification. Empty if the cluster has converged. */
+/**
+ * Lists every difference between the desired and the actual state of a simulated cluster. An empty list means
+ * that the controllers have converged.
+ */
 export function convergenceProblems(history: History, machines: ReadonlyMap<string, Machine>): string[] {
   return [
     ...checkDeployments(history),
@@ -52,6 +55,7 @@ function checkDeployments(history: History): string[] {
     const sets = history.list<ReplicaSet>('ReplicaSet').filter((set) => ownerOf(set) === metadata.uid);
     const wanted = spec?.replicas ?? 1;
     const active = sets.flatMap((set) => activePodsOf(history, set.metadata.uid));
+    // The simulated user starts a rollout by changing the `roll` annotation of the pod template.
     const updated = active.filter(
       (pod) => pod.metadata.annotations?.roll === spec?.template?.metadata?.annotations?.roll,
     );
@@ -102,6 +106,7 @@ function checkJobs(history: History): string[] {
   return history.list<Job>('Job').flatMap(({ metadata, status }) => {
     const complete = status?.conditions?.some(({ type, status: is }) => type === 'Complete' && is === 'True');
     if (complete !== true) return `Job ${metadata.name} is not complete`;
+    // Every simulated Job has `completions: 3` (manifests.ts).
     return status?.succeeded === 3 ? [] : `Job ${metadata.name} counts ${status?.succeeded} successes, not 3`;
   });
 }
@@ -224,7 +229,7 @@ function checkNamespaces(history: History): string[] {
     ]);
 }
 
-/** Every owner must exist, and nothing may wait for its deletion. */
+/** Every owner must exist, and no object may still be terminating. */
 function checkGarbageCollection(history: History): string[] {
   const all = history.all();
   const uids = new Set(all.map(({ metadata }) => metadata.uid));

@@ -6,7 +6,7 @@ const prefix = '/registry/';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** One write, as recorded in the store. */
+/** One write to etcd. */
 export interface Change {
   readonly key: string;
   readonly revision: number;
@@ -16,7 +16,8 @@ export interface Change {
 }
 
 /**
- * All changes of all objects in the store's order. The checks use this instead of the apiservers' responses.
+ * Mirrors all Kubernetes objects by watching etcd directly, and reports every change in revision order. The
+ * simulation's checks read this mirror, so that they do not depend on the apiservers under test.
  */
 export class History {
   readonly #objects = new Map<string, KubeObject>();
@@ -48,7 +49,7 @@ export class History {
     return this.#revisions.get(key);
   }
 
-  /** Follows the store until the run ends. */
+  /** Watches etcd until the simulation ends, and reconnects after errors. */
   async follow(world: World, store: Store): Promise<void> {
     const key = encoder.encode(prefix);
     for (;;) {
@@ -80,7 +81,7 @@ export class History {
   }
 }
 
-/** The name of a kind determines its type, as in the client. */
+/** Narrows by kind name only. The caller must pass the type that matches `kind`. */
 function isOfKind<T extends KubeObject>(object: KubeObject, kind: string): object is T {
   return object.kind === kind;
 }

@@ -36,10 +36,10 @@ interface Host {
 
 export interface ClusterOptions extends ObservationOptions {
   readonly settings: ClusterSettings;
-  /** For all components but the store. */
+  /** Timing overrides for all components except etcd. */
   readonly timings?: World['timings'];
   readonly kubernetesVersion?: World['kubernetesVersion'];
-  /** Default: without planted bugs. */
+  /** Replaces the controller-manager, for example with a copy that has a deliberately planted bug. */
   readonly startControllerManager?: typeof startControllerManager;
   readonly startHistory?: typeof startHistory;
   /** Default: the cluster has no kube-proxy. */
@@ -47,10 +47,13 @@ export interface ClusterOptions extends ObservationOptions {
   readonly fail: (property: string, message: string) => void;
 }
 
-/** Keys for tokens, shared by all runs because they are expensive to create. */
+/** The signing keys for service account tokens, shared by all runs because they are expensive to create. */
 let tokens: ReturnType<typeof defaultTokenConfig> | undefined;
 
-/** The control plane and its nodes. Each component is the real one, on a simulated host of its own. */
+/**
+ * A whole cluster in virtual time. Each control plane component and kubelet runs its production code on a
+ * separate simulated host.
+ */
 export class SimulatedCluster {
   readonly store: SimulatedStore;
   readonly machines = new Map<string, Machine>();
@@ -163,7 +166,7 @@ export class SimulatedCluster {
     return this.#hosts.get(name)?.running?.role() ?? '';
   }
 
-  /** A client outside the cluster with all permissions. */
+  /** Creates a cluster-admin API client on a simulated host outside the cluster. */
   person(name: string): { readonly world: World; readonly client: Client } {
     const world = this.#simulation.world(name);
     const tls = tlsOf('kubernetes-admin', ['system:masters']);

@@ -13,13 +13,13 @@ import type { Change, History } from './history.js';
 import type { Machine } from './machine.js';
 
 /**
- * A controller may act on data that is as old as the longest fault and its aftermath, so limits apply to the
- * largest value within this time. As in Kubernetes, a paused controller-manager acts once more on old data
- * when it resumes, because the Lease does not fence its writes.
+ * How stale a controller's cache can be: the longest fault plus the time to recover. Replica limits are
+ * therefore checked against their highest value within this window. As in Kubernetes, a paused
+ * controller-manager acts once more on old data when it resumes, because the Lease does not fence its writes.
  */
 const staleMs = 60_000;
 
-/** The largest value within `staleMs`. */
+/** Tracks the maximum that a value has had during the last `staleMs`. */
 class SlidingMax {
   readonly #values: { readonly untilMs: number; readonly value: number }[] = [];
   #current = 0;
@@ -41,7 +41,10 @@ export interface InvariantDependencies {
   readonly fail: (violation: Violation) => void;
 }
 
-/** Properties that must hold at each revision, whatever happens to the components. */
+/**
+ * Checks, after every etcd write in a simulated cluster, the Kubernetes guarantees that must hold under any
+ * faults.
+ */
 export class ClusterInvariants {
   readonly #dependencies: InvariantDependencies;
   /** Number of pods allowed for a Deployment or ReplicaSet, by uid. */
@@ -135,8 +138,8 @@ export class ClusterInvariants {
   }
 
   /**
-   * A request of an old leader may arrive after its successor created the same pods.
-   * The surplus must then disappear.
+   * A ReplicaSet may briefly have too many pods, because a delayed create request from a former
+   * controller-manager leader can arrive late. The extra pods must be gone within `staleMs`.
    */
   #checkSurplus(change: Change): void {
     for (const [uid, { name, sinceMs }] of this.#surplus) {
@@ -253,7 +256,7 @@ function isHealthy(pod: Pod | undefined): boolean {
   return pod !== undefined && isActive(pod) && isReady(pod);
 }
 
-/** The uid of the managing owner. */
+/** The UID in the object's controller owner reference. */
 export function ownerOf(object: KubeObject): string | undefined {
   return object.metadata.ownerReferences?.find(({ controller }) => controller === true)?.uid;
 }

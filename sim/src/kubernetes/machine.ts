@@ -15,8 +15,9 @@ const capacity = { cpu: '8', memory: '16Gi', 'ephemeral-storage': '100Gi', pods:
 const refuseProbe = () => Promise.reject(new Error('a hollow pod has no network to probe'));
 
 /**
- * The hollow containers of a node, which outlive its kubelets. Starts and stops take a random time. They wait
- * on the kubelet's timers, so a kubelet that is killed or paused meanwhile does not continue.
+ * A simulated node. Its containers are hollow (they run no processes) and survive kubelet restarts. Starting
+ * a pod and stopping a container take a random time. These delays use the kubelet's timers, so the operation
+ * does not proceed while the kubelet is paused or after it is killed.
  */
 export class Machine extends HollowRuntime {
   readonly #name: string;
@@ -47,7 +48,7 @@ export class Machine extends HollowRuntime {
       // Hollow containers read no files.
       writeFolder: () => undefined,
     };
-    // No check reads the kubelets' Events, which would be a sixth of all writes.
+    // Kubelet Events are disabled for speed: no check reads them, and they would be a sixth of all writes.
     const settings = { apiservers, containerRestartBackoffMs: 10_000, withEvents: false };
     return startKubeletOn(machine, world, { ...config, ...settings });
   }

@@ -1,6 +1,9 @@
+// The Kubernetes objects that the cluster simulation uses as its workload.
+
 import { deploymentKind, findKind, type KindInfo, type KubeObject, serviceKind } from '@kubelab/api';
 
 export const defaultNamespace = 'default';
+/** The minAvailable of the PodDisruptionBudget that protects the Deployment `guarded`. */
 export const guardedMinAvailable = 3;
 
 function kindNamed(group: string, version: string, kind: string): KindInfo {
@@ -101,7 +104,7 @@ export function job(name: string, isShortLived: boolean, workSeconds: number): K
   return { ...baseObject('batch/v1', 'Job', name), spec };
 }
 
-/** A ConfigMap with several owners, which exists as long as one of them does. */
+/** A ConfigMap with several owners, which the garbage collector must keep until the last owner is deleted. */
 export function sharedConfigMap(name: string, owners: readonly KubeObject[]): KubeObject {
   const { metadata, ...type } = baseObject('v1', 'ConfigMap', name);
   const ownerReferences = owners.map(({ apiVersion, kind, metadata: { name: owner, uid = '' } }) => ({

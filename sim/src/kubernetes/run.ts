@@ -18,15 +18,22 @@ import { type Action, drawActions, SimulatedUser } from './workload.js';
 const readyTimeoutMs = 60_000;
 const setupTimeoutMs = 60_000;
 export const faultMinutesDefault = 2;
-/** Time limit for convergence, which includes taints, tolerations, back-offs and budgets. */
+/**
+ * Time limit for convergence, long enough for delays caused by taints, tolerations, back-offs and disruption
+ * budgets.
+ */
 const convergeTimeoutMs = 180_000;
+/** How long the converged cluster is observed, to check that its controllers have stopped writing. */
 const quietMs = 60_000;
-/** How long to repeat the final check, until it falls between two writes. */
+/**
+ * How long the final convergence check is retried. A single check can fail while a write is still
+ * replicating.
+ */
 const finalCheckMs = 5_000;
-/** Limit of writes in the quiet minute, without Leases, Nodes and Events. */
+/** The maximum number of writes during `quietMs`, not counting Leases, Nodes and Events. */
 const quietWritesMax = 20;
 const pollMs = 500;
-/** Limit per virtual second. More events mean that components undo each other's work. */
+/** The maximum number of simulator events per virtual second. A higher rate is reported as a livelock. */
 const eventsPerSecondMax = 50_000;
 
 export interface ClusterRunOptions {
@@ -34,7 +41,7 @@ export interface ClusterRunOptions {
   readonly plantedBug?: ControllerBug | undefined;
   /** Duration of the faults, in virtual minutes. */
   readonly minutes?: number;
-  /** The part of the seed's faults and actions to run, for shrinking. */
+  /** Runs only this subset of the seed's faults and user actions. Used to minimize a failing run. */
   readonly schedule?: Schedule | undefined;
   readonly withLogs?: boolean;
   /** Receives the recording line by line. */
@@ -54,8 +61,8 @@ export interface ClusterRunResult {
 }
 
 /**
- * Runs a whole cluster in virtual time: under faults, repaired, and at rest. The same
- * seed gives exactly the same run.
+ * Runs a whole cluster in virtual time: injects faults, repairs them, and checks that the cluster converges
+ * and stays idle. The same seed gives exactly the same run.
  */
 export async function runClusterSeed(options: ClusterRunOptions): Promise<ClusterRunResult> {
   const { startControllerManager } = await importWith('@kubelab/controller-manager', options.plantedBug);
@@ -201,7 +208,7 @@ class Run {
       const summary = mostWritten.map(([key, count]) => `${key} ${count}`).join(', ');
       this.#fail(new Violation('livelock', `${sum} writes in a quiet minute: ${summary}`));
     }
-    // Leases are renewed all the time, so the store's members may differ for a moment. Repeat the check.
+    // Leases are renewed all the time, so the etcd members may differ for a moment. Repeat the check.
     if (await this.#runUntil(finalCheckMs, () => this.#convergenceProblems().length === 0)) return;
     const problems = this.#convergenceProblems();
     this.#fail(new Violation('convergence', `not at rest any more: ${problems.slice(0, 5).join('; ')}`));

@@ -1,9 +1,11 @@
 import type { Random } from '@kubelab/world';
 
-/** Configuration of a cluster, drawn for each seed. */
+/** The configuration of a simulated cluster, chosen at random from the seed. */
 export interface ClusterSettings {
+  /** The number of etcd members. */
   readonly members: 1 | 3;
   readonly nodes: number;
+  /** The settings of the etcd members. */
   readonly store: {
     readonly leaseReads: boolean;
     readonly durableState: boolean;

@@ -21,8 +21,8 @@ const watchedKinds: readonly (KindInfo | undefined)[] = [
 ];
 
 /**
- * An informer like those of the components. Each of its events is checked: no object may return to an older
- * version or appear twice, and none may be missing.
+ * A simulated client that runs informers to verify the watch guarantees: no event may repeat or lower an
+ * object's resourceVersion, and the informer caches must eventually match etcd.
  */
 export class Watcher {
   readonly #name: string;
@@ -55,7 +55,7 @@ export class Watcher {
     const { uid = '', name, resourceVersion } = object.metadata;
     const version = Number(resourceVersion);
     const last = this.#versions.get(uid) ?? 0;
-    // If a new list lacks an object, the informer reports its deletion with the last known version.
+    // If an object is missing after a relist, the informer reports its deletion with the last known version.
     const goesBack = eventType === 'changed' ? version <= last : version < last;
     if (goesBack)
       this.#fail(
@@ -67,7 +67,7 @@ export class Watcher {
     this.#versions.set(uid, eventType === 'deleted' ? Number.POSITIVE_INFINITY : version);
   }
 
-  /** Differences between the informers and the store. */
+  /** Lists the differences between the informer caches and etcd. */
   complaints(history: History): string[] {
     return this.#informers.flatMap(({ kind, informer }) => {
       const describe = (object: KubeObject, version: string | number | undefined) =>

@@ -1,3 +1,6 @@
+// The random user actions of the cluster simulation, such as scaling, rollouts and node drains, which run
+// while faults are injected.
+
 import {
   ApiError,
   configMapKind,
@@ -29,7 +32,10 @@ const retryTimeoutMs = 60_000;
 const retryMs = 500;
 const drainMs = 30_000;
 
-/** These are scaled and rolled out. `guarded` has a PodDisruptionBudget and is only drained. */
+/**
+ * The workloads that actions scale and roll out. The Deployment `guarded` is excluded, because it is reserved
+ * for testing its PodDisruptionBudget during drains.
+ */
 const scalableWorkloads: readonly (readonly [kind: 'deployment' | 'statefulset', name: string])[] = [
   ['deployment', 'web'],
   ['deployment', 'api'],
@@ -153,7 +159,9 @@ export class SimulatedUser {
     }
   }
 
-  /** Retries while the result is unknown or the request was refused for now. */
+  /**
+   * Retries after API errors for up to `retryTimeoutMs`. Returns undefined for NotFound and AlreadyExists.
+   */
   async #retry<T>(call: () => Promise<T>): Promise<T | undefined> {
     const untilMs = this.#world.clock.monotonicMs() + retryTimeoutMs;
     for (;;) {
@@ -191,8 +199,8 @@ export class SimulatedUser {
   async #deletePod(fraction: number): Promise<void> {
     const pods = await this.#listPods();
     const pod = pods[Math.floor(fraction * pods.length)];
-    // Pods of `guarded` are only removed by evictions and failures, which the budget invariant can tell
-    // apart.
+    // Never delete a pod of `guarded` directly: the PodDisruptionBudget invariant expects only evictions and
+    // failures.
     if (pod === undefined || pod.metadata.labels?.app === 'guarded') return;
     await this.#retry(() => this.#client.for(podKind).delete({ namespace, name: pod.metadata.name }));
   }
@@ -231,7 +239,8 @@ export class SimulatedUser {
       const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
       await this.#client.for(podKind).post({ namespace, name }, 'eviction', eviction);
     } catch (error) {
-      // Refused for now (429), gone, or unknown: the next round checks again.
+      // Ignore API errors, such as a 429 from a disruption budget. The drain loop retries if the pod is still
+      // there.
       if (!(error instanceof ApiError)) throw error;
     }
   }

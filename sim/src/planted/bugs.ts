@@ -1,9 +1,10 @@
 /**
- * Deliberate bugs. The simulation and tests plant one to prove that a check detects it;
- * docs/design/simulation.md lists these checks. Each is a list of edits to the compiled code of one service,
- * so the service itself contains none of them.
+ * Deliberate bugs. The simulation and tests plant (inject) a bug to prove that a check detects it;
+ * docs/design/simulation.md lists these checks. Each bug is a list of edits that are applied to a service's
+ * compiled code at load time, so the service's source stays unchanged.
  */
 export interface PlantedBug {
+  /** Describes the incorrect behaviour that the bug causes. */
   readonly effect: string;
   readonly edits: readonly Edit[];
 }
@@ -49,7 +50,8 @@ export const storeBugs = {
   commitOlderTermByCounting: {
     effect: "an older term's entry is committed by counting copies (figure 8)",
     edits: [
-      // The leader needs no entry of its own term.
+      // Removes the empty entry that a new leader appends, and the check that a committed entry is from the
+      // current term.
       { file: 'raft/leader.js', find: "this.#append([noBytes], 'normal');", replace: '' },
       { file: 'raft/leader.js', find: currentTermCheck, replace: 'if (false)' },
     ],
@@ -262,8 +264,8 @@ export function isControllerBug(name: string): name is ControllerBug {
 }
 
 /**
- * Applies the edits of one file. Throws if one does not match exactly once: then the code has
- * changed, and the bug's edits need an update.
+ * Applies the edits of one file. Throws if an edit does not match exactly once: then the code has changed,
+ * and the bug's edits need an update.
  */
 export function plant(code: string, edits: readonly Edit[]): string {
   return edits.reduce((text, { file, find, replace }) => {

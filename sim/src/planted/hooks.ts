@@ -13,7 +13,7 @@ const bugs: Readonly<Record<string, { readonly edits: readonly Edit[] }>> = {
 };
 const serviceRoot = /^.*\/dist\/src\//;
 
-/** Replaces the program that the process was started with. */
+/** If set, the URL of the module to load in place of the process's entry point. */
 let program: string | undefined;
 
 export const initialize: InitializeHook<{ readonly program?: string } | undefined> = (data) => {

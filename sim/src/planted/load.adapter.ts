@@ -17,7 +17,10 @@ interface Services {
 
 let isRegistered = false;
 
-/** Imports a service, with a planted bug if one is named. */
+/**
+ * Imports a service, optionally with a deliberate bug from bugs.ts, which the loader hooks in hooks.ts
+ * inject.
+ */
 export async function importWith<Name extends keyof Services>(
   name: Name,
   bug: Services[Name]['bug'] | undefined,

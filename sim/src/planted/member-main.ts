@@ -3,8 +3,8 @@ import { basename } from 'node:path';
 import { isStoreBug, storeBugs } from './bugs.js';
 
 /**
- * `node --import THIS dist/etcd-raft.mjs ...` starts an etcd member with the bug that KUBELAB_PLANTED
- * names, for tests with a real cluster. KUBELAB_TEST_ONLY=1 is required, too, so that nobody plants one by
+ * `node --import THIS dist/etcd-raft.mjs ...` starts an etcd member with the bug that KUBELAB_PLANTED names,
+ * for tests with a real cluster. KUBELAB_TEST_ONLY=1 is required, too, so that nobody injects a bug by
  * accident. Other programs are not changed.
  */
 const { KUBELAB_PLANTED: bug = '', KUBELAB_TEST_ONLY: isTest } = process.env;

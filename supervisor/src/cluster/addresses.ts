@@ -9,7 +9,10 @@ import type { Address } from '@kubelab/world';
 import { type ClusterOptions, defaultPort, portSpan } from './cluster-options.js';
 import { ipv6Addresses } from './ip-families.js';
 
-/** The ports of components are in their descriptions (packages/topology). */
+/**
+ * The offset of the supervisor's port from the cluster's base port. The offsets of components are in their
+ * descriptions (packages/topology).
+ */
 const supervisorOffset = 52;
 
 export const local = (port: number): Address => ({ host: '127.0.0.1', port });
@@ -36,7 +39,7 @@ export function loopbackAddresses(port: number) {
 }
 
 /**
- * Returns the addresses for pods with their own network. They reach this machine at their node's own
+ * Returns the addresses for pods with their own network. Such pods reach this machine through their node's
  * interface, never at its loopback address.
  */
 function bridgedAddresses(port: number) {
@@ -54,6 +57,7 @@ function bridgedAddresses(port: number) {
   };
 }
 
+/** Returns the node, pod and Service addresses of a cluster. */
 export function networkOf({ port, runtime }: Pick<ClusterOptions, 'port' | 'runtime'>) {
   return runtime === 'namespace' ? bridgedAddresses(port) : loopbackAddresses(port);
 }
@@ -87,6 +91,7 @@ export function withIpv6IfDualStack(
   return ipFamilies === 'ipv4,ipv6' ? `${ipv4},${ipv6(ipv6Addresses(subnetOf(port)))}` : ipv4;
 }
 
+/** Returns the index of the subnet that a cluster with this base port uses. The default port gives 0. */
 export function subnetOf(port: number): number {
   const spanOf = (first: number) => Math.floor(first / (portSpan + 1));
   return (((spanOf(port) - spanOf(defaultPort)) % subnetCount) + subnetCount) % subnetCount;

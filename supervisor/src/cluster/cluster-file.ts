@@ -23,8 +23,9 @@ import { placements } from './placement.js';
 import { parseStoredTopology } from './stored-topology.js';
 
 /**
- * Format 2 has `numbers` and `own`, and format 3 a `kubernetesVersion` above 1.34. A cluster is written in
- * the lowest format that describes it.
+ * The newest format version of cluster.json. Format 2 adds instance numbers (`numbers`) and per-instance
+ * settings (`own`), and format 3 allows a `kubernetesVersion` above 1.34. A cluster is written in the lowest
+ * format that describes it.
  */
 const latestFormat = 3;
 
@@ -35,7 +36,7 @@ export function clusterPaths(dataDirectory: string) {
     kubeconfig: `${dataDirectory}/kubeconfig`,
     pki: `${dataDirectory}/pki`,
     logs: `${dataDirectory}/logs`,
-    /** This folder has the cluster.json, pki and kubeconfig of the cluster of docker compose. */
+    /** This folder has the cluster.json, pki and kubeconfig of the Docker Compose cluster. */
     compose: `${dataDirectory}/compose`,
     supervisorPid: `${dataDirectory}/supervisor.pid`,
     supervisorLog: `${dataDirectory}/logs/supervisor.log`,

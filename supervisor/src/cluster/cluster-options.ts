@@ -33,11 +33,11 @@ export interface ClusterOptions {
    * The address of containerd or CRI-O, which runs the pods of the nodes. Only with the runtime `namespace`.
    */
   readonly containerRuntimeEndpoint?: string | undefined;
-  /** The program that runs containers in this start. Default: the kubelets choose. */
+  /** The OCI runtime, which is chosen each time the cluster starts. Default: the kubelets choose. */
   readonly ociRuntime?: OciRuntimeName | undefined;
   /**
-   * The namespaces in which a cluster with containers runs. Later starts keep this choice. Read it with
-   * placementOf().
+   * The Linux namespaces in which the cluster runs if its pods are containers. Later starts keep this choice.
+   * Read it with placementOf().
    */
   readonly placement?: Placement | undefined;
   /** Default: `ipv4`. Dual stack needs the runtime `namespace`. */
@@ -45,12 +45,12 @@ export interface ClusterOptions {
   /** How connections to Services get to their pods (services/kube-proxy/README.md). Default: `userspace`. */
   readonly proxyMode?: ProxyMode | undefined;
   /**
-   * The servers that names outside of the cluster are looked up at: `ADDRESS[:PORT],...`, or `none`.
-   * Default: those of this machine.
+   * The upstream DNS servers for names outside the cluster: `ADDRESS[:PORT],...`, or `none`. Default: those
+   * of this machine.
    */
   readonly dnsUpstream?: string | undefined;
   /**
-   * An address of this machine at which the API and DNS are served to others
+   * An address of this machine at which the API and DNS are served to other machines
    * (docs/tasks/upstream-kubelet.md).
    */
   readonly advertiseAddress?: string | undefined;
@@ -79,19 +79,25 @@ export interface ClusterOptions {
    * (rootless/contract.ts). Not stored.
    */
   readonly egressSocket?: string | undefined;
-  /** The cgroup that contains the pods' cgroups (rootless/control-groups.adapter.ts). Not stored. */
+  /** The cgroup that contains the pods' cgroups (rootless/cgroups.adapter.ts). Not stored. */
   readonly cgroupRoot?: string | undefined;
   /** Whether this is the cluster of docker-compose.yml. */
   readonly containers?: boolean;
   /** The cluster has no supervisor: the user starts each component (by-hand/contract.ts). */
   readonly byHand?: true;
-  /** In a browser tab: the components that it has, and `supervisor`. It is never stored. */
+  /**
+   * For a cluster simulated in a browser tab: the addresses of its components and of the supervisor, by name.
+   * Not stored.
+   */
   readonly simulatedAddresses?: ReadonlyMap<string, Address>;
-  /** See Topology. */
+  /** If true, the cluster has no history service. */
   readonly withoutHistory?: boolean;
   /** The ports that docker compose publishes. Read them with publishedPort(). */
   readonly published?: PublishedPorts | undefined;
-  /** Commands run on the machine, so they reach the containers through their published ports. */
+  /**
+   * If true, kubelab commands run on the Docker host, so they reach the containers through their published
+   * ports.
+   */
   readonly fromMachine?: boolean;
   /** When the cluster was last started, in milliseconds since the epoch. */
   readonly startedAtMs?: number;
@@ -100,11 +106,14 @@ export interface ClusterOptions {
 export interface PublishedPorts {
   /** KUBELAB_PORT_PREFIX: a digit, or empty. */
   readonly prefix: string;
-  /** Overrides of published ports, from their own variables: the machine's port by its default number. */
+  /** Ports that individual environment variables override. Maps the default port to the host port. */
   readonly ports: Readonly<Record<string, number>>;
   /** The address at which the machine reaches the API and the dashboard's HTTPS port. */
   readonly address: string;
-  /** KUBELAB_DATA: the machine's folder for the kubeconfig. A relative path starts at the checkout. */
+  /**
+   * KUBELAB_DATA: the machine's folder for the kubeconfig. A relative path is resolved against the repository
+   * root.
+   */
   readonly folder?: string | undefined;
 }
 

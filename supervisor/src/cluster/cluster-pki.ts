@@ -8,6 +8,9 @@ import { writePeerFiles } from './peer-files.js';
 import { processDeployment } from './process-deployment.js';
 import { kubectlAddress } from './topology.js';
 
+/**
+ * Returns the certificate requests of all components, with the addresses that each certificate must cover.
+ */
 export function certificatesOf(cluster: ClusterOptions) {
   const addresses = networkOf(cluster);
   return componentCertificates({
@@ -21,7 +24,10 @@ export function certificatesOf(cluster: ClusterOptions) {
   });
 }
 
-/** Gives each component of a cluster of processes a valid certificate and its peer file. */
+/**
+ * Writes a valid certificate and a peer address file for each component of a cluster that runs as local
+ * processes.
+ */
 export async function prepareComponents(world: World, cluster: ClusterOptions): Promise<void> {
   const { pki } = clusterPaths(cluster.dataDirectory);
   const { ensurePki } = await import('@kubelab/pki');
@@ -37,7 +43,7 @@ export async function preparePki(world: World, cluster: ClusterOptions): Promise
   return writeKubeconfig(world, cluster);
 }
 
-/** Returns the operator's certificate, which the kubeconfig holds. */
+/** Writes the admin kubeconfig and returns the operator's certificate, which the kubeconfig contains. */
 export async function writeKubeconfig(world: World, cluster: ClusterOptions): Promise<TlsMaterial> {
   const paths = clusterPaths(cluster.dataDirectory);
   const tls = await operatorTls(world, paths.pki);
@@ -53,7 +59,8 @@ export async function writeKubeconfig(world: World, cluster: ClusterOptions): Pr
 }
 
 /**
- * Gives a component of a cluster of processes another certificate. It takes effect when the component starts.
+ * Reissues a component's certificate, optionally as an expired one. The new certificate takes effect when the
+ * component starts.
  */
 export async function replaceCertificate(
   world: World,

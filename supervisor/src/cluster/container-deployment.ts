@@ -11,7 +11,10 @@ import { addressText, ports } from './addresses.js';
 import { defaultPort } from './cluster-options.js';
 import { portExpression } from './published-ports.js';
 
-/** The IP ranges of a cluster in containers. They only exist in its nodes, so all clusters have the same. */
+/**
+ * The IP ranges of a cluster in containers. The ranges are only visible inside the node containers, so all
+ * clusters use the same ranges.
+ */
 export const containerRanges = {
   podCidr: (node: number) => `10.244.${node}.0/24`,
   clusterCidr: '10.244.0.0/16',
@@ -21,7 +24,7 @@ export const containerRanges = {
   loadBalancerCidr: '10.97.0.0/16',
 };
 
-/** The service of docker-compose.yml that does for containers what `kubelab up` does for processes. */
+/** The address of the Compose service that supervises the component containers. */
 export const supervisorContainer: Address = { host: 'supervisor', port: ports(defaultPort).supervisor.port };
 
 /** The container that holds the network of a node. */
@@ -49,14 +52,16 @@ export function containerAddress(instance: Instance, port: string): Address {
 
 /** The differences between docker compose and Swarm. Values may be expressions that Docker replaces. */
 export interface Orchestrator {
-  /** The address of a component's container, as the component itself learns it. */
+  /** The IP address of a component's container, which the component advertises to its peers. */
   ownIp(instance: Instance): string;
-  /** The same for the components of a node. */
+  /** The IP address that the components of a node share. */
   nodeIp(node: number): string;
   readonly settings: Omit<Settings, 'volumeDirectory'>;
 }
 
-/** A cluster in containers: each has its keys in /pki and its data in /data. */
+/**
+ * Returns the layout of a cluster in containers. Each container has its keys in /pki and its data in /data.
+ */
 export function containerDeployment(
   topology: Topology,
   { ownIp, nodeIp, settings }: Orchestrator,
@@ -78,7 +83,10 @@ export function containerDeployment(
 /** The first three octets of the containers' addresses. */
 export const netExpression = `\${KUBELAB_NET:-172.30.64}`;
 
-/** A cluster in docker compose. `settings` are the user's; the peer files do not depend on them. */
+/**
+ * Returns the layout of a Docker Compose cluster. Callers that only write peer files can omit the user's
+ * `settings`.
+ */
 export function composeDeployment(
   topology: Topology,
   settings: Orchestrator['settings'] = {},

@@ -2,8 +2,8 @@ import { type ClusterLayout, instancesOf, peerFlagsOf, peersFileOf } from '@kube
 import { encodeDocument, type World } from '@kubelab/world';
 
 /**
- * Writes for each instance the file from which it learns of added and removed components. `folderOf` returns
- * the folder that an instance sees as `pki`.
+ * Writes each instance's peer file, which lists the addresses of other components, so that a running instance
+ * notices added and removed peers. `folderOf` returns an instance's PKI directory, where the file is stored.
  */
 export async function writePeerFiles(
   { disk }: Pick<World, 'disk'>,

@@ -9,9 +9,9 @@ export const placements = ['machine', 'namespaces', 'user-namespace'] as const;
 export type Placement = (typeof placements)[number];
 
 /**
- * Returns the placement of a cluster that was started before. With containerd it is always `machine`, because
- * its pods cannot be reached from other namespaces. Folders of version 0.5 name no placement: there it
- * follows from the user.
+ * Returns the placement of a cluster that was started before. With an external container runtime, the
+ * placement is always `machine`, because that runtime's pods cannot be reached from other namespaces. Version
+ * 0.5 stored no placement, so the default depends on whether the user is root.
  */
 export function placementOf(
   { uid }: { readonly uid: number | undefined },

@@ -10,8 +10,9 @@ import { addressText, local, networkOf, ports, subnetOf, withIpv6IfDualStack } f
 import { type ClusterOptions, imageStorePath, registryConfigPath, topologyOf } from './cluster-options.js';
 
 /**
- * The cluster of `kubelab up`: all components are processes, with their ports on 127.0.0.1. The endpoints of
- * the Services `kubernetes` and `kube-dns` are at the advertised address, if there is one.
+ * Returns the addresses, directories and settings of a cluster that `kubelab up` starts. All components are
+ * processes, with their ports on 127.0.0.1. The endpoints of the Services `kubernetes` and `kube-dns` are at
+ * the advertised address, if there is one.
  */
 export function processDeployment(options: ClusterOptions): ClusterLayout {
   const address = (instance: Instance, port: string) => {

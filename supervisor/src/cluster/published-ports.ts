@@ -5,11 +5,14 @@ import { type ClusterOptions, defaultPort } from './cluster-options.js';
 
 /*
  * docker compose publishes each port with the number that it has in the default cluster of `kubelab up`.
- * Compose cannot add numbers, so the variable that moves all ports sets their first of five digits: with
- * KUBELAB_PORT_PREFIX=2, 6443 becomes 26443, and 30080 becomes 20080.
+ * Compose files cannot do arithmetic, so ports are shifted by setting the first digit of a five-digit port:
+ * with KUBELAB_PORT_PREFIX=2, 6443 becomes 26443, and 30080 becomes 20080.
  */
 
-/** Returns the expression for a port of the machine. `variable` moves only this port. */
+/**
+ * Returns the Compose expression for a host port. `variable` names an environment variable that overrides
+ * only this port.
+ */
 export function portExpression(port: number, variable?: string): string {
   const digits = String(port);
   if (digits.length === 5) return `\${KUBELAB_PORT_PREFIX:-${digits[0]}}${digits.slice(1)}`;
@@ -17,15 +20,15 @@ export function portExpression(port: number, variable?: string): string {
 }
 
 /**
- * Returns the port of the machine at which docker compose publishes the port with this default number: the
- * value of `portExpression`. For a cluster of processes, that is the number itself.
+ * Maps a default port number to the host port that Docker Compose publishes, by evaluating `portExpression`.
+ * Without Compose, returns the port unchanged.
  */
 export function publishedPort({ published }: Pick<ClusterOptions, 'published'>, port: number): number {
   if (published === undefined || published.prefix === '') return published?.ports[port] ?? port;
   return published.ports[port] ?? Number(`${published.prefix}${String(port).slice(-4)}`);
 }
 
-/** Returns the address at which programs of the machine reach a port of a component. */
+/** Returns the address at which programs on the host reach a component's named port. */
 export function machineAddress(cluster: ClusterOptions, instance: Instance, name: string): Address {
   const { published } = cluster;
   if (published === undefined) return local(localPort(instance, name, cluster.port));
@@ -33,10 +36,13 @@ export function machineAddress(cluster: ClusterOptions, instance: Instance, name
   return portOf(instance.description, name).forOthers ? { host: published.address, port } : local(port);
 }
 
-/** The address of the machine at which the API and the dashboard are published. */
+/** The Compose expression for the host address at which the API and the dashboard are published. */
 export const addressExpression = `\${KUBELAB_ADDRESS:-127.0.0.1}`;
 
-/** Returns the entries of `ports` for a component's container, or for its machine. */
+/**
+ * Returns the Compose `ports` entries for a component's container, or for the node container whose network it
+ * shares.
+ */
 export function publishedPorts(instance: Instance, topology: Topology): string[] {
   const named = Object.keys(instance.description.ports).map((name) => {
     const { container, forOthers, variable } = portOf(instance.description, name);

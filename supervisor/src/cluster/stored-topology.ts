@@ -10,7 +10,10 @@ function mapValues<T>(value: unknown, read: (field: unknown) => T): Record<strin
   return Object.fromEntries(Object.entries(fieldsOf(value)).map(([key, field]) => [key, read(field)]));
 }
 
-/** Reads the fields `numbers` and `own` of cluster.json. */
+/**
+ * Reads the instance numbers of each component kind (`numbers`) and the per-instance settings (`own`) from
+ * cluster.json.
+ */
 export function parseStoredTopology({ numbers, own }: Fields): Pick<Topology, 'numbers' | 'own'> {
   const wholeNumbers = (list: unknown) => toStrings(list).map(Number).filter(Number.isSafeInteger);
   return {

@@ -25,11 +25,14 @@ export interface ComponentSpec {
   readonly entry: string;
   /** Empty for a container, which Docker starts. */
   readonly args: readonly string[];
-  /** The address of its wire server, which has the debug service and the component's own API, if any. */
+  /**
+   * The address of the component's RPC (wire protocol) server, which serves the debug service and the
+   * component's own API, if any.
+   */
   readonly listen: Address;
   /**
-   * All ports that it uses on 127.0.0.1. They are checked before the start, so that an error
-   * can name a port that is in use.
+   * All ports that the component uses on 127.0.0.1. They are checked before the start, so that an error can
+   * name a port that is in use.
    */
   readonly ports: readonly number[];
 }
@@ -66,7 +69,7 @@ export function addressesOf(options: ClusterOptions, kind: ComponentKind): Addre
   return components(options).flatMap((spec) => (spec.kind === kind ? [spec.listen] : []));
 }
 
-/** Whether commands run in a container alongside those of the cluster. */
+/** Whether commands run in a container on the cluster's Docker network. */
 export const runsInContainerNetwork = ({ containers, fromMachine }: ClusterOptions): boolean =>
   containers === true && fromMachine !== true;
 
@@ -77,7 +80,10 @@ export function reachableAddress(options: ClusterOptions, instance: Instance, po
     : machineAddress(options, instance, port);
 }
 
-/** Returns the endpoint's address, or that of an apiserver while a by-hand cluster has no endpoint. */
+/**
+ * Returns the endpoint's address, or that of an apiserver while a manually built cluster (`kubelab by-hand`)
+ * has no API endpoint yet.
+ */
 export function kubectlAddress(options: ClusterOptions): Address {
   const all = instancesOf(topologyOf(options));
   const first = (kind: ComponentKind) => all.find(({ description }) => description.kind === kind);

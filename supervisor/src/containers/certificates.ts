@@ -15,20 +15,22 @@ import {
 } from '../cluster/container-deployment.js';
 import { swarmAddresses } from './swarm-layout.js';
 
-/** Publishes a port on all networks of this machine. It is not an address that a certificate can name. */
+/** The address that publishes a port on all interfaces. It is never added to a certificate. */
 export const wildcardAddress = '0.0.0.0';
 
 export interface ContainerAddresses {
   /** The first three octets of the containers' addresses. */
   readonly net: string;
-  /** The containers have no fixed addresses, as in Swarm. */
+  /**
+   * If true, containers have no fixed addresses, as in Swarm, so each certificate covers the whole network.
+   */
   readonly anyAddress: boolean;
   /** The address at which users reach the apiservers and the dashboard. */
   readonly address: string;
 }
 
 /**
- * Creates the certificates of a cluster in containers, and returns that of the operator. Existing valid
+ * Creates the certificates of a cluster in containers, and returns the operator's certificate. Existing valid
  * certificates are kept.
  */
 export async function prepareContainerPki(

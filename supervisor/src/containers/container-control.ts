@@ -24,8 +24,8 @@ export interface ControlDependencies {
 
 /**
  * Applies an action by asking each component to perform it on itself, with the same effects as in a cluster
- * of processes. Returns the previous states. If a target needs Docker or a new certificate first, no target
- * is changed.
+ * of processes. Returns the previous states. If any target must first be repaired with a Docker command or a
+ * new certificate, no target is changed.
  */
 export async function controlContainers(
   dependencies: ControlDependencies,
@@ -51,7 +51,7 @@ function refusalReason(status: ComponentStatus, action: ControlAction): string |
   return undefined;
 }
 
-/** One action on one container. */
+/** Performs one control action, such as kill or pause, on one container. */
 class ContainerControl {
   readonly #dependencies: ControlDependencies;
   readonly #target: WatchedContainer;
@@ -140,7 +140,10 @@ class ContainerControl {
     while (this.#target.client.connected && clock.monotonicMs() < untilMs) await timers.sleep(pollMs / 4);
   }
 
-  /** Lets the waiting process exit, so that Docker starts the component again. */
+  /**
+   * A stopped component leaves a placeholder process in its container. This method makes that process exit,
+   * so that Docker starts the component again.
+   */
   async #release(action: 'start' | 'renew'): Promise<void> {
     this.#target.announceRestart({ counts: false });
     await this.#sendToHoldPort(action);

@@ -11,23 +11,23 @@ import { markReconfigured } from './set-up-topology.js';
 import type { WatchedContainer, WatchedContainers } from './watched-container.js';
 
 /**
- * How long to wait for the data directory's lock. The container set-up holds it while it runs, and `docker
- * compose start` can run set-up at any time.
+ * How long to wait for the data directory's lock. The `set-up` container holds the lock while it runs, and
+ * `docker compose start` can run that container at any time.
  */
 const lockMs = 60_000;
 
 export interface DriverDependencies extends ControlDependencies {
   readonly containers: WatchedContainers;
-  /** See ContainerOptions in set-up-containers.ts. */
+  /** The first three octets of the containers' IP addresses. */
   readonly net: string;
   /** The directory in which the components' key volumes are mounted. */
   readonly identities: string;
 }
 
 /**
- * Changes a cluster of docker compose without Docker, through the files of hand-out.ts and requests that make
- * components stop or restart themselves. The command line has Docker create and remove the containers
- * (reconfigure/docker-steps.ts).
+ * Adds and removes components of a Docker Compose cluster without access to Docker. The driver writes marker
+ * files to their key volumes (key-volumes.ts) and requests that components stop or restart themselves. The
+ * CLI creates and removes the containers (reconfigure/docker-steps.ts).
  */
 export function containerDriver(dependencies: DriverDependencies): InstanceDriver {
   const { containers, identities } = dependencies;
@@ -41,8 +41,8 @@ export function containerDriver(dependencies: DriverDependencies): InstanceDrive
       action === 'stop' && container.spec.kind === 'kubelet',
     );
   /**
-   * Returns whether the component is ready. Restarts a process that got past admit.sh before the erase
-   * request, so that admit.sh runs again.
+   * Returns whether the component is ready. If the process started before an erase request, restarts it,
+   * because only the container's startup script (admit.sh) erases data.
    */
   const checkReadyOrRestart = async (container: WatchedContainer) => {
     const { state, needsDocker, startTime, ready } = await container.status();
@@ -65,7 +65,7 @@ export function containerDriver(dependencies: DriverDependencies): InstanceDrive
       const container = containers.named(name);
       if (container === undefined) return;
       const { state, needsDocker, certificateExpired } = await container.status();
-      // Nothing to stop: admit.sh will hold the container at its next start.
+      // Nothing to stop: admit.sh will keep the component from starting.
       if (needsDocker !== undefined || state === 'restarting') return;
       await control(container, certificateExpired === null ? 'stop' : 'renew');
     },

@@ -16,13 +16,13 @@ export interface ContainerSupervisorOptions
     Pick<SupervisedCluster, 'setVersion'> {
   readonly specs: readonly ComponentSpec[];
   readonly address: Address;
-  /** See ClusterStatus. */
+  /** The API URL for kubectl. */
   readonly api: string;
-  /** Whether a container that runs has lost its fixed address. Default: none has. */
+  /** Whether a running container has lost its fixed IP address. Default: always false. */
   readonly hasMoved?: (name: string) => Promise<boolean>;
-  /** Whether Compose may have no container for a component yet. Default: it has one for each. */
+  /** Whether Compose may have no container for a component yet. Default: always false. */
   readonly lacksContainer?: (name: string) => boolean;
-  /** Without it, the topology cannot change. */
+  /** If omitted, components cannot be added or removed. */
   readonly startReconfigurer?: (containers: WatchedContainers) => Promise<Reconfigurer | undefined>;
 }
 
@@ -66,7 +66,7 @@ export async function startContainerSupervisor(
   return {
     status,
     untilReady: async () => {
-      // One component is queried at a time, to leave the CPU to those that start.
+      // One component is queried at a time, to leave the CPU to the components that are starting.
       do {
         for (const container of containers.all)
           while (isAwaited(container) && !(await container.reported()).ready) await timers.sleep(pollMs);
@@ -81,14 +81,20 @@ export async function startContainerSupervisor(
   };
 }
 
-/** history-0 outlives a supervisor in a container, and counts it as down until it sees these steps. */
+/**
+ * Records the supervisor's start for incident reports. After a supervisor restart, the history service
+ * considers the supervisor down until it receives these steps.
+ */
 function recordStart({ tracer, instance }: Telemetry): void {
   const started = { kind: 'component.started', subject: `component/${instance}` } as const;
   tracer.step({ ...started, text: 'starts', causes: [{ ...failureOf(instance), inferred: true }] });
   tracer.step({ kind: 'component.ready', subject: started.subject, text: 'is ready', causes: [started] });
 }
 
-/** Without this step, history-0 would take the exit during `docker compose down` for a crash. */
+/**
+ * Records an orderly stop. Otherwise the history service would mistake the exit during `docker compose down`
+ * for a crash.
+ */
 async function recordStop({ world, telemetry }: ContainerSupervisorOptions['context']): Promise<void> {
   const subject = `component/${telemetry.instance}` as const;
   telemetry.tracer.step({ kind: 'component.stopping', subject, text: 'is told to stop' });

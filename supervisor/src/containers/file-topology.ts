@@ -8,15 +8,23 @@ import { parseStoredTopology } from '../cluster/stored-topology.js';
 /** The options of a cluster that say which instances it has. */
 export type Instances = Pick<ClusterOptions, 'nodes' | 'members' | 'numbers' | 'own'>;
 
-/** The choices from which a compose file is generated. The file passes them to its tools in a variable. */
+/**
+ * The topology from which a Compose file is generated. The file passes it to kubelab's containers in an
+ * environment variable.
+ */
 export interface FileTopology extends Instances {
-  /** FROM-TO. Default: `defaultNodePorts`. */
+  /** The published NodePort range, as FROM-TO. Default: `defaultNodePorts`. */
   readonly nodePorts?: string | undefined;
 }
 
-/** The topology of the user's compose file. Files of version 0.8 do not set it. */
+/**
+ * The environment variable with the topology of the user's Compose file. Files of version 0.8 do not set it.
+ */
 export const fileTopologyVariable = 'KUBELAB_FILE_SHAPE';
-/** The topology after `kubelab add` and `remove`. The `set-up` container uses it if the volumes are new. */
+/**
+ * The environment variable with the topology after `kubelab add` and `remove`. The `set-up` container uses it
+ * if the volumes are new.
+ */
 export const changedTopologyVariable = 'KUBELAB_CHANGED_SHAPE';
 
 export function pickInstances({ nodes, members = defaultMembers, numbers, own }: Instances): Instances {
@@ -37,8 +45,8 @@ function mapSettings(
 }
 
 /**
- * Returns the same instances for a new cluster. A node with labels gets the phase `joining`, so that the
- * supervisor labels it.
+ * Clears the state of past changes, so that the instances can form a new cluster. A node with labels gets the
+ * phase `joining`, so that the supervisor labels it.
  */
 export function asInitialInstances(instances: Instances): Instances {
   return mapSettings(instances, ({ phase: _phase, joins: _joins, ...overrides }) =>
@@ -57,7 +65,9 @@ export function topologyOfFile(file: FileTopology): Topology {
   return { ...topologyOf({ ...file, containers: true }), nodePorts };
 }
 
-/** Returns the value of a variable for a compose file, in which `$$` stands for `$`. */
+/**
+ * Serializes a topology as an environment variable's value in a Compose file, in which `$$` stands for `$`.
+ */
 export const topologyText = (file: FileTopology): string => JSON.stringify(file).split('$').join('$$');
 
 /** Returns undefined if the variable is not set. Throws UsageError if its value is damaged. */

@@ -1,9 +1,9 @@
 /**
- * The key volumes of docker compose. The `set-up` container and the supervisor see them as `IDENTITIES/NAME`,
- * and each component sees its own as /pki. Besides keys, such a volume has the files that
- * deploy/compose/admit.sh reads:
+ * Manages the volumes that hold each component's certificates and keys in Docker Compose. The `set-up`
+ * container and the supervisor see them as `IDENTITIES/NAME`, and each component sees its own as /pki.
+ * Besides keys, such a volume has the files that deploy/compose/admit.sh reads:
  * - `NAME.peers.json`: the instance belongs to the cluster. It is written last and removed first.
- * - `held`: it must not start.
+ * - `held`: the instance must not start.
  * - `erase`: its data is deleted before its next start, once per request. The file contains the time of the
  *   request.
  */
@@ -28,8 +28,8 @@ export async function erasureRequestedAtMs({ disk }: World, folder: string): Pro
 }
 
 /**
- * Gives each volume the files that its container needs, and empties those of removed instances. Instances
- * whose volume is not mounted are left out: Compose does not know them yet.
+ * Gives each volume the files that its container needs, and empties the volumes of removed instances.
+ * Instances whose volume is not mounted are left out: Compose does not know them yet.
  */
 export async function distributeKeys(
   world: World,
@@ -60,7 +60,7 @@ export async function distributeKeys(
 async function prepareNewInstance(world: World, folder: string, name: string): Promise<void> {
   // An earlier instance with this name may have left its data.
   await requestErasure(world, folder);
-  // A new member is held until it has been added to the store's membership.
+  // A new member must not start until it has been added to the etcd membership.
   if (instanceNamed(name)?.description.kind === 'etcd-raft')
     await world.disk.writeFileAtomic(heldFile(folder), '');
 }

@@ -4,8 +4,9 @@ import { instancesOf, type Topology } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 
 /**
- * Returns the files in /pki of each container of docker-compose.yml. `admin` is the command line. Components
- * also have an expired certificate, for chaos-0 (packages/component, self-control.adapter.ts).
+ * Returns the files in /pki of each container of docker-compose.yml. The CLI uses the `admin` identity.
+ * Components also have an expired certificate, which the chaos service uses for certificate faults
+ * (packages/component, self-control.adapter.ts).
  */
 export function identityFiles(topology: Topology): ReadonlyMap<string, readonly string[]> {
   const filesOf = (name: string) => ['ca.crt', `${name}.crt`, `${name}.key`];

@@ -4,8 +4,8 @@ import { instanceNamed } from '@kubelab/topology';
 import { containerAddress, fixedIp } from '../cluster/container-deployment.js';
 
 /**
- * Returns whether a component's container has another address than in docker-compose.yml, as after a
- * `docker network connect` without `--ip`. A container whose name is not found has not moved.
+ * Returns whether a component's container has a different IP address from the one in docker-compose.yml, as
+ * after a `docker network connect` without `--ip`. Returns false if the container's name does not resolve.
  */
 export async function hasMoved(net: string, name: string): Promise<boolean> {
   const instance = instanceNamed(name);

@@ -9,7 +9,7 @@ export function prometheusTargets(topology: Topology): Record<string, TargetGrou
   return targetsByJob(topology, (instance) => containerAddress(instance, 'wire'));
 }
 
-/** Writes a file `JOB.json` for each job. Prometheus notices when they change. */
+/** Writes a file `JOB.json` for each job. Prometheus reloads these files when they change. */
 export async function writePrometheusTargets(
   { disk }: World,
   directory: string,
@@ -32,7 +32,10 @@ export const prometheusJobs: readonly string[] = [
   ...new Set([mainJob, ...descriptions.flatMap(({ metrics = {} }) => Object.keys(metrics))]),
 ];
 
-/** Returns the targets of each job that has some. `addressOf` returns the address of a wire port. */
+/**
+ * Returns the targets by job name, omitting jobs without targets. `addressOf` returns the address at which an
+ * instance serves metrics.
+ */
 export function targetsByJob(
   topology: Topology,
   addressOf: (instance: Instance) => Address,

@@ -23,14 +23,15 @@ export const isReconfigured = ({ disk }: World, dataDirectory: string): Promise<
   disk.exists(markerPath(dataDirectory));
 
 /**
- * This file has the topology of the compose file that started the cluster last. It is empty for a file of
- * version 0.8.
+ * Returns the path at which the topology of the most recently used Compose file is saved. The content is
+ * empty for Compose files of kubelab 0.8.
  */
 export const fileTopologyPath = (dataDirectory: string): string => `${dataDirectory}/file-shape.json`;
 
 /**
- * Returns the instances that the `set-up` container prepares. `flags` are the numbers on its command line.
- * Throws UsageError if the compose file would change the members of an existing store.
+ * Returns the instances that the `set-up` container prepares. `flags` are the instance counts from that
+ * container's command line. Throws UsageError if the compose file would change the members of an existing
+ * etcd cluster.
  */
 export async function chooseInstances(
   { world, env }: Pick<SupervisorHost, 'world' | 'env'>,
@@ -47,7 +48,7 @@ export async function chooseInstances(
   }
   if ((await isReconfigured(world, dataDirectory)) || differOnlyInPhases(stored, fromComposeFile))
     return pickInstances(stored);
-  // Members keep the list of all members in their volumes, so a different list would split the store.
+  // Members keep the list of all members in their volumes, so a different list would split the etcd cluster.
   const [before, now] = [membersOf(stored), membersOf(fromComposeFile)];
   if (before.join() === now.join()) return fromComposeFile;
   throw new UsageError(

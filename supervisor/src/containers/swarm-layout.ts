@@ -10,16 +10,16 @@ export function toSwarmTopology(topology: Topology): Topology {
   return { ...topology, machines, nodePorts: undefined };
 }
 
-/** The cluster of the stack. Each machine has one node. */
+/** The topology of the Docker Swarm stack. Each machine has one node. */
 export const swarmTopology: Topology = toSwarmTopology(topologyOf({ nodes: machines, containers: true }));
 
 /**
- * The size of the overlay network. Each task and each machine takes an address. So does the replacement of
- * a failed machine's task, while it waits for that machine.
+ * The size of the overlay network. Each task and each machine needs an address, including replacement tasks
+ * that wait for a failed machine.
  */
 export const swarmPrefixLength = 26;
 
-/** Returns the network's addresses without its own, the gateway's and the broadcast address. */
+/** Returns the assignable addresses: all except the network, gateway and broadcast addresses. */
 export function swarmAddresses(net: string): string[] {
   return Array.from({ length: 2 ** (32 - swarmPrefixLength) - 3 }, (_, at) => `${net}.${at + 2}`);
 }
@@ -27,15 +27,18 @@ export function swarmAddresses(net: string): string[] {
 /** A service of the stack, which has one container. */
 export interface SwarmContainer {
   readonly name: string;
-  /** The label `kubelab` of the machine that runs it. */
+  /**
+   * The number of the Swarm machine that runs the container, which is the value of the machine's `kubelab`
+   * label.
+   */
   readonly machine: number;
   /** The container exits when the first component exits. */
   readonly components: readonly [Instance, ...Instance[]];
 }
 
 /**
- * Returns the containers of the stack. The instances of a kind are on different machines. Their places do
- * not depend on other kinds, because a volume cannot follow its container to another machine.
+ * Returns the containers of the stack. The instances of a kind are on different machines. Their placement
+ * does not depend on other kinds, because a volume cannot follow its container to another machine.
  */
 export function swarmContainers(topology: Topology): SwarmContainer[] {
   const all = instancesOf(topology);

@@ -11,7 +11,7 @@ import { dockerAdvice, type UnresponsiveCause } from '../control/docker-advice.j
 
 /** A component that responds within this time needs no further connections to determine its state. */
 const fastResponseMs = 100;
-/** Docker restarts a container within this time, unless it was told to stop it. */
+/** Docker restarts a container within this time, unless the user stopped the container. */
 const restartMs = 3_000;
 /** The timeout for an expected restart. Docker's backoff grows with each quick exit. */
 const announcedRestartMs = 30_000;
@@ -54,7 +54,8 @@ export class WatchedContainer {
   }
 
   /**
-   * Call this before terminating the process. `counts`: the restart is added to `restarts`, as for a kill.
+   * Call this before terminating the process. If `counts` is true, the restart is added to `restarts`, as for
+   * a kill.
    */
   announceRestart({ counts }: { readonly counts: boolean }): void {
     this.#expectedRestart = { atMs: this.#context.world.clock.monotonicMs(), counts };
@@ -89,7 +90,8 @@ export class WatchedContainer {
     );
     const heldStatus = holdPortFailure === undefined ? await this.#queryHoldPort() : undefined;
     if (heldStatus !== undefined) return heldStatus;
-    // The hold port of a running component refuses connections, so it shows whether the network is there.
+    // The hold port only listens while a component is paused or stopped. A refused connection there proves
+    // that the container's network is reachable.
     const fallbackCause = holdPortFailure === 'unreachable' ? 'gone' : 'unknown';
     const cause = holdPortFailure === 'refused' ? unresponsiveCauseOf(await wirePortFailure) : fallbackCause;
     const hasExited = !this.client.connected && (cause === 'gone' || cause === 'ended');
@@ -100,7 +102,7 @@ export class WatchedContainer {
     return mayBeBusy ? { ...status, state: 'unresponsive', mayBeBusy } : status;
   }
 
-  /** Examines only a component whose connection is lost, so it costs nothing for the others. */
+  /** Whether the component is stopped or restarting. Sends no requests while the component is connected. */
   async isDown(): Promise<boolean> {
     return !this.client.connected && ['stopped', 'restarting'].includes((await this.status()).state);
   }

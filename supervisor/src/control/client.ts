@@ -13,7 +13,9 @@ import type { Change, ChangeProgress } from './reconfigure-contract.js';
 const deadlineMs = 15_000;
 /** Before it accepts a change, the supervisor may wait 30 s for a list of pods. */
 const reconfigureMs = 45_000;
-/** The supervisor waits 1.5 s for unresponsive components. The rest is for a busy machine. */
+/**
+ * The supervisor waits 1.5 s for unresponsive components. The remaining time is a margin for a busy machine.
+ */
 const statusMs = 6_000;
 /** After this time without a connection, the supervisor counts as absent. */
 const connectDeadlineMs = 2_000;
@@ -21,7 +23,10 @@ const connectDeadlineMs = 2_000;
  * The supervisor of containers takes longer to examine unresponsive components, and it waits for restarts.
  */
 const containerTimeoutFactor = 4;
-/** How long to wait for a supervisor that is listening but does not respond. Load extends it. */
+/**
+ * How long to wait for a supervisor that is listening but does not respond. The timeout grows with the
+ * machine's load.
+ */
 const slowResponseMs = 15_000;
 /** These methods can be sent twice. Others are only retried if they were certainly not sent. */
 const repeatableMethods: readonly string[] = [
@@ -46,7 +51,7 @@ export interface AffectedComponent {
 /** Connects other commands to the supervisor of a running cluster. */
 export interface SupervisorClient {
   status(): Promise<ClusterStatus>;
-  /** See supervisorMethods. */
+  /** Returns the status when the number of ready components differs from `ready`, or after a second. */
   progress(ready: number): Promise<ClusterStatus>;
   control(request: ControlRequest): Promise<readonly AffectedComponent[]>;
   /** Adds, removes or replaces a component. Returns the names of the affected instances. */
@@ -69,10 +74,14 @@ export async function isSupervisorListening(
   return failure === undefined || (failure === 'timeout' && cluster.containers !== true);
 }
 
-/** Calls wait for a supervisor that is slow, and throw NoSupervisor for one that is absent. */
+/**
+ * Opens the RPC connection. Calls wait if the supervisor is slow, and throw `NoSupervisor` if it is not
+ * running.
+ */
 function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsMaterial) {
   const { world } = context;
-  // Users pause and disconnect containers on purpose, so commands do not wait for those.
+  // Users pause and disconnect containers on purpose, so commands do not wait for a slow supervisor in a
+  // container.
   const waitsIfSlow = cluster.containers !== true;
   let connections = 0;
   const client = dialWire(context, {

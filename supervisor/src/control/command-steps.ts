@@ -21,7 +21,10 @@ interface Command {
   readonly action: Action;
   readonly targets: readonly string[];
   readonly wholeNode: boolean;
-  /** Unknown for the steps of a change, which continue after a restart. */
+  /**
+   * The client that sent the command. Absent for topology changes, which can continue after a supervisor
+   * restart.
+   */
   readonly caller?: Identity;
 }
 

@@ -5,7 +5,10 @@ import { addressText } from '../cluster/addresses.js';
 import type { ComponentSpec } from '../cluster/topology.js';
 import type { ComponentStatus } from './contract.js';
 
-/** Returns the status that a component reports itself. It knows nothing of restarts and certificates. */
+/**
+ * Returns the status that a component reports itself. The caller must fill in `restarts` and
+ * `certificateExpired`, which the component does not report.
+ */
 export async function componentStatus(
   world: World,
   spec: ComponentSpec,
@@ -22,7 +25,7 @@ export async function componentStatus(
   return { ...statusFrom(spec, undefined), ...(result.reason === 'busy' && { mayBeBusy: true }) };
 }
 
-/** Converts a response to `debug.status`. Without one, the component is `unresponsive`. */
+/** Converts a response to `debug.status`. If there is no response, the component is `unresponsive`. */
 export function statusFrom({ name, kind, listen }: ComponentSpec, response: unknown): ComponentStatus {
   const fields = isRecord(response) ? response : {};
   const { role, ready, pid, memoryBytes, startTime, lastError, waitsToJoin, strict, proxyMode } = fields;

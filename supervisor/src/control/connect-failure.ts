@@ -9,7 +9,10 @@ import {
 /** Enough for a handshake on a busy machine. */
 const timeoutDefaultMs = 2_500;
 
-/** Connects once to a wire port. Returns why that fails, or undefined if a member of the cluster listens. */
+/**
+ * Probes a component's RPC port with one TLS connection. Returns the error code, or undefined if the
+ * handshake succeeds.
+ */
 export async function connectFailure(
   { network }: Pick<World, 'network'>,
   address: Address,

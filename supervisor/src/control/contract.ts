@@ -8,7 +8,7 @@ import type { Change, ChangeProgress } from './reconfigure-contract.js';
 export interface ComponentStatus {
   readonly name: string;
   readonly kind: ComponentKind;
-  /** Null while it does not run. */
+  /** Null while the component is not running. */
   readonly pid: number | null;
   readonly address: string;
   /** `unresponsive`: the process runs, but its debug service does not respond in time. */
@@ -34,15 +34,15 @@ export interface ComponentStatus {
   readonly proxyMode?: string;
   /** Set for an etcd member without data that waits to join the others. */
   readonly waitsToJoin?: true;
-  /** Set if only Docker can bring the component back: the problem, and the command for it. */
+  /** Set if only Docker can bring the component back: describes the problem and the command that fixes it. */
   readonly needsDocker?: string;
-  /** Set while it is added, removed or replaced. See ChangeProgress. */
+  /** Set while the component is being added, removed or replaced. See ChangeProgress. */
   readonly change?: {
     readonly phase: NonNullable<InstanceSettings['phase']>;
     readonly step: string;
     readonly waitsFor?: string | undefined;
   };
-  /** The path of the program that runs in the place of kubelab's. */
+  /** The path of the program that the user runs instead of the built-in component. */
   readonly program?: string;
 }
 
@@ -59,6 +59,7 @@ export interface ClusterStatus {
 /** `renew` and `expire` give the component a valid or an expired certificate, and restart it if it runs. */
 export type ControlAction = 'kill' | 'pause' | 'resume' | 'restart' | 'stop' | 'start' | 'renew' | 'expire';
 
+/** Adds, removes and replaces components of a running cluster. */
 export interface Reconfiguration {
   /** Checks and stores a change. Returns the instances that it concerns. Rejects with WireError. */
   accept(change: Change): Promise<readonly string[]>;
@@ -68,7 +69,7 @@ export interface Reconfiguration {
    * abandoned.
    */
   rewrite(edit: (cluster: ClusterOptions) => ClusterOptions): Promise<void>;
-  /** Starts an instance that a step of a change has stopped or not yet started. */
+  /** Starts an instance that an unfinished topology change keeps stopped. */
   admit(name: string): Promise<void>;
   /** Adds the unfinished changes to a status. */
   describe(status: ClusterStatus): ClusterStatus;
@@ -78,16 +79,16 @@ export interface Reconfiguration {
 export interface SupervisedCluster {
   /** The present components. */
   readonly specs: readonly ComponentSpec[];
-  /** Without it, the cluster's topology cannot change. */
+  /** If absent, the cluster's topology cannot change. */
   readonly reconfigurer?: Reconfiguration;
   /** Only for containers. Stores the version; the components that depend on it then restart themselves. */
   readonly setVersion?: ((version: KubernetesVersion) => Promise<void>) | undefined;
   status(): Promise<ClusterStatus>;
   /** Whether a component is known not to run. A component that is only slow is not down. */
   isDown?(name: string): Promise<boolean>;
-  /** See supervisorMethods. */
+  /** Returns the status when the number of ready components differs from `ready`, or after a second. */
   progress(ready: number): Promise<ClusterStatus>;
-  /** Acts on the named instances, and returns their states before. Rejects with WireError. */
+  /** Acts on the named instances, and returns their previous states. Rejects with WireError. */
   control(names: readonly string[], action: ControlAction, wholeNode: boolean): Promise<ProcessState[]>;
   /** Resumes the pods of a node, but not its kubelet. In containers, chaos-0 calls the kubelet instead. */
   readonly resumePods?: (name: string) => Promise<void>;
@@ -108,8 +109,8 @@ export const supervisorMethods = {
    */
   progress: 'supervisor.progress',
   /**
-   * { name, action, wholeNode } -> { names, states }: the affected components, and their states before. With
-   * `podsOnly`, `resume` affects no component (SupervisedCluster.resumePods).
+   * { name, action, wholeNode } -> { names, states }: the affected components, and their previous states.
+   * With `podsOnly`, `resume` affects no component (SupervisedCluster.resumePods).
    */
   control: 'supervisor.control',
   /** Change -> { names }, when the change is stored (reconfigure-contract.ts). */

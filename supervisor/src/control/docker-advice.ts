@@ -3,14 +3,14 @@ import { machineName } from '../cluster/container-deployment.js';
 import type { ComponentStatus } from './contract.js';
 
 /*
- * No container has Docker's socket, so some faults can only be undone by the user. These are the texts that
- * say how.
+ * No container has Docker's socket, so some faults can only be undone by the user. This file builds the
+ * messages that name the Docker commands to run.
  */
 
 /**
- * The outside view of a container that does not respond. `gone`: its network does not exist. `ended`: its
- * network exists, but nothing listens. `frozen`: the kernel accepts connections, and the process does not
- * handle them. `refusesTls`: the certificates do not match. `unknown`: no response came in time.
+ * Why a container does not respond, as inferred from connection attempts. `gone`: its network does not exist.
+ * `ended`: its network exists, but nothing listens. `frozen`: the kernel accepts connections, and the process
+ * does not handle them. `refusesTls`: the certificates do not match. `unknown`: no response came in time.
  */
 export type UnresponsiveCause = 'gone' | 'ended' | 'frozen' | 'refusesTls' | 'unknown';
 
@@ -96,7 +96,7 @@ function downAdvice(down: readonly DownComponent[], all: readonly string[]): str
   return `${problem}: ${start}${logs}. If a container was removed or has lost its network, run '${recreate}'`;
 }
 
-/** For a container that was connected again without its address. */
+/** Returns the advice for a container that was reconnected to the network without its fixed IP address. */
 export function movedAdvice(name: string, all: readonly string[]): string {
   const container = machineNameOf(name) ?? name;
   return `the container ${container} has an unexpected IP address: '${recreateCommand([container], all)}' restores its address`;

@@ -2,7 +2,10 @@ import type { Terminal } from '@kubelab/terminal';
 import type { WireContext } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 
-/** The parts of its process that a supervisor may use. The command line provides them. */
+/**
+ * The process-level dependencies of the supervisor, such as the terminal and the environment. The CLI
+ * provides them.
+ */
 export interface SupervisorHost {
   readonly world: World;
   readonly terminal: Terminal;
@@ -17,10 +20,10 @@ export interface SupervisorHost {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The environment for components and pods' supervisors. It has only the variables that they need. */
   readonly childEnv: Readonly<Record<string, string>>;
-  /** Returns the wire context for this command. It logs to the file, or not at all. */
+  /** Returns the wire context for this command. The context logs to `logPath`, if given. */
   wireContext(name: string, logPath?: string): WireContext;
   /**
-   * Registers a handler for the first signal that would end the process. A second one ends it immediately.
+   * Registers a handler for the first termination signal. A second signal makes the process exit immediately.
    */
   onInterrupt(handler: () => Promise<void>): void;
 }

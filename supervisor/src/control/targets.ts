@@ -2,9 +2,9 @@ import { roleOf } from '@kubelab/chaos';
 import type { ComponentStatus } from './contract.js';
 
 /**
- * Resolves a name to instances. Accepts the same names as a fault of chaos-0: an instance, a kind, `leader`
- * and `active KIND`. Returns an empty list if nothing has this name, or if no instance holds the role at the
- * moment.
+ * Resolves a name to instances. Accepts the same names as the targets of chaos faults: an instance, a kind,
+ * `leader` and `active KIND`. Returns an empty list if nothing has this name, or if no instance holds the
+ * role at the moment.
  */
 export function resolveTargets(
   name: string,
@@ -15,7 +15,8 @@ export function resolveTargets(
     return components
       .filter((component) => component.name === name || component.kind === name)
       .map((component) => component.name);
-  // A former leader may not have noticed the change yet, so several can report the role. Only one may be hit.
+  // A former leader may not have noticed the change yet, so several instances can report the role. The action
+  // must affect only one instance.
   const holder = components.find(({ kind, role }) => kind === wanted.kind && role === wanted.role);
   return holder === undefined ? [] : [holder.name];
 }

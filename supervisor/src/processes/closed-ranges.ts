@@ -4,11 +4,11 @@ import { hollowRanges, networkOf, routedRanges, subnetOf } from '../cluster/addr
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 
 /**
- * Higher than the route metrics of the nodes' routes. The port is added, because two clusters can have equal
- * ranges.
+ * Higher than the route metrics of the nodes' routes. The cluster's port is added to the metric, because two
+ * clusters can have equal ranges.
  */
 const metricMin = 4_096;
-/** Rules only take effect before that of the main table, which has the priority 32766. */
+/** A routing rule only takes effect if it precedes the main table's rule, which has the priority 32766. */
 const rulePriorityMax = 32_000;
 const searchPath = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
 
@@ -22,7 +22,7 @@ export async function closeRanges(world: World, cluster: ClusterOptions): Promis
   await blockForPods(world, cluster, hollowRanges(cluster));
 }
 
-/** Undoes closeRanges(). Call it after all components and pods have exited. Idempotent. */
+/** Undoes `closeRanges`. Call it after all components and pods have exited. Idempotent. */
 export async function releaseRanges(world: World, cluster: ClusterOptions): Promise<void> {
   for (const range of await rangesOf(world, cluster))
     await runIp(world, cluster, ['route', 'flush', 'type', ...routeOf(cluster, range)]);
@@ -36,7 +36,10 @@ async function rangesOf({ disk }: World, cluster: ClusterOptions): Promise<strin
   return programs.includes(true) ? [`10.${64 + subnetOf(cluster.port)}.128.0/17`] : [];
 }
 
-/** The machine's own network may use the addresses of hollow pods, so they are closed only for real pods. */
+/**
+ * The machine's own network may use the addresses of hollow pods, so these ranges are blocked only for
+ * traffic from real pods.
+ */
 async function blockForPods(world: World, cluster: ClusterOptions, ranges: readonly string[]): Promise<void> {
   if (cluster.runtime !== 'namespace' || cluster.hollowNodes === 0) return;
   const rule = [
@@ -68,7 +71,8 @@ async function runIp(world: World, { runtime }: ClusterOptions, words: readonly 
     outputBytesMax: 4_096,
   });
   const reason = new TextDecoder().decode(stderr).trim();
-  // The process runtime needs no root. `join-command` tells other users which route to set.
+  // Ignore permission errors, because the process runtime must work without root. `join-command` shows
+  // non-root users which route to set.
   if (runtime !== 'namespace' && /not permitted|denied/i.test(reason)) return;
   if (exitCode !== 0) throw new UsageError(`'ip ${args.join(' ')}' failed: ${reason}`);
 }

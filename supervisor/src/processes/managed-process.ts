@@ -28,12 +28,12 @@ export interface ProcessHost {
 
 /** Runs the process of one component and restarts it when it exits, unless it is stopped. */
 export class ManagedProcess {
-  /** Its arguments change with the cluster's topology, for the next start. */
+  /** Replaced when the cluster's topology changes. New arguments take effect at the next start. */
   spec: ComponentSpec;
   restarts = 0;
   /**
-   * The number of exits since the process last ran for a longer time. `up` uses it to detect
-   * a component that cannot start.
+   * The number of exits since the process last ran for at least `backoffResetMs`. `kubelab up` uses this
+   * count to detect a component that cannot start.
    */
   exitsInARow = 0;
   lastError: string | undefined;
@@ -131,7 +131,8 @@ export class ManagedProcess {
         // connection, although a component only uses the cluster's own.
         '--use-openssl-ca',
         ...benchmarkFlags(env),
-        // Tests plant a bug in the store (docs/tasks/consistency.md).
+        // Consistency tests use this variable to inject a deliberate bug into etcd
+        // (docs/tasks/consistency.md).
         ...(env.KUBELAB_PLANTED === undefined
           ? []
           : ['--import', `${root}/sim/dist/src/planted/member-main.js`]),

@@ -51,7 +51,7 @@ export function createProber(
   };
 }
 
-/** The status of a component as it reported it when it became ready. */
+/** Builds a component's status from its readiness notification, without querying the component. */
 export function reportedStatus(managed: ManagedProcess): ComponentStatus {
   return withProcessState(
     managed,

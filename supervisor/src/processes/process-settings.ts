@@ -11,7 +11,7 @@ export const allocatorSettings = {
   MALLOC_TRIM_THRESHOLD_: '65536',
 };
 
-/** Further settings of one kind, which take precedence over `allocatorSettings`. */
+/** Returns the malloc settings of a component kind, which take precedence over `allocatorSettings`. */
 export function allocatorOverrides(kind: ComponentKind): Readonly<Record<string, string>> {
   return descriptionOf(kind).process?.allocator ?? {};
 }
@@ -27,7 +27,8 @@ export function memoryFlags(kind: ComponentKind): readonly string[] {
 
 /**
  * A component's environment. OpenSSL reads all certificate authorities of `SSL_CERT_FILE` before the first
- * connection, which takes 35 ms. Components that only connect to the cluster do without them.
+ * connection, which takes 35 ms. The variable is therefore removed for components that only connect within
+ * the cluster.
  */
 export function environmentOf(
   kind: ComponentKind,
@@ -45,7 +46,10 @@ export function benchmarkFlags(env: Readonly<Record<string, string>>): readonly 
   return (env.KUBELAB_BENCH_NODE_FLAGS ?? '').split(' ').filter((flag) => flag !== '');
 }
 
-/** The arguments of a supervisor in the background, and of the process outside of a rootless cluster. */
+/**
+ * Returns the Node.js flags for a background supervisor, and for the process that stays outside a rootless
+ * cluster's namespaces.
+ */
 export function supervisorFlags(env: Readonly<Record<string, string>>): readonly string[] {
   return ['--max-semi-space-size=1', ...benchmarkFlags(env)];
 }

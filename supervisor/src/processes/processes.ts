@@ -10,7 +10,7 @@ import type { Prober } from './prober.js';
 /** The time that a component has to exit before it gets SIGKILL. */
 export const stopGraceMs = 4_000;
 
-/** The processes of a cluster's components, which follow its topology. */
+/** Manages one process per component, and adds or removes processes when the cluster's topology changes. */
 export class Processes implements InstanceDriver {
   readonly #host: ProcessHost;
   readonly #prober: Prober;
@@ -58,7 +58,9 @@ export class Processes implements InstanceDriver {
     await Promise.all(this.all.map(start));
   }
 
-  /** New processes wait for start(). */
+  /**
+   * Stores a new topology and stops removed components. Added components do not run until start() is called.
+   */
   async apply(cluster: ClusterOptions): Promise<void> {
     // After a crash between these two writes, `up` writes the peer files again from cluster.json.
     await prepareComponents(this.#host.world, cluster);
@@ -88,7 +90,10 @@ export class Processes implements InstanceDriver {
     if (managed !== undefined) await this.endPodsOf(managed);
   }
 
-  /** The local volumes of all nodes share a folder, next to those of the nodes. */
+  /**
+   * Deletes an instance's data directory and the given local volumes, which are in a separate folder that all
+   * nodes share.
+   */
   async erase(name: string, localVolumes: readonly string[] = []): Promise<void> {
     const { dataDirectory } = this.#cluster;
     // `disks` is the folder of the cloud provider's volumes.

@@ -5,13 +5,14 @@ import type { ClusterStatus, ComponentStatus } from '../control/contract.js';
 const responseTimeoutMs = 1_000;
 
 /**
- * Handles `supervisor.progress`. Components announce their readiness, so they are not polled while they
- * start. When all have reported, each is queried: one may have stopped being ready since, such as a store
- * without a leader.
+ * Implements `supervisor.progress`, the long poll with which the CLI tracks cluster startup. Components
+ * announce their readiness, so they are not polled while they start. Once all components have announced it,
+ * each is queried, because a component can become unready again, for example when etcd loses its leader.
  */
 export interface Progress {
   /** Call it when a component has become ready or has exited. */
   changed(): void;
+  /** If exactly `ready` components are ready, first waits for a change or the timeout. */
   next(ready: number): Promise<ClusterStatus>;
 }
 

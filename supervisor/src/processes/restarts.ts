@@ -1,3 +1,5 @@
+// The restart backoff of components, and the trace steps that record exits and restarts for incident reports.
+
 import { dataLossStep } from '@kubelab/etcd-raft/roles';
 import { failureOf, secondsText, type Tracer } from '@kubelab/telemetry';
 
@@ -16,7 +18,10 @@ export function recordExit(tracer: Tracer | undefined, name: string, exitReason:
   tracer?.step({ kind: 'component.exited', subject: `component/${name}`, text, causes: [failureOf(name)] });
 }
 
-/** An etcd member with unusable data exits before history-0 can read its steps. */
+/**
+ * Records data loss on behalf of an etcd member, which exits too early to report it to the history service.
+ * Such a member's error message recommends `kubelab replace`.
+ */
 export function recordDataLoss(tracer: Tracer | undefined, name: string, error: string | undefined): void {
   if (error?.includes("'kubelab replace ")) tracer?.step(dataLossStep(name, 'component.exited'));
 }

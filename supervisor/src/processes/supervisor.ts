@@ -14,7 +14,10 @@ import { createProber, type Prober, reportedStatus } from './prober.js';
 import { Processes, stopGraceMs } from './processes.js';
 import { createProgress } from './progress.js';
 
-/** The next components are stopped after this time, even if earlier ones have not exited. */
+/**
+ * Shutdown stops components in stages. The next stage begins after this time, even if some components have
+ * not exited.
+ */
 const stageMsMax = 1_000;
 
 export interface SupervisorOptions {
@@ -22,19 +25,27 @@ export interface SupervisorOptions {
   readonly host: ProcessHost;
   readonly context: WireContext;
   readonly tls: TlsMaterial;
-  /** See ClusterStatus. */
+  /** The cluster's PID namespace, if it differs from the host's. */
   readonly pidNamespace?: string;
   /** Called when components have been added or removed. */
   readonly reconfigured?: (cluster: ClusterOptions) => void;
 }
 
-/** A cluster that this process runs, or that runs for it in other namespaces (rootless/contract.ts). */
+/**
+ * A cluster that this process runs, either directly or through a child in separate Linux namespaces
+ * (rootless/contract.ts).
+ */
 export interface RunningCluster {
-  /** See supervisorMethods. Resolves with undefined while the supervisor cannot respond yet. */
+  /**
+   * Returns the status when the number of ready components differs from `ready`, or after a second. Resolves
+   * with undefined while the supervisor cannot respond yet.
+   */
   progress(ready: number): Promise<ClusterStatus | undefined>;
   /** Stops all components and kills all pod processes. Idempotent. */
   shutdown(): Promise<void>;
-  /** Resolves when shutdown() has finished, whoever called it. Rejects if the cluster stopped without it. */
+  /**
+   * Resolves when shutdown() has finished, whoever called it. Rejects if the cluster stopped unexpectedly.
+   */
   readonly done: Promise<void>;
 }
 
@@ -43,12 +54,13 @@ export interface Supervisor extends RunningCluster {
 }
 
 /**
- * Starts all components at the same time and restarts them when they exit. Each component
- * waits for those that it needs.
+ * Starts all components at the same time and restarts them when they exit. Each component waits for its
+ * dependencies.
  */
 export async function startSupervisor(options: SupervisorOptions): Promise<Supervisor> {
   const { cluster, context, tls, reconfigured = () => undefined } = options;
-  // A cluster in its own network namespace has these routes from its start (assets/init.sh).
+  // A cluster in its own network namespace gets the routes that block the pod and Service ranges when the
+  // namespace is created (assets/init.sh).
   const usesHostNetwork = options.pidNamespace === undefined;
   if (usesHostNetwork) await closeRanges(context.world, cluster);
   const reported = () => processes.all.map(reportedStatus);
@@ -112,8 +124,8 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
 }
 
 /**
- * Stops the clients of the API, then the apiservers, then the store. Otherwise leaders would wait for a
- * stopped apiserver to release their leases.
+ * Stops the clients of the API, then the apiservers, then etcd. Otherwise leaders would wait for a stopped
+ * apiserver to release their leases.
  */
 async function stopInOrder({ timers }: World, all: readonly ManagedProcess[]): Promise<void> {
   const stageOf = ({ spec }: ManagedProcess) => stopStageOf(spec.kind);

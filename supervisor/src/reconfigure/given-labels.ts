@@ -2,10 +2,16 @@ import type { Node } from '@kubelab/api';
 import { parseTaint } from '@kubelab/kubelet';
 import type { NodeSettings } from '@kubelab/topology';
 
-/** The keys of the labels and taints that the node got from its settings. Others are never removed. */
+/**
+ * The annotation that lists the labels and taints that came from the node's kubelab settings. Only these may
+ * be removed later.
+ */
 const managedKeysAnnotation = 'kubelab.dev/given';
 
-/** Returns the merge patch that gives a Node the labels and taints of its settings, if it has or had any. */
+/**
+ * Returns the merge patch that gives a Node the labels and taints of its settings. Returns undefined if there
+ * are none to set or remove.
+ */
 export function labelsAndTaintsPatch(
   { metadata, spec }: Node,
   settings: NodeSettings = {},

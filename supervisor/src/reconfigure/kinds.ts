@@ -4,14 +4,17 @@ import { membersMax, nodesMax } from '../cluster/cluster-options.js';
 /** A component kind whose instances are added and removed one by one. */
 export interface ScalableKind {
   readonly kind: ComponentKind;
-  /** Its name in `kubelab add` and in messages. */
+  /** The kind's name in `kubelab add` and in messages. */
   readonly word: string;
-  /** Its field in the file of `up --config`. */
+  /** The kind's field in the file of `up --config`. */
   readonly field: string;
   readonly min: number;
-  /** Each kind has ten ports and ten addresses (packages/topology). */
+  /**
+   * The maximum number of instances, which is limited by the ports and addresses reserved for the kind
+   * (packages/topology).
+   */
   readonly max: number;
-  /** The settings that an instance can have. */
+  /** Which settings an instance accepts: node settings, such as labels, or a custom program. */
   readonly takes?: 'node' | 'program';
 }
 
@@ -30,7 +33,7 @@ export const scalableKinds: readonly ScalableKind[] = [
   },
 ];
 
-/** The kinds of `up --without`. */
+/** The kinds that `kubelab up --without` can omit. */
 export const optionalKinds: readonly ComponentKind[] = [
   'scheduler',
   'controller-manager',
@@ -42,7 +45,9 @@ export const optionalKinds: readonly ComponentKind[] = [
   'dashboard',
 ];
 
-/** The words that `kubelab add` accepts, besides the names of these kinds. */
+/**
+ * The names that `kubelab add` accepts. It also accepts the underlying kind, such as `kubelet` for `node`.
+ */
 export const addableWords: readonly string[] = [
   ...new Set([...scalableKinds.map(({ word }) => word), ...optionalKinds]),
 ];

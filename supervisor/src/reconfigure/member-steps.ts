@@ -1,3 +1,5 @@
+// The steps that change the etcd membership when `kubelab add`, `remove` or `replace` affects an etcd member.
+
 import { WireError } from '@kubelab/wire';
 import { components } from '../cluster/topology.js';
 import { connectMembers, type MemberAddress, type StoreMember, type StoreMembers } from './members.js';
@@ -75,7 +77,7 @@ export function promote(dependencies: StepDependencies): Step {
   };
 }
 
-/** A leader first transfers its leadership, so that the store need not wait for an election timeout. */
+/** A leader first transfers its leadership, so that etcd need not wait for an election timeout. */
 export function leaveStore(dependencies: StepDependencies): Step {
   return {
     text: `remove ${dependencies.name} from the etcd cluster`,

@@ -9,19 +9,22 @@ const changeTimeoutMs = 5_000;
 
 export interface MemberAddress {
   readonly name: string;
-  /** Its wire port, at the address that the other members use. */
+  /** The RPC address at which the other members reach this member. */
   readonly listen: Address;
 }
 
 export interface StoreMember extends Pick<Member, 'id' | 'isLearner'> {
-  /** Its name in the cluster, or else its URL. */
+  /** The member's instance name, or its peer URL if kubelab does not know the member. */
   readonly name: string;
-  /** It responds and knows a leader. */
+  /** Whether the member responds and has a leader. */
   readonly isHealthy: boolean;
   readonly isLeader: boolean;
 }
 
-/** Changes the etcd members. Each call rejects with WireError, also if the store has no leader. */
+/**
+ * Lists and changes the etcd members. Calls reject with WireError on failure, including when etcd has no
+ * leader.
+ */
 export interface StoreMembers {
   list(): Promise<StoreMember[]>;
   addLearner(member: MemberAddress): Promise<void>;

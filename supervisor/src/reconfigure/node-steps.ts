@@ -1,3 +1,6 @@
+// The steps that the supervisor runs to add or remove a node: labelling, draining, and deleting the Node and
+// its data.
+
 import {
   ApiError,
   isLocallyProvisioned,
@@ -150,7 +153,10 @@ export function deleteNode(dependencies: StepDependencies): Step {
   return { text: `delete the Node ${name}`, run: () => withApi(dependencies, deleteAll) };
 }
 
-/** Only force deletes local volumes: `up --config` also removes nodes, and has not warned of that loss. */
+/**
+ * Deletes a node's data. Local volumes are deleted only with --force, because `up --config` removes nodes
+ * without warning about data loss.
+ */
 export function eraseNode(dependencies: StepDependencies): Step {
   const { name, machinery } = dependencies;
   const run = async () => {

@@ -23,7 +23,10 @@ export interface ReconfigurerOptions {
 export class Reconfigurer implements Reconfiguration {
   readonly #options: ReconfigurerOptions;
   #cluster: ClusterOptions;
-  /** The last change of each name since this start. There are at most 80 names. */
+  /**
+   * The progress of each instance's latest change since the supervisor started. The map is bounded by the 80
+   * possible instance names.
+   */
   readonly #progress = new Map<string, ChangeProgress>();
   readonly #working = new Set<string>();
   readonly #forced = new Map<string, { readonly deletesVolumes: boolean }>();
@@ -50,7 +53,8 @@ export class Reconfigurer implements Reconfiguration {
       if (refusal !== undefined) throw new Error(refusal);
       return await this.#serializeWrite(async () => {
         const { cluster, names } = beginChange(this.#cluster, change);
-        // `add` forces the removal of a node that cannot start. Volumes under its name are older, and stay.
+        // `kubelab add` force-removes a new node that fails to start. Any volumes with that node's name
+        // belong to an earlier node, so they are not deleted.
         const deletesVolumes = this.#phaseOf(name) !== 'joining';
         await this.#saveTopology(cluster);
         if (change.action === 'remove' && change.force) this.#forced.set(change.name, { deletesVolumes });

@@ -3,10 +3,17 @@ import type { TlsMaterial } from '@kubelab/world';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import type { InstanceDriver } from '../control/reconfigure-contract.js';
 
-/** One step of a change. It is run again after an error and after a restart of the supervisor. */
+/**
+ * One step of adding, removing or replacing a component. A step must be idempotent, because it runs again
+ * after an error and after a restart of the supervisor.
+ */
 export interface Step {
+  /** The description that the user sees. */
   readonly text: string;
-  /** Returns what it still waits for, or undefined when it is done. */
+  /**
+   * Returns undefined when the step is done. Otherwise returns what the step is waiting for, and the caller
+   * retries.
+   */
   run(): Promise<string | undefined>;
 }
 

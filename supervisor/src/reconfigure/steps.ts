@@ -11,7 +11,7 @@ const peerReloadMs = 500;
 
 const kindOf = (name: string) => instanceNamed(name)?.description.kind;
 
-/** Returns the reason why the running cluster cannot take a change now, or undefined. */
+/** Returns the reason why the running cluster cannot accept a topology change now, or undefined. */
 export async function refuseChange(
   dependencies: StepDependencies,
   change: Change,
@@ -29,7 +29,7 @@ export async function refuseChange(
   return ready.includes(true) ? undefined : `${name} is the only working apiserver; start another one first`;
 }
 
-/** Returns the steps of an instance in a phase, in their order. */
+/** Returns the steps that add (`joining`), remove (`leaving`) or replace an instance, in order. */
 export function stepsOf(
   dependencies: StepDependencies,
   phase: NonNullable<InstanceSettings['phase']>,

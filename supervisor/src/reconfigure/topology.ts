@@ -1,3 +1,6 @@
+// Pure functions that compute a cluster's options after components are added or removed. The field `own`
+// holds the per-instance settings, including the `phase` of an unfinished change.
+
 import { UsageError } from '@kubelab/terminal';
 import {
   type ComponentKind,
@@ -92,8 +95,8 @@ export function resizedNumbers(cluster: TopologyOptions, kind: string, count: nu
 }
 
 /**
- * Sets `joins` on all members, so that none bootstraps a new store. The store's id is derived from the list
- * of members, so it would differ once the list changes.
+ * Sets `joins` on all members, so that no member bootstraps a new etcd cluster. The cluster ID is derived
+ * from the list of members, so it would differ once the list changes.
  */
 export function withRunningStore<T extends TopologyOptions>(cluster: T): T {
   return namesIn(cluster, 'etcd-raft').reduce(
@@ -104,7 +107,7 @@ export function withRunningStore<T extends TopologyOptions>(cluster: T): T {
 
 export interface StartedChange {
   readonly cluster: ClusterOptions;
-  /** The instances that now have a phase. */
+  /** The instances that are being added, removed or replaced. */
   readonly names: readonly string[];
 }
 
@@ -113,7 +116,7 @@ export function beginChange(cluster: ClusterOptions, change: Change): StartedCha
   const kind = change.action === 'add' ? change.kind : kindOf(cluster, change.name);
   const started = change.action === 'add' ? add(cluster, kind, change.own) : remove(cluster, kind, change);
   if (kind !== 'etcd-raft') return started;
-  // Removals are always allowed, because an unfinished change may wait for one.
+  // Removals are always allowed, because an unfinished change may be blocked until a member is removed.
   const other = namesIn(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
   if (other !== undefined && change.action === 'add')
     throw new UsageError(
@@ -177,7 +180,10 @@ function remove(
   return { cluster: withPhase(cluster, name, action === 'replace' ? 'replacing' : 'leaving'), names: [name] };
 }
 
-/** Returns the topology after the steps of an instance's phase. A member that is replaced joins next. */
+/**
+ * Returns the topology after the steps of an instance's phase. A replaced etcd member moves on to the
+ * `joining` phase.
+ */
 export function finish(cluster: ClusterOptions, name: string): ClusterOptions {
   const phase = cluster.own?.[name]?.phase;
   const instance = instanceNamed(name);

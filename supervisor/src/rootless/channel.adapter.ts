@@ -5,7 +5,10 @@ import type { ToInside, ToOutside } from './contract.js';
 /** A listening TCP socket or a bound UDP socket, in the network outside the namespaces. */
 export type OutsideSocket = Server | UdpSocket;
 
-/** The IPC channel from the process inside the namespaces to its parent outside. */
+/**
+ * The IPC channel from the supervisor inside a rootless cluster's namespaces to its parent process on the
+ * host.
+ */
 export interface Channel {
   send(message: ToOutside): void;
   /** `socket` comes with messages of the type `port`. */

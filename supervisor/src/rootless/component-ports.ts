@@ -3,20 +3,29 @@ import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { components } from '../cluster/topology.js';
 import type { PublishedAddress } from './contract.js';
 
-/** Returns the addresses of the cluster's own components, which are the same inside and outside. */
+/**
+ * Returns the addresses of the cluster's components, which are the same in the cluster's network namespace
+ * and on the host.
+ */
 export function componentAddresses(cluster: ClusterOptions): PublishedAddress[] {
   const supervisor = ports(cluster.port).supervisor.port;
   const all = [...components(cluster).flatMap((spec) => spec.ports), supervisor];
   return all.map((port) => ({ host: '127.0.0.1', port, protocol: 'TCP', service: '' }));
 }
 
-/** Keeps these addresses published outside while components are added and removed. */
+/**
+ * Keeps the ports of a rootless cluster's components published on the host while components are added and
+ * removed.
+ */
 export class ComponentPorts {
   readonly #publish: (address: PublishedAddress) => void;
   /** For each requested port, a function that closes its socket. Undefined until the socket arrives. */
   readonly #requested: Map<number, (() => void) | undefined>;
 
-  /** The outer process publishes the initial components' addresses without being asked. */
+  /**
+   * Requests nothing for the initial components, because the host process publishes their addresses at
+   * startup.
+   */
   constructor(cluster: ClusterOptions, publish: (address: PublishedAddress) => void) {
     this.#publish = publish;
     this.#requested = new Map(componentAddresses(cluster).map(({ port }) => [port, undefined]));

@@ -1,13 +1,14 @@
 import type { Address } from '@kubelab/world';
 
 /**
- * An ordinary user's cluster with the namespace runtime has two sides, and so has that of root on a machine
- * whose network cannot have pods (placement.ts). The whole cluster (supervisor, components, pods) runs inside
- * namespaces of its own. `kubelab up` itself stays outside. It owns the listening sockets of this machine and
- * opens connections to other machines. If either side exits, for whatever reason, the kernel kills everything
- * inside.
+ * A rootless cluster is split into an inside and an outside. This mode is used with the namespace runtime if
+ * the user is not root, or if the host network cannot support pods (placement.ts). The whole cluster
+ * (supervisor, components, pods) runs inside namespaces of its own. `kubelab up` itself stays outside. It
+ * owns the listening sockets of this machine and opens connections to other machines. If either side exits,
+ * for whatever reason, the kernel kills everything inside.
  *
- * Both sides exchange these messages over Node's IPC channel. A listening socket travels with `port`.
+ * Both sides exchange these messages over Node's IPC channel. A `port` message also transfers a listening
+ * socket.
  */
 
 export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -38,19 +39,20 @@ export type ToOutside =
   /** Requests a listening socket. The response is `port` or `refused`. */
   | { readonly type: 'publish'; readonly address: PublishedAddress };
 
-/** For example `127.0.0.1:30053/UDP`. TCP is not named. */
+/** For example `127.0.0.1:30053/UDP`. TCP addresses have no suffix. */
 export const keyOf = ({ host, port, protocol }: PublishedAddress) =>
   `${host}:${port}${protocol === 'UDP' ? '/UDP' : ''}`;
 
 /**
- * The limit of macOS and Linux for the path of a Unix socket, without the final zero byte.
- * Node.js 20 cuts longer ones off.
+ * The limit of macOS and Linux for the path of a Unix socket, without the final zero byte. Node.js 20
+ * truncates longer paths.
  */
 const socketPathBytesMax = 103;
 
 /**
  * Returns the Unix socket at which the outer process opens connections for kubelets and DNS servers.
- * Undefined if its path would be too long: then they use the pods' route to other networks, if there is one.
+ * Undefined if its path would be too long: those components then use the pods' route to other networks, if
+ * there is one.
  */
 export function egressSocketOf(dataDirectory: string): string | undefined {
   const path = `${dataDirectory}/egress`;

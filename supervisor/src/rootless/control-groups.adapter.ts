@@ -5,13 +5,14 @@ import { nodeNames } from '@kubelab/kubelet';
 /**
  * Limits of containers need cgroups(7), and an ordinary user can only use cgroups that are delegated to them:
  *
- * - A systemd that keeps running for this user after they log out starts the cluster in a scope of its own.
- *   Without lingering, it would end the cluster with the user's last session.
- * - Elsewhere root may have given the group of this process, or the one above it, to the user.
- * - Root takes the topmost group, as the kubelets of its other clusters do.
+ * - If lingering is enabled, the user's systemd starts the cluster in a dedicated scope.
+ *   Without lingering, systemd would kill the cluster after the user's last session.
+ * - Otherwise root may have delegated this process's cgroup, or its parent, to the user.
+ * - The root user uses the top-level cgroup.
  *
- * There the cluster gets a group `kubelab-HASH`. Its components are in `components`, because in cgroup v2 a
- * cgroup with processes cannot set limits on its children. The kubelets' groups are next to it.
+ * Under that parent, the cluster gets a cgroup `kubelab-HASH`. Its components are in `components`, because in
+ * cgroup v2 a cgroup with processes cannot set limits on its children. The kubelets' cgroups are siblings of
+ * `components`.
  */
 
 const mountPoint = '/sys/fs/cgroup';
@@ -49,8 +50,8 @@ function parentsFor(currentCgroup: string, isRoot: boolean): Set<string> {
 }
 
 /**
- * Moves the process that becomes the cluster to a new group in which this user may set limits. Returns a
- * function that removes the group after the cluster has stopped, or undefined if the system allows none.
+ * Moves the cluster's first process to a new cgroup in which this user may set limits. Returns a function
+ * that removes the group after the cluster has stopped, or undefined if no cgroup can be created.
  */
 export async function assignCgroup(
   pid: number,
@@ -67,7 +68,7 @@ export async function assignCgroup(
       for (const folder of foldersOf(clusterCgroup))
         await mkdir(`${folder}/${componentsGroup}`, { recursive: true });
       await move(pid, `${clusterCgroup}/${componentsGroup}`);
-      // Fails if the group has other processes, for example this one.
+      // Fails if the group has other processes, for example the current process.
       if (isUnified()) await enableControllers(`${mountPoint}${group}`);
       await prioritizeComponents(clusterCgroup);
       return remove;
@@ -97,7 +98,7 @@ export async function removeStaleCgroup({ dataDirectory, isRoot }: CgroupOwner):
     await removeEverywhere(`${group}/${nodeNames(dataDirectory).cgroup}`);
 }
 
-/** In version 1, root's runc makes its groups in all hierarchies. */
+/** With cgroup v1, runc running as root creates cgroups in all hierarchies. */
 async function removeEverywhere(group: string): Promise<void> {
   const hierarchies = isUnified() ? ['.'] : await readdir(mountPoint).catch(() => []);
   for (const hierarchy of hierarchies) await removeGroup(`${mountPoint}/${hierarchy}${group}`);

@@ -4,8 +4,9 @@ import type { Socket } from 'node:net';
 const lengthBytes = 2;
 
 /**
- * Passes datagrams between a connected UDP socket and a stream, in which each has a two-byte length prefix,
- * as for DNS over TCP. The end of either closes both. Datagrams that the stream cannot take are dropped.
+ * Passes datagrams between a connected UDP socket and a stream, in which each datagram has a two-byte length
+ * prefix, as for DNS over TCP. The stream is destroyed when it ends or the UDP socket fails. Datagrams are
+ * dropped while the stream's write buffer is full.
  */
 export function relayDatagrams(stream: Socket, udp: UdpSocket): void {
   let buffered: Buffer = Buffer.alloc(0);

@@ -16,7 +16,7 @@ const dnsPort = 53;
 const requestBytesMax = 4_096;
 const requestTimeoutMs = 10_000;
 const connectTimeoutMs = 20_000;
-/** A connection on which nothing passes for this long is closed. */
+/** A connection without traffic for this long is closed. */
 const idleTimeoutMs = 5 * 60_000;
 
 export interface Egress {
@@ -90,7 +90,10 @@ async function handleTryPort({ method, url = '' }: IncomingMessage, response: Se
   }
 }
 
-/** The machine's own DNS server may be in the same range, as when kubelab runs in a pod. */
+/**
+ * Whether the address is in the cluster's ranges. Port 53 is exempt, because the host's DNS server may be in
+ * those ranges, as when kubelab runs in a pod.
+ */
 function isInCluster({ host, port }: Address, ranges: readonly string[]): boolean {
   const ip = parseIp(host);
   if (ip === undefined || port === dnsPort) return false;

@@ -7,14 +7,22 @@ import { bundledUnshare, systemPath } from './contract.js';
 import { availableIds, type Ids, mapIds } from './ids.adapter.js';
 
 export interface InsideOptions {
-  /** The ids of a new user namespace. Undefined: no user namespace, which requires root. */
+  /**
+   * The UID and GID mappings of a new user namespace. If undefined, no user namespace is created, which
+   * requires root.
+   */
   readonly ids: Ids | undefined;
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly workingDirectory: string;
-  /** Absolute. Gets the output of everything that has no log of its own. Undefined: it is dropped. */
+  /**
+   * The absolute path of the file for the command's stdout and stderr. If undefined, the output is discarded.
+   */
   readonly outputPath?: string;
-  /** For a cluster, which gets a network namespace of its own (init.sh). Undefined: that of this machine. */
+  /**
+   * If set, the command gets a new network namespace, which init.sh configures. Otherwise the command uses
+   * the host network.
+   */
   readonly cluster?: { readonly dataDirectory: string; readonly ranges: readonly string[] };
   /** A command prefix for the program that creates the namespaces. It must exec that program. */
   readonly launcher?: readonly string[];
@@ -23,9 +31,9 @@ export interface InsideOptions {
 }
 
 /**
- * Runs a command as root of new namespaces that belong to this user. The child is a program that
- * waits for the command and ends with its exit code. The command has an IPC channel to this
- * process. Rejects with UsageError.
+ * Runs a command as root of new namespaces that belong to this user. The child is a program that waits for
+ * the command and exits with the same exit code. The command has an IPC channel to this process. Rejects with
+ * UsageError.
  */
 export async function spawnInNamespaces(options: InsideOptions): Promise<ChildProcess> {
   const { ids, env, workingDirectory, outputPath } = options;

@@ -9,8 +9,9 @@ const connectionsMax = 4_096;
 const connectTimeoutMs = 5_000;
 
 /**
- * Forwards the connections or datagrams of a socket that listens outside to `target` inside. Returns a
- * function that closes the socket. Open TCP connections continue, because they outlive their Service.
+ * Forwards the connections or datagrams of a socket on the host network to `target` in the cluster's network
+ * namespace. Returns a function that closes the socket. Open TCP connections continue, because they outlive
+ * their Service.
  */
 export function serveOutside(world: World, socket: OutsideSocket, target: Address): () => void {
   return socket instanceof Server
@@ -21,15 +22,15 @@ export function serveOutside(world: World, socket: OutsideSocket, target: Addres
 function serveConnections(server: Server, target: Address): () => void {
   server.maxConnections = connectionsMax;
   surviveAcceptErrors(server);
-  // The socket arrives without this setting, and then clients that close their
-  // side first would lose the response.
+  // A server that is passed over IPC loses allowHalfOpen. Without that option, clients that close their side
+  // first would lose the response.
   Reflect.set(server, 'allowHalfOpen', true);
   server.on('connection', (client: Socket) => forward(client, target));
   return () => void server.close();
 }
 
 function forward(client: Socket, { host, port }: Address): void {
-  // A client may reset its connection before the other one is open.
+  // A client may reset its connection before the connection to the target is open.
   client.on('error', () => client.destroy());
   client.pause();
   const server = connect({ host, port, allowHalfOpen: true });
@@ -40,7 +41,7 @@ function forward(client: Socket, { host, port }: Address): void {
   client.once('close', () => {
     if (!isOpen()) server.destroy();
   });
-  // If nothing listens inside, reset the client's connection, which is the closest thing to a refusal.
+  // If nothing listens at the target, reset the client's connection, which is the closest thing to a refusal.
   const refused = () => resetSocket(client);
   server.once('error', refused);
   server.once('connect', () => {

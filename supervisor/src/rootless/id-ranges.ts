@@ -1,4 +1,7 @@
-/** A part of uid_map (user_namespaces(7)): `count` ids from `inside` on are those from `outside` on. */
+/**
+ * A line of uid_map (user_namespaces(7)): maps `count` IDs that start at `inside` in the namespace to host
+ * IDs that start at `outside`.
+ */
 export interface IdMapping {
   readonly inside: number;
   readonly outside: number;
@@ -17,7 +20,10 @@ const rangeLine = /^([^:#]+):(\d+):(\d+)\s*$/;
 const firstId = 100_000;
 const idsPerUser = 65_536;
 
-/** Returns the first range after all that the files give to users, such as `165536-231071`. Pure. */
+/**
+ * Returns the next ID range after all ranges in the given subuid and subgid file contents, such as
+ * `165536-231071`. Pure.
+ */
 export function freeRange(...files: readonly string[]): string {
   const ends = files
     .flatMap((file) => file.split('\n'))
@@ -28,8 +34,8 @@ export function freeRange(...files: readonly string[]): string {
 }
 
 /**
- * Returns the mapping of a user's cluster: the user is root inside, and the ranges of subuid(5) follow from
- * id 1 on. Without a range the result has one line. Pure.
+ * Returns the ID mappings for a non-root user: the user is root in the namespace, and the ranges of subuid(5)
+ * follow from id 1 on. Without a range the result has one line. Pure.
  */
 export function mappingsOf(subordinate: string, user: User): IdMapping[] {
   const mappings: IdMapping[] = [{ inside: 0, outside: user.id, count: 1 }];
@@ -45,8 +51,9 @@ export function mappingsOf(subordinate: string, user: User): IdMapping[] {
 }
 
 /**
- * Returns the mapping of root's cluster, in which each id of `ownMap` (root's own uid_map) maps to itself.
- * The highest id is left out, because programs take a complete map for the absence of a user namespace. Pure.
+ * Returns the ID mappings for a cluster that root starts, in which each id of `ownMap` (root's own uid_map)
+ * maps to itself. The highest id is left out, because programs that see a complete map assume that they are
+ * not in a user namespace. Pure.
  */
 export function identityMappings(ownMap: string): IdMapping[] {
   return [...ownMap.matchAll(/^\s*(\d+)\s+\d+\s+(\d+)$/gm)].map(([, first, count]) => ({

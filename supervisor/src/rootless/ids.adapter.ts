@@ -19,7 +19,7 @@ export interface Ids {
   readonly single: string | undefined;
 }
 
-/** Returns the ids that this user can have inside. */
+/** Returns the UID and GID mappings that the current user may set up in a new user namespace. */
 export async function availableIds(): Promise<Ids> {
   const user = currentUser();
   if (user.id === 0) return idsOfRoot();
@@ -56,7 +56,7 @@ async function idsOfRoot(): Promise<Ids> {
 async function subordinateIdAdvice(options: {
   readonly user: User;
   readonly isRange: boolean;
-  /** A range that no user has. */
+  /** An unassigned ID range to suggest. */
   readonly range: string;
 }): Promise<string | undefined> {
   const userName = options.user.name ?? options.user.id;
@@ -91,7 +91,7 @@ async function isOnPath(name: string): Promise<boolean> {
   return (await Promise.all(found)).includes(true);
 }
 
-/** Gives the user namespace of a process its ids. Rejects with UsageError. */
+/** Writes the UID and GID maps of a process's user namespace. Rejects with UsageError. */
 export async function mapIds(pid: number, ids: Ids): Promise<void> {
   try {
     await writeMaps(pid, ids);

@@ -16,8 +16,8 @@ import { ownPidNamespace } from './pids.adapter.js';
 import { ServicePublisher } from './publisher.js';
 
 /**
- * Runs a cluster inside its own namespaces (contract.ts). `kubelab up` starts this process and tells it
- * when to exit.
+ * Runs the supervisor of a rootless cluster inside the cluster's Linux namespaces (contract.ts). `kubelab up`
+ * starts this process and tells it when to exit.
  */
 export async function runInside(host: SupervisorHost, dataDirectory: string): Promise<void> {
   const channel = channelToParent();

@@ -2,9 +2,9 @@ import type { Socket } from 'node:net';
 import { resetSocket } from '@kubelab/world';
 
 /**
- * Copies data in both directions with backpressure. The end of one direction is passed on, and
- * the other direction stays open. An error on one side resets the other. Both sockets must be
- * open and allow half-open connections.
+ * Copies data in both directions with backpressure. EOF in one direction is forwarded, and the other
+ * direction stays open. An error on one side resets the other. Both sockets must be open and allow half-open
+ * connections.
  */
 export function join(client: Socket, server: Socket): void {
   const pairs = [

@@ -4,7 +4,10 @@ import { createServer } from 'node:net';
 import type { OutsideSocket } from './channel.adapter.js';
 import type { PublishedAddress, ToInside, ToOutside } from './contract.js';
 
-/** The process inside the namespaces, as seen by its parent outside. */
+/**
+ * The inner process, which runs a rootless cluster inside its namespaces. The parent process on the host uses
+ * this handle.
+ */
 export interface InsideProcess {
   readonly pid: number;
   /** Resolves when all inner processes have exited, with true after a graceful shutdown. */
@@ -50,17 +53,20 @@ export function serveInside(child: ChildProcess, addresses: readonly PublishedAd
   };
 }
 
-/** Returns the error's code if the address cannot be used. */
+/** Opens a listening TCP socket. Returns the error code if the address cannot be used. */
 function listen({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
   return new Promise((resolve) => {
-    // A client that connects before the inner process accepts is refused, as before the start.
+    // Drops clients that connect before the inner process has taken over the socket.
     const server = createServer((client) => client.destroy());
     server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
     server.listen({ host, port }, () => resolve(server));
   });
 }
 
-/** The same for UDP. Datagrams that arrive before the inner process has the socket are lost. */
+/**
+ * Binds a UDP socket, or returns the error code. Datagrams that arrive before the inner process has the
+ * socket are lost.
+ */
 function bind({ host, port }: PublishedAddress): Promise<OutsideSocket | string> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');

@@ -15,7 +15,10 @@ import { serveInside } from './outside.adapter.js';
 import { lastLine, startInNamespaces } from './start-in-namespaces.js';
 import { startOutboundNetwork } from './way-out.adapter.js';
 
-/** The inner process exits within this time, or it is killed. The supervisor gives its components 4 s. */
+/**
+ * The process inside the namespaces is killed if it has not exited after this time. The supervisor gives its
+ * components 4 s.
+ */
 const shutdownTimeoutMs = 15_000;
 
 /**
@@ -58,7 +61,7 @@ export async function startInside(
     if (!wasGraceful && !isStopping)
       throw new UsageError(`the cluster exited: ${await lastLine(host, outputPath)}`);
   });
-  done.catch(() => undefined); // The caller may not wait for it yet.
+  done.catch(() => undefined); // Avoids an unhandled rejection.
   return {
     progress: async (ready) => {
       try {

@@ -2,8 +2,8 @@ import type { Service } from '@kubelab/api';
 import type { PublishedAddress } from './contract.js';
 
 /**
- * Returns the addresses of Services that users open on their machine: NodePorts on 127.0.0.1, and the
- * addresses of load balancers. Pure.
+ * Returns the addresses of a Service that a rootless cluster must publish on the host: NodePorts on
+ * 127.0.0.1, and the addresses of load balancers. Pure.
  */
 export function publishedAddresses({ metadata, spec, status }: Service): PublishedAddress[] {
   const service = `${metadata.namespace}/${metadata.name}`;

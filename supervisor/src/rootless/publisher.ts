@@ -14,11 +14,17 @@ export interface PublisherOptions {
   readonly log: Logger;
   readonly client: Client;
   readonly events: EventRecorder;
-  /** Asks the outer process to listen at an address. It responds with published() or refused(). */
+  /**
+   * Requests that the host process listens at an address. The result arrives later, through a method of
+   * ServicePublisher.
+   */
   readonly publish: (address: PublishedAddress) => void;
 }
 
-/** Keeps the addresses of Services published outside. */
+/**
+ * Watches the Services of a rootless cluster, and keeps their NodePorts and load balancer addresses published
+ * on the host.
+ */
 export class ServicePublisher {
   readonly #options: PublisherOptions;
   readonly #services: Informer<Service>;

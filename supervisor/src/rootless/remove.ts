@@ -21,13 +21,14 @@ export async function removeImageFiles(
     timeoutMs: removeTimeoutMs,
     outputBytesMax: 1024,
   });
-  // Deletes or reports whatever is left.
+  // Deletes the files that `rm` could not delete, or throws.
   await removeWithAllOwners(host, directory, placement);
 }
 
 /**
- * Deletes a folder that containers have written to. In a user namespace they may have used other ids, whose
- * files can only be deleted from inside that namespace. `placement` is undefined if it is not known.
+ * Deletes a folder that containers have written to. In a user namespace, containers may run with subordinate
+ * UIDs, whose files can only be deleted from inside that namespace. `placement` is undefined if it is not
+ * known.
  */
 export async function removeWithAllOwners(
   { world, uid }: SupervisorHost,

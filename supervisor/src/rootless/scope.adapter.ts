@@ -9,11 +9,17 @@ const run = promisify(execFile);
 export interface SystemdScope {
   /** A command prefix that makes systemd run the command in its own scope. May be empty. */
   readonly launcher: readonly string[];
-  /** If the user gets no cgroup: the requirement for CPU limits, phrased to complete a sentence. */
+  /**
+   * What must happen before CPU limits can work, as a clause that follows the word "until". Used only if the
+   * cluster gets no cgroup.
+   */
   readonly until: string;
 }
 
-/** See control-groups.adapter.ts. */
+/**
+ * Determines whether a rootless cluster can run in a systemd scope with a delegated cgroup, which resource
+ * limits require.
+ */
 export async function systemdScopeFor({ name, id }: User): Promise<SystemdScope> {
   if (id === 0) return { launcher: [], until: '/sys/fs/cgroup is mounted and writable' };
   const isSystemd = existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');

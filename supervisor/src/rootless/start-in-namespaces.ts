@@ -12,7 +12,7 @@ export interface NamespacesOptions {
   readonly dataDirectory: string;
   /** A hidden command of `kubelab`, with its arguments. */
   readonly command: readonly string[];
-  /** Gets the output of everything that has no log of its own. */
+  /** The file that receives the command's stdout and stderr. */
   readonly outputPath: string;
   /** The address ranges of pods and Services. */
   readonly ranges: readonly string[];
@@ -20,15 +20,18 @@ export interface NamespacesOptions {
 
 export interface NamespacedProcess {
   readonly child: Awaited<ReturnType<typeof spawnInNamespaces>>;
-  /** If the command got no cgroup: the requirement for CPU limits, phrased to complete a sentence. */
+  /**
+   * Set if the command got no cgroup: what must happen before CPU limits can work, as a clause that follows
+   * the word "until".
+   */
   readonly unlimitedUntil: string | undefined;
   /** Removes the cgroup. To be called after the child has exited. */
   removeGroup(): Promise<void>;
 }
 
 /**
- * Runs a command of `kubelab` in new namespaces, with the ids and the cgroup that this user can have.
- * Rejects with UsageError.
+ * Runs a command of `kubelab` in new namespaces, with the UID mappings and the cgroup that are available to
+ * this user. Rejects with UsageError.
  */
 export async function startInNamespaces(
   host: SupervisorHost,

@@ -3,9 +3,9 @@ import { UdpServer } from '@kubelab/kube-proxy';
 import type { Address, World } from '@kubelab/world';
 
 /**
- * Forwards the datagrams of a socket that is bound outside to `target` inside, and their responses to the
- * clients, with the limits of kube-proxy (services/kube-proxy/README.md). Returns a function that closes the
- * socket and its flows.
+ * Forwards the datagrams of a host socket to `target` in the cluster's network namespace, and returns the
+ * responses to the clients. The UDP flow limits of kube-proxy apply (services/kube-proxy/README.md). Returns
+ * a function that closes the socket and its flows.
  */
 export function serveDatagramsOutside(world: World, socket: Socket, target: Address): () => void {
   // An error concerns a single datagram, for example one to a client that has gone away.
@@ -13,7 +13,8 @@ export function serveDatagramsOutside(world: World, socket: Socket, target: Addr
   const inside = { ...target, name: `${target.host}:${target.port}` };
   const server = new UdpServer(socket, {
     world,
-    // If nothing listens inside yet, the flow ends, and the client's next datagram starts another one.
+    // If nothing listens at the target yet, the flow closes, and the client's next datagram starts a new
+    // flow.
     choose: (_client, refused) => (refused.length === 0 ? inside : undefined),
   });
   return () => server.close();

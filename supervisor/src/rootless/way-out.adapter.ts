@@ -9,9 +9,9 @@ const startMs = 2_000;
 const outputBytesMax = 2_000;
 
 /**
- * Programs that connect a network namespace with the networks of this machine, with the privileges of its
- * user, in the order of preference. They name the interface as init.sh does. Neither gives the cluster a way
- * to this machine's loopback addresses, where the user's other programs listen.
+ * User-mode networking programs that give a network namespace outbound access, in order of preference. They
+ * name the interface as init.sh does. Neither gives the cluster access to this machine's loopback addresses,
+ * where the user's other programs listen.
  */
 const programs: Readonly<Record<string, (pid: string, placement: Placement) => string[]>> = {
   slirp4netns: (pid) => [

@@ -7,16 +7,19 @@ import type { SupervisedCluster } from '../control/contract.js';
 import { namesIn, type TopologyOptions, withPhase } from '../reconfigure/topology.js';
 
 /**
- * { id, text, action, names, wholeNode, settles }: like `supervisor.control`, as a part of the restore `id`.
- * All parts of one restore form one incident, whose first `text` is its title. With `settles`, members that
- * are joining or being replaced become ordinary ones first.
+ * The RPC method that stops and starts components while a backup is restored. Request: { id, text, action,
+ * names, wholeNode, settles }. All requests with the same `id` form one incident, titled with the first
+ * `text`. If `settles` is true, pending joins and replacements of etcd members are cleared first.
  */
 export const restoreMethod = 'supervisor.restore';
 
-/** { version }: gives a cluster of containers the version of a backup, while its store is fenced. */
+/**
+ * The RPC method that switches a cluster in containers to a backup's Kubernetes version during a restore.
+ * Request: { version }.
+ */
 export const restoreVersionMethod = 'supervisor.restoreVersion';
 
-/** `admit` starts a member's container that was held back while the member is added or replaced. */
+/** `admit` starts an etcd member that is kept stopped because it is being added or replaced. */
 const actions = ['stop', 'start', 'restart', 'resume', 'admit'] as const;
 export type RestoreAction = (typeof actions)[number];
 

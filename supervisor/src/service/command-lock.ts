@@ -3,9 +3,10 @@ import { noBytes, type StreamHandler, WireError } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
 
 /**
- * { holder }: takes the lock of the commands that change a cluster of containers. The stream has one message
- * when the lock is granted, and the lock is free again when the stream ends, also with the caller's process.
- * Fails with `alreadyExists`, whose message is the other holder.
+ * The streaming RPC method for the lock that lets only one command at a time change a cluster in containers.
+ * Request: { holder }. The server sends one message when it grants the lock, and releases the lock when the
+ * stream closes, for example because the caller exited. If the lock is taken, the call fails with
+ * `alreadyExists`, and the error message names the holder.
  */
 export const lockMethod = 'supervisor.lock';
 

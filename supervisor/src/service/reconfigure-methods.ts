@@ -6,11 +6,11 @@ import { type Reconfiguration, supervisorMethods } from '../control/contract.js'
 import type { Change } from '../control/reconfigure-contract.js';
 import { findScalableKind, optionalKinds } from '../reconfigure/kinds.js';
 
-/** Returns the supervisor's methods for changes (see supervisorMethods). */
+/** Returns the supervisor's RPC handlers that add, remove and replace components (see supervisorMethods). */
 export function reconfigureMethods(reconfigurer: Reconfiguration): NonNullable<WireService['unary']> {
   return {
     [supervisorMethods.reshape]: async ({ head }, { peer }) => {
-      // A change deletes data and can start any program, so it is not for all operators.
+      // A change deletes data and can start any program, so only administrators may request one.
       if (!peer.organizations.includes(groups.masters))
         throw new WireError('permissionDenied', `only ${groups.masters} may add and remove components`);
       return { head: { names: await reconfigurer.accept(parseChange(head)) }, payload: noBytes };

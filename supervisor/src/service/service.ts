@@ -28,7 +28,10 @@ const controlActions: readonly ControlAction[] = [
   'expire',
 ];
 
-/** Returns the wire service of a supervisor (see supervisorMethods). */
+/**
+ * Returns the RPC service through which the CLI and other components query and control the supervisor (see
+ * supervisorMethods).
+ */
 export function supervisorService(
   { world, telemetry }: WireContext,
   cluster: SupervisedCluster,
@@ -76,7 +79,7 @@ export function controlHandler(tracer: Tracer, cluster: ControllableCluster): Un
       await cluster.resumePods(name);
       return { head: { names: [], states: [] }, payload: noBytes };
     }
-    // In a power-off, chaos-0 decides whether the node's kube-proxy dies too.
+    // When the chaos service powers off a node, it can exclude the node's kube-proxy with this field.
     const sparesProxy = isRecord(request.head) && request.head.sparesProxy === true;
     const names = await affectedInstances(cluster, name, wholeNode && !sparesProxy);
     recordCommand(tracer, { action, targets: names, wholeNode, caller: peer });
@@ -101,7 +104,8 @@ async function affectedInstances(
   name: string,
   wholeNode: boolean,
 ): Promise<string[]> {
-  // Only roles need the components' own responses, which take longer if one of them is unresponsive.
+  // Query the components only if the name is a role, such as `leader`, because an unresponsive component
+  // makes the query slow.
   const isRole = roleOf(name) !== undefined;
   const all = isRole
     ? (await cluster.status()).components

@@ -17,12 +17,16 @@ import { ViewingNetwork } from './viewing-network.js';
 
 export const userHost = 'kubectl';
 
-/** All hosts of a tab: the components, their supervisor, and the user's machine. */
+/**
+ * A cluster that is simulated in a browser tab. It consists of the components, their supervisor, and the
+ * user's machine.
+ */
 export class Cluster implements ProcessEnvironment {
   readonly simulation: Simulation;
   /** The network on which the dashboard reads from the components. */
   readonly viewing = new ViewingNetwork();
   readonly mirror = new StoreMirror();
+  /** The hosts whose certificate has expired, with the expiry time. */
   readonly expired = new Map<string, string>();
   readonly supervisor: WireContext;
   readonly processes: readonly SimulatedProcess[];
@@ -39,7 +43,7 @@ export class Cluster implements ProcessEnvironment {
       (definition) => new SimulatedProcess(this, definition),
     );
     // Disks respond instantly, so that the dashboard can read labs, logs and the history while time is
-    // paused. Only the store's disks keep their latency, which matters for Raft.
+    // paused. Only etcd's disks keep their latency, which matters for Raft.
     for (const { definition } of this.processes)
       if (definition.kind !== 'etcd-raft') this.simulation.makeDiskInstant(definition.name);
     this.user = this.#createUserMachine();
@@ -58,6 +62,10 @@ export class Cluster implements ProcessEnvironment {
     return this.#pid;
   }
 
+  /**
+   * Returns the `World` for a starting host. The dashboard can also reach the ports on which the host
+   * listens.
+   */
   boot(name: string): World {
     const world = { kubernetesVersion: newestVersion, ...this.simulation.world(name) };
     const listen: Network['listen'] = async (options) => {

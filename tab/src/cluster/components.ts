@@ -34,8 +34,8 @@ const nodeNumbers = [1, 2, 3];
 const historyBytesMax = 64 * 2 ** 20;
 
 /**
- * Tokens are unsigned, because a browser's cryptography is asynchronous and not deterministic. Only
- * apiservers within the simulation can reach webhooks.
+ * Tokens are unsigned, because a browser's cryptography is asynchronous and not deterministic. Webhook calls
+ * fail by default; `componentsOf` enables them for the apiservers on the simulated network.
  */
 export const apiserverSettings: Partial<ApiserverConfig> = {
   defaultTolerationSeconds: 5,
@@ -51,7 +51,10 @@ export const apiserverSettings: Partial<ApiserverConfig> = {
   callWebhook: () => Promise.reject(new Error('a cluster in a browser tab cannot call webhooks')),
 };
 
-/** Returns the components, with the settings that `kubelab up` gives them. */
+/**
+ * Returns the components of the cluster that is simulated in a browser tab, with the settings that `kubelab
+ * up` gives them.
+ */
 export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Site): ComponentDefinition[] {
   const define = (kind: ComponentKind, names: readonly string[], start: ComponentDefinition['start']) =>
     names.map((name) => ({ name, kind, start }));
@@ -93,7 +96,7 @@ export function componentsOf(mirror: StoreMirror, pods: SimulatedPods, site: Sit
         apiservers,
         supervisor: wireAddressOf(supervisorHost),
         dataDirectory: '/own',
-        // The rate is low, because every replay has to run each operation again.
+        // The consistency checker runs at a low rate, because every replay has to run each operation again.
         verdictOperationsPerSecond: 10,
         // Connections in a tab have no TLS.
         certify: async () => ({ caPem: '', certPem: 'none', keyPem: 'none' }),

@@ -4,7 +4,10 @@ import { loadTexts } from '../substitutes/module.js';
 
 const labPathPattern = /^\/(examples|own\/exercises)(\/|$)/;
 
-/** Adds a site's labs and exercises to the disk. Loading them takes no virtual time, and changes no run. */
+/**
+ * Overlays a simulated disk with the lab and exercise files that the website provides. Loading them takes no
+ * virtual time, so it does not affect the simulation.
+ */
 export function withLabFiles(world: World, site: Site): World {
   return { ...world, disk: overlay(world.disk, site) };
 }

@@ -9,7 +9,10 @@ import { viewerName } from './viewing-network.js';
 const feedMethod = 'debug.messages';
 const feedBatchMs = 100;
 
-/** Logs go only to history-0. The reads of the dashboard leave no records. */
+/**
+ * Creates the telemetry of a simulated host. Logs go only to the history service. Messages to and from the
+ * dashboard are not recorded.
+ */
 export function createHostTelemetry(world: World, component: string): Telemetry {
   const destination = { write: () => undefined };
   const telemetry = createTelemetry({
@@ -25,7 +28,7 @@ export function createHostTelemetry(world: World, component: string): Telemetry 
   return { ...telemetry, messages: { ...telemetry.messages, record } };
 }
 
-/** Creates the dependencies that runComponent() gives to a real process. */
+/** Creates, for a simulated process, the dependencies that runComponent() gives to a real process. */
 export function processDependencies(
   host: World,
   options: Pick<DebugOptions, 'component' | 'running' | 'processInfo'>,
@@ -48,7 +51,10 @@ export function processDependencies(
   return { world, config };
 }
 
-/** The dashboard gets its batches of messages in real time, so that they also arrive in slow motion. */
+/**
+ * Returns a debug service that sends message batches to the dashboard on a real-time timer, so that slowing
+ * the simulation does not delay them.
+ */
 function viewableDebugService(options: DebugOptions): WireService {
   const forSimulation = debugService(options);
   const timers = { ...realTimers, sleep: nextBatch };

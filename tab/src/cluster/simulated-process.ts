@@ -32,7 +32,10 @@ interface ProcessRun {
   running?: RunningComponent;
 }
 
-/** A component on its simulated host. It restarts after it exits, unless it was stopped. */
+/**
+ * The process of one component in a cluster that is simulated in a browser tab. The process restarts after it
+ * exits, unless it was stopped.
+ */
 export class SimulatedProcess {
   readonly definition: ComponentDefinition;
   state: ProcessState = 'stopped';

@@ -17,8 +17,8 @@ const caller: Caller = {
 const allKeys = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
 /**
- * Exposes the latest state that any member has applied, without sending simulated messages. Each member has
- * one watch for this, whether or not anybody reads.
+ * Gives the dashboard the latest state that any simulated etcd member has applied, without sending simulated
+ * messages. The mirror always watches every member, so that reading does not affect the simulation.
  */
 export class StoreMirror {
   readonly #listeners = new Set<(response: WatchResponse) => void>();

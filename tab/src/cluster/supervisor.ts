@@ -6,7 +6,7 @@ import { noBytes, serveWire, type WireServer } from '@kubelab/wire';
 import type { SimulatedPods } from '../pods/index.js';
 import type { ProcessEnvironment, SimulatedProcess } from './simulated-process.js';
 
-/** Serves the methods of the supervisor of `kubelab up` that report and control processes. */
+/** Implements the supervisor's status and control methods for the simulated processes in a browser tab. */
 export function serveSupervisor(
   machine: ProcessEnvironment,
   processes: readonly SimulatedProcess[],

@@ -7,7 +7,10 @@ import {
   realTimers,
 } from '@kubelab/world';
 
-/** The name of the dashboard's server. history-0 lets it query on the visitor's behalf. */
+/**
+ * The name of the dashboard's server. The history service accepts queries from this name on behalf of the
+ * user.
+ */
 export const viewerName = 'dashboard-0';
 
 interface Host {
@@ -17,14 +20,15 @@ interface Host {
 }
 
 /**
- * A second network, outside of the simulation, on which the dashboard's server reads the components. It takes
- * no virtual time and no random numbers, so it works during a pause and leaves the run as it is.
+ * A second network, outside of the simulation, on which the dashboard's server queries the components. This
+ * network uses neither virtual time nor random numbers, so it works while the simulation is paused and does
+ * not affect the simulation.
  */
 export class ViewingNetwork {
   readonly network: Network = createInProcessNetwork(realTimers);
   readonly #hosts = new Map<string, Host>();
 
-  /** Offers a listener of the simulation on this network too. */
+  /** Makes a simulated host's listener reachable on this network too. */
   offer(name: string, options: ListenOptions): void {
     const host = this.#hosts.get(name) ?? { listeners: [], missed: undefined };
     this.#hosts.set(name, host);

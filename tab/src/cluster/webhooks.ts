@@ -2,7 +2,10 @@ import type { ApiserverConfig } from '@kubelab/apiserver';
 import { type NetworkClient, nodeErrorText } from '../pods/network/client.js';
 import { asFailure, ConnectError } from '../pods/network/contract.js';
 
-/** Calls webhooks behind Services, without TLS. */
+/**
+ * Returns the function with which a simulated apiserver calls webhooks. It supports only webhooks behind
+ * Services, and uses no TLS.
+ */
 export function webhookCaller(client: NetworkClient): NonNullable<ApiserverConfig['callWebhook']> {
   return async ({ url, connectTo, timeoutMs }, body) => {
     if (connectTo === undefined)

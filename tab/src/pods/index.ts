@@ -34,7 +34,10 @@ interface InstanceConfig extends ComponentConfig {
 
 type NodeConfig = InstanceConfig & { readonly nodeName: string };
 
-/** The nodes' machines and the network between them. Kubelets, kube-proxies and DNS servers run on these. */
+/**
+ * Simulates the nodes' machines and the pod network in a browser tab, and starts the real kubelet, kube-proxy
+ * and DNS code on them.
+ */
 export class SimulatedPods {
   readonly #simulation: Simulation;
   readonly #dnsIp: string;
@@ -111,19 +114,22 @@ export class SimulatedPods {
     });
   }
 
-  /** The network for the user's machine, which is not a pod, but resolves names like one in `namespace`. */
+  /** Returns a network client for the user's machine. The client resolves names like a pod in `namespace`. */
   outsideClient(world: World, namespace = 'default'): NetworkClient {
     const searches = [`${namespace}.svc.${domain}`, `svc.${domain}`, domain];
     const dns = { servers: [this.#dnsIp], searches, options: ['ndots:5'] };
     return new NetworkClient({ world, network: this.#network, ip: userIp, nodeIp: undefined, dns });
   }
 
-  /** A pod's port as its kubelet reaches it, bypassing Services and NetworkPolicies. */
+  /** Returns the server that listens at a pod's address, bypassing Services and NetworkPolicies. */
   serverAt(address: Address): Server | undefined {
     return this.#network.serverAt(address);
   }
 
-  /** Sends a GET for the verdict or a scenario. Returns an error message, or undefined for the status 200. */
+  /**
+   * Sends a GET request for the chaos service's checks and scenarios. Returns an error message, or undefined
+   * for the status 200.
+   */
   readonly httpFailure = async (
     target: Address & { readonly path: string },
     timeoutMs: number,

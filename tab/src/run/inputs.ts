@@ -2,7 +2,10 @@ import { isObject } from '@kubelab/api';
 import type { OpenStream, PageRequest } from '@kubelab/dashboard/tab';
 import { propertiesOf } from '@kubelab/world/helpers';
 
-/** An action of the user. `of` is the position of an earlier input in the log. */
+/**
+ * A user action in the simulated cluster. Inputs are logged, so that a run can be replayed. `of` is the log
+ * index of the earlier command or stream that this input refers to.
+ */
 export type Input =
   | { readonly type: 'command'; readonly line: string }
   | { readonly type: 'edited'; readonly of: number; readonly text: string | null }
@@ -22,15 +25,18 @@ export interface TimedInput {
   readonly input: Input;
 }
 
-/** Runs and links have the same limits, so that every run can be reopened from its link. */
+/**
+ * Simulation runs and their shareable links have the same limits, so that every run can be reopened from its
+ * link.
+ */
 export const limits = {
   inputsMax: 5_000,
-  /** All inputs together, as JSON. */
+  /** The total size of all inputs, as JSON. */
   inputBytesMax: 512 * 1024,
   runUsMax: 4 * 3_600e6,
 };
 
-/** A refusal whose message is for the user. */
+/** An expected error, whose message is shown to the user. */
 export class TabError extends Error {
   override readonly name = 'TabError';
 }
@@ -67,7 +73,7 @@ export function isInput(value: unknown): value is Input {
   return fields !== undefined && Object.entries(fields).every(([name, check]) => check(value[name]));
 }
 
-/** Returns a few words for the list of moments to which the user can rewind. */
+/** Returns a short label for an input, which the dashboard shows in the list of rewind points. */
 export function labelOf(input: Input): string {
   switch (input.type) {
     case 'command':

@@ -16,15 +16,19 @@ interface SentMessage {
 }
 
 /**
- * Numbers and hashes the messages of a run, and tracks those in flight. Messages from and to history-0 do not
- * count: they contain stack traces, which differ between browsers, and no component waits for them.
+ * Tracks the simulated network's messages, so that the user can step through or drop those in flight. It also
+ * hashes all messages, to detect a replay that diverges. Messages from and to the history service are
+ * excluded: they contain stack traces, which differ between browsers, and no component waits for them.
  */
 export class Messages {
   readonly #cluster: Cluster;
   readonly #sent = new Map<number, SentMessage>();
   #count = 0;
   #hash = 0x811c9dc5;
-  /** The latest election among the described messages, and the first log entry of its winner. */
+  /**
+   * The term of the latest election seen, and the index of the new leader's first log entry. The election
+   * filter uses both.
+   */
   #election: { readonly term: number; firstIndex?: number } | undefined;
 
   constructor(cluster: Cluster) {

@@ -2,16 +2,16 @@ import { deflateSync, Inflate } from 'fflate';
 import { isCount, isInput, limits, TabError, type TimedInput } from './inputs.js';
 
 /**
- * A point in a run, with everything needed to replay it. A shareable link encodes one. Its text is
- * `1~VERSION~BUILD~SEED~TIME~HASH~INPUTS`. INPUTS is the JSON `[[microseconds since the previous input,
- * input], ...]`, deflated, in base64url.
+ * A point in time in a simulation run, with everything needed to replay the run up to there. A shareable link
+ * encodes a moment as `1~VERSION~BUILD~SEED~TIME~HASH~INPUTS`. INPUTS is the JSON `[[microseconds since the
+ * previous input, input], ...]`, deflated, in base64url.
  */
 export interface Moment {
   readonly version: string;
   readonly build: string;
   readonly seed: number;
   readonly atUs: number;
-  /** The hash that a replay must reach. Empty if it is not known. */
+  /** The hash of all network messages so far, which a replay must reproduce. Empty if it is not known. */
   readonly hash: string;
   readonly inputs: readonly TimedInput[];
 }
@@ -21,13 +21,13 @@ export const momentLengthMax = 1_000_000;
 /** Allows 16 extra bytes per input for its time and brackets. */
 const jsonBytesMax = limits.inputBytesMax + 16 * limits.inputsMax;
 /**
- * A link is inflated in pieces, so that one that is too large is noticed early. One piece gives at most about
- * 1 MiB.
+ * Links are decompressed in chunks, so that an oversized link is rejected early. One chunk expands to at most
+ * about 1 MiB.
  */
 const pieceBytes = 1_024;
 const linkPattern = /^1~([\w.+-]{1,32})~(\w{1,32})~(\d{1,10})~(\d{1,15})~([0-9a-f]{8}|)~([\w-]+)$/;
 
-/** Returns an earlier moment, before the inputs of that time. */
+/** Rewinds a moment to `atUs`, and drops the inputs at or after that time. */
 export function momentBefore(moment: Moment, atUs: number): Moment {
   return { ...moment, atUs, hash: '', inputs: moment.inputs.filter((input) => input.atUs < atUs) };
 }

@@ -3,12 +3,16 @@ import type { Timer, Timers, World } from '@kubelab/world';
 import { limits, TabError } from './inputs.js';
 import type { Run } from './run.js';
 
-/** Real time between two advances. Each wakeup costs more than the events of an idle cluster. */
+/**
+ * The real time between two ticks, each of which advances the simulation. Ticks are infrequent, because a
+ * wakeup costs more CPU time than the events of an idle cluster.
+ */
 const tickMs = 100;
-/** A slow machine gives up the rest of an advance after this long, so that the dashboard stays responsive. */
+/** A tick stops simulating after this much real time, so that the dashboard stays responsive. */
 const workMsMax = 100;
 /**
- * An advance runs at least this many events, so that the dashboard's polling cannot starve the simulation.
+ * Before it stops early, a tick runs at least this many events, so that the dashboard's polling cannot starve
+ * the simulation.
  */
 const eventsMin = 500;
 /** The simulation does not catch up on a longer gap between two ticks, as after the machine has slept. */
@@ -16,14 +20,16 @@ const gapMsMax = 500;
 const speeds = { min: 0.001, max: 100 };
 
 export interface PlayerListener {
-  /** `rate` is the speed that was reached. */
+  /** `rate` is the actual speed, which is below the requested speed on a slow machine. */
   changed(time: TimeState, rate: number): void;
-  /** The run has reached its longest duration. */
+  /** The run has reached its maximum duration. */
   ended(): void;
   failed(error: unknown): void;
 }
 
-/** Advances a run in step with real time, and yields to other work between advances. */
+/**
+ * Advances a simulation run at the chosen multiple of real time, and yields to other work between advances.
+ */
 export class Player {
   readonly #real: Pick<World, 'clock' | 'timers'>;
   readonly #run: Run;
@@ -128,7 +134,7 @@ export class Player {
       this.#settings.paused = true;
       this.#listener.ended();
     }
-    // At normal speed, reports only once a second: the dashboard's own clock is right then, and each report
+    // At normal speed, reports only once a second: the dashboard can extrapolate the time, and each report
     // causes a redraw.
     if (this.#rate !== 1 || this.#reportedRate !== 1 || Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6))
       this.#report();

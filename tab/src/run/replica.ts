@@ -2,7 +2,7 @@ import { type Site, Transcript } from '@kubelab/dashboard/tab';
 import type { Moment } from './moment.js';
 import { Run } from './run.js';
 
-/** A worker's copy of a run, with the output of its commands. */
+/** A simulation run, with the terminal output of its commands. */
 export interface RunWithTranscript {
   readonly run: Run;
   readonly transcript: Transcript;
@@ -24,7 +24,7 @@ export class Replayer {
   #copy: Promise<RunWithTranscript> | undefined;
   #goal: Moment | undefined;
 
-  /** Stops early if `shouldContinue` returns false, or if a later call names another goal. */
+  /** Stops early if `shouldContinue` returns false, or if a later call requests a different moment. */
   reach(
     site: Site,
     moment: Moment,

@@ -23,7 +23,10 @@ function replyWhole(reply: Replier, status: number, text: string): void {
   reply({ type: 'end' });
 }
 
-/** Responds as the dashboard's server does. `undefined` means that there is no such path. */
+/**
+ * Sends the result of `work` as JSON, like the real dashboard server. An undefined result becomes a 404
+ * response.
+ */
 export async function replyJson(reply: Replier, work: () => Promise<unknown>): Promise<void> {
   try {
     const value = await work();
@@ -46,7 +49,10 @@ export async function replyToWrite(reply: Replier, api: ApiTransport, request: P
   }
 }
 
-/** Passes on the body as it arrives, because watches and logs may never end. */
+/**
+ * Forwards a read request to the API and streams the response body as it arrives, because watches and logs
+ * may never end.
+ */
 export async function replyToRead(
   reply: Replier,
   api: ApiTransport,

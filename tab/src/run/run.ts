@@ -15,8 +15,9 @@ const replayPieceUs = 250_000;
 const labelLengthMax = 120;
 
 /**
- * A cluster with the log of its inputs. Its state is a function of the seed, the inputs and the time, no
- * matter in which steps the time was advanced. Callers must await each method before they call the next.
+ * One simulation run: a simulated cluster and the log of the user's inputs. Its state is a function of the
+ * seed, the inputs and the time, no matter in which steps the time was advanced. Callers must await each
+ * method before they call the next.
  */
 export class Run {
   readonly cluster: Cluster;
@@ -78,9 +79,12 @@ export class Run {
     return holds;
   }
 
-  /** Records an input and begins to carry it out. Returns its position. Throws TabError beyond the limits. */
+  /**
+   * Records an input and begins to carry it out. Returns the input's index in the log. Throws TabError if the
+   * log is full.
+   */
   async apply(rawInput: Input, reader?: Replier): Promise<number> {
-    // A replay gets the input from JSON, so this run must get exactly the same.
+    // Round-trip the input through JSON, so that this run sees exactly what a replay will see.
     const json = JSON.stringify(rawInput);
     const input: unknown = JSON.parse(json);
     if (!isInput(input)) throw new TabError('A cluster in a browser tab does not support this request.');
@@ -99,7 +103,10 @@ export class Run {
     return id;
   }
 
-  /** See TabCalls. */
+  /**
+   * Delivers the next message that matches the filter, then advances until another matching message is in
+   * flight.
+   */
   async step(filter: MessageFilter): Promise<Step> {
     const before = this.messages.pending(filter);
     if (before[0] !== undefined) await this.advanceTo(microsecondOf(before[0].arrivesAtMs));
@@ -112,14 +119,17 @@ export class Run {
     return this.#inputs.map(markOf);
   }
 
-  /** Whether this run is a prefix of the moment's run. */
+  /** Whether this run can reach the given moment by continuing, without starting over. */
   isPrefixOf({ seed, atUs, inputs }: Moment): boolean {
     const { length } = this.#inputs;
     const hasSamePast = JSON.stringify(inputs.slice(0, length)) === JSON.stringify(this.#inputs);
     return seed === this.#seed && hasSamePast && this.#nowUs <= (inputs[length]?.atUs ?? atUs);
   }
 
-  /** Replays the rest of a moment. Polls `shouldContinue`, and returns false if that cancels the replay. */
+  /**
+   * Applies the moment's remaining inputs and advances to its time. Polls `shouldContinue`, and returns false
+   * if that cancels the replay.
+   */
   async replay({ inputs, atUs }: Moment, shouldContinue: () => boolean = () => true): Promise<boolean> {
     for (const next of [...inputs.slice(this.#inputs.length), { atUs, input: undefined }]) {
       do {

@@ -18,7 +18,10 @@ interface Stream {
   reader: Replier | undefined;
 }
 
-/** Executes inputs on the user's machine, within the simulation. An input's id is its position in the log. */
+/**
+ * Executes the user's actions (shell commands, file edits and dashboard requests) inside the simulation. An
+ * input's id is its position in the log.
+ */
 export class User {
   readonly #context: ShellContext;
   readonly #shell: Shell;
@@ -78,7 +81,7 @@ export class User {
     return [...this.#streams.values()].flatMap(({ about, reader }) => (reader === undefined ? [about] : []));
   }
 
-  /** Lets the streams continue without the dashboard, which is reloaded. */
+  /** Called when the dashboard reloads. The streams stay open, so that the dashboard can attach again. */
   detach(): void {
     for (const stream of this.#streams.values()) stream.reader = undefined;
   }

@@ -8,7 +8,7 @@ const normalClosure = 1000;
 
 /**
  * Returns kubectl's transport, which fails immediately if no apiserver accepts a connection. The transport of
- * connectApiserver() alone would wait for one to come back.
+ * connectApiserver() alone would wait until an apiserver recovers.
  */
 export function apiTransport(
   wire: WireContext,

@@ -5,8 +5,8 @@ import { forever } from '../pods/system/task.js';
 const goingAway = 1001;
 
 /**
- * The world of one run of kubectl or kubelab, whose disk has the user's files. end() simulates the exit of
- * the process: no timer fires any more, and all connections close.
+ * Creates the `World` for one invocation of kubectl or kubelab in the browser terminal. Its disk has the
+ * user's files. end() simulates the exit of the process: no timer fires any more, and all connections close.
  */
 export function commandWorld(base: World, files: Files): { readonly world: World; end(): void } {
   const connections: Connection[] = [];

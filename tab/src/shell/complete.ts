@@ -15,7 +15,7 @@ const verbs = [...ownVerbs, ...tabVerbs];
 const candidatesMax = 200;
 const fileFlags = ['-f', '--filename', '--file', '>', '>>', '<'];
 const flagsWithValue = /^(-[nlocs]|--(namespace|selector|output|container|as))$/;
-/** The verbs whose argument is a name without a type. */
+/** The resource type that a kubectl verb implies. For example, `kubectl logs` takes a pod name. */
 const impliedTypes = new Map(
   Object.entries({
     logs: 'pods',
@@ -41,7 +41,7 @@ interface CompletionSources {
   readonly namespace: string;
 }
 
-/** Returns the words that can replace the last word of the line. */
+/** Tab completion for the browser terminal. Returns the words that can replace the last word of the line. */
 export async function complete(sources: CompletionSources, line: string): Promise<string[]> {
   const command = line.split(/[|;&(\n]/).at(-1) ?? '';
   const words = command
@@ -53,7 +53,7 @@ export async function complete(sources: CompletionSources, line: string): Promis
   const matching = (await candidates({ ...sources, namespace }, words, typed)).filter(
     (word) => word.startsWith(typed) && word.startsWith('-') === typed.startsWith('-'),
   );
-  // Skips names that would need quoting: files and roles can contain shell operators.
+  // Skips names that would need quoting: the names of files and RBAC roles can contain shell operators.
   return [...new Set(matching)]
     .filter((word) => /^[\w./:=@+-]+$/.test(word))
     .sort()

@@ -1,6 +1,6 @@
-// A tab cannot download, so these objects stand in for examples of Kubernetes' documentation
-// (https://kubernetes.io/docs/, by The Kubernetes Authors, CC BY 4.0:
-// https://creativecommons.org/licenses/by/4.0/). They take from it the facts on which its steps rely: names,
+// The browser terminal cannot download files, so these objects stand in for examples of Kubernetes'
+// documentation (https://kubernetes.io/docs/, by The Kubernetes Authors, CC BY 4.0:
+// https://creativecommons.org/licenses/by/4.0/). They copy the details on which the tutorials rely: names,
 // labels, ports, images, paths and figures. The objects are shortened, and their scripts are kubelab's own.
 import { KubectlError } from '@kubelab/kubectl';
 import type { Task } from '../pods/system/contract.js';
@@ -147,7 +147,7 @@ export function exampleUrls(): string[] {
   return [...examples.keys()].map((name) => `https://k8s.io/examples/${name}.yaml`);
 }
 
-/** Throws KubectlError for other URLs. */
+/** Returns the built-in manifest for a documentation URL. Throws KubectlError if there is none. */
 export function documentedExample(task: Task, url: string): Uint8Array {
   const [, name = ''] =
     /^https?:\/\/(?:k8s\.io|kubernetes\.io|raw\.githubusercontent\.com\/kubernetes\/website\/\w+\/content\/en)\/examples\/(.*)\.yaml$/.exec(

@@ -2,7 +2,10 @@ import type { Shell } from '../contract.js';
 import type { ShellEnvironment } from './session.js';
 import { startShell } from './shell.js';
 
-/** Returns a shell that starts at its first use, because the worker loads its code only then. */
+/**
+ * Returns the browser terminal's shell. The shell is created on first use, because the Web Worker loads the
+ * shell's code lazily.
+ */
 export function createShell(context: ShellEnvironment): Shell {
   let shell: Shell | undefined;
   const getShell = () => {

@@ -27,7 +27,10 @@ users:
   user: {}
 `;
 
-/** The file of `$KUBECONFIG`, or ~/.kube/config. Removing the latter restores its default content. */
+/**
+ * The kubeconfig of the browser terminal, from `$KUBECONFIG` or ~/.kube/config. If ~/.kube/config is missing,
+ * the default content is used.
+ */
 export class Kubeconfig {
   readonly path: string;
   readonly fields: JsonObject;
@@ -59,7 +62,7 @@ export class Kubeconfig {
     return new Map(items.map(({ name, [section]: value }) => [String(name), isObject(value) ? value : {}]));
   }
 
-  /** Undefined removes the entry. */
+  /** Adds or replaces an entry, or removes it if `value` is undefined. */
   set(section: Section, name: string, value: JsonObject | undefined): void {
     const entries = new Map([...this.entries(section), [name, value]]);
     this.fields[`${section}s`] = [...entries]

@@ -15,6 +15,10 @@ import { podCommand } from './pod-command.js';
 import { type Session, stdinBytes, terminalOf } from './session.js';
 import { tabVerbs } from './verbs/index.js';
 
+/**
+ * The `kubectl` command of the browser terminal. It runs kubelab's built-in kubectl against the simulated
+ * cluster.
+ */
 export async function kubectl(session: Session, task: Task, args: readonly string[]): Promise<number> {
   const [verb] = args.filter(
     (word, at) =>
@@ -27,7 +31,10 @@ export async function kubectl(session: Session, task: Task, args: readonly strin
   return listens && task.stdin instanceof Tty ? runInBackground(session, task, work) : work(task);
 }
 
-/** Tutorials run these commands in a second terminal. A tab has only one, so they go to the background. */
+/**
+ * Runs `kubectl proxy` or `port-forward` as a background job. Tutorials use a second terminal for these
+ * commands, but the browser has only one.
+ */
 async function runInBackground(
   { jobs }: Session,
   task: Task,
@@ -61,7 +68,7 @@ function withComponentHint(terminal: Terminal): Terminal {
   return { ...terminal, progress };
 }
 
-/** Removes a flag that only a tab's kubectl has, and returns its value. */
+/** Removes a flag that this wrapper handles itself from `args`, and returns its value. */
 function takeFlag(args: string[], name: string): string | undefined {
   const at = args.findIndex((word) => word === '--' || word.split('=')[0] === `--${name}`);
   const word = args[at];
@@ -72,7 +79,10 @@ function takeFlag(args: string[], name: string): string | undefined {
     .slice(name.length + 3);
 }
 
-/** A tab checks no credentials. It impersonates the context's user, or the subject of that user's token. */
+/**
+ * Returns the namespace and flags for a kubeconfig context. Credentials are not checked in the browser:
+ * kubectl impersonates the context's user, or the subject of that user's token.
+ */
 function resolveContext(task: Task, contextName: string | undefined) {
   const config = new Kubeconfig(task);
   const name = contextName ?? config.current;

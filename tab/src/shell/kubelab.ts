@@ -7,10 +7,11 @@ import { commandWorld } from './command-world.js';
 import { kubectl } from './kubectl.js';
 import { type Session, type ShellEnvironment, stdinBytes, terminalOf } from './session.js';
 
-/** After Ctrl+C, a command has this time to heal its faults. */
+/** After Ctrl+C, a command has this long to clean up, for example to heal the faults that it injected. */
 const cleanupMsMax = 10_000;
 const columns = 110;
 
+/** The `kubelab` command of the browser terminal. It runs the real CLI against the simulated cluster. */
 export async function kubelab(session: Session, task: Task, args: readonly string[]): Promise<number> {
   if (args[0] === 'kubectl') return kubectl(session, task, args.slice(1));
   const base = session.context.wire.world;
@@ -38,6 +39,7 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
   }
 }
 
+/** Adapts a simulated process to the host interface that the CLI needs. */
 export function tabHost(
   { wire, tls, components, supervisor, version }: ShellEnvironment,
   world: World,

@@ -15,8 +15,8 @@ export class LocalPorts {
   readonly #listeners = new Map<number, Listener>();
 
   /**
-   * Listens until the task ends, and returns the port; 0 chooses one. An earlier listener is stopped, because
-   * tutorials assume that the user has stopped it in its own terminal.
+   * Listens until the task ends, and returns the port. Port 0 selects a free port. An earlier listener on the
+   * same port is stopped, because tutorials assume that the user has stopped it in its own terminal.
    */
   listen({ signal }: Task, wanted: number, listener: Listener): number {
     const port = wanted || Math.max(firstFreePort, ...this.#listeners.keys()) + 1;
@@ -26,7 +26,7 @@ export class LocalPorts {
     return port;
   }
 
-  /** Returns a client whose localhost has these ports, too. */
+  /** Wraps a network client, so that connections to localhost reach these listeners first. */
   before({ client, world }: Pick<System, 'client' | 'world'>): System['client'] {
     const find = ({ host, port }: Address) =>
       /^(localhost|127\.0\.0\.1|0\.0\.0\.0)$/.test(host) ? this.#listeners.get(port) : undefined;

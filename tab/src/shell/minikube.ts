@@ -4,7 +4,10 @@ import { ProgramError } from '../pods/system/errors.js';
 import { Options } from '../pods/system/options.js';
 import { printLines, runProgram } from '../pods/system/task.js';
 
-/** The commands of minikube that Kubernetes' tutorials use between those of kubectl. */
+/**
+ * Imitates the few minikube commands that Kubernetes tutorials use, so that the tutorials work in the browser
+ * terminal.
+ */
 export const minikube: Program = (task, [verb, ...args]) => {
   const ip = nodeIpOf(1);
   if (verb === 'ip') return printLines(task, [ip]);

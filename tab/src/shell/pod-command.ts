@@ -34,7 +34,10 @@ export async function podCommand(
   throw new ConnectionError('error: the connection to the container broke');
 }
 
-/** With `tty`, the container gets Ctrl+C and Ctrl+D. If it does not respond, the next Ctrl+C ends kubectl. */
+/**
+ * With `tty`, the container gets Ctrl+C and Ctrl+D. If the container prints nothing after Ctrl+C, a second
+ * Ctrl+C terminates kubectl.
+ */
 function forwardStdin({ stdin, signal }: Task, stream: WireStream, tty: boolean) {
   const keyboard = stdin instanceof Tty ? stdin : undefined;
   const send = (text: string, end = false) =>

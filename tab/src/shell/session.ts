@@ -13,15 +13,18 @@ export interface ShellEnvironment extends ShellContext {
   readonly version: string;
 }
 
-/** Shared by the programs of one command line. */
+/** The state that the programs of one command line in the browser terminal share. */
 export interface Session {
   readonly context: ShellEnvironment;
   readonly io: CommandIo;
-  /** These are shared by all command lines. The namespace is that of kubectl's current context. */
+  /**
+   * `settings`, `jobs` and `ports` persist across command lines. The namespace is that of kubectl's current
+   * context.
+   */
   readonly settings: { namespace: string };
   readonly jobs: Jobs;
   readonly ports: LocalPorts;
-  /** Programs that clean up after Ctrl+C. The command line ends after them. */
+  /** Cleanup work that Ctrl+C has started. The shell awaits it before showing the next prompt. */
   readonly cleanups: Promise<unknown>[];
 }
 
@@ -30,7 +33,7 @@ export interface TabVerb extends Omit<Verb, 'run'> {
   run(kubectl: KubectlSession, task: Task, session: Session): Promise<void>;
 }
 
-/** Drops the output of a program that has exited. */
+/** Returns a Terminal that writes to a task's streams, and discards output once `stopped` has aborted. */
 export function terminalOf(
   { stdout, stderr }: Pick<Task, 'stdout' | 'stderr'>,
   stopped: AbortSignal,

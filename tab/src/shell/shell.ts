@@ -50,10 +50,16 @@ const sessionPrograms = { kubectl, k: kubectl, kubelab, edit, vi: edit, vim: edi
 /** Lets users paste commands from the docs, which use `npx --no kubelab`. */
 const npx: Program = (task, args) =>
   runProgram(task, args.slice(args.findIndex((word) => !word.startsWith('-'))));
-/** `complete` has nothing to do, because aliases of kubectl complete anyway. */
+/**
+ * Programs that need no session. Bash's `complete` is a no-op, because tab completion already works for
+ * aliases of kubectl.
+ */
 const otherPrograms = { ...commonPrograms, help, minikube, docker, npx, complete: () => 0 };
 
-/** The shell of the user's machine. Variables, aliases, functions and jobs last from line to line. */
+/**
+ * Starts the shell of the browser terminal. Variables, aliases, functions and jobs persist across command
+ * lines.
+ */
 export function startShell(context: ShellEnvironment): Shell {
   const { world } = context.wire;
   const env = new Map(
@@ -82,7 +88,7 @@ export function startShell(context: ShellEnvironment): Shell {
   const run = async (line: string, io: CommandIo) => {
     const session: Session = { context, io, settings, ports, jobs: persistentState.jobs, cleanups: [] };
     const programs = new Map<string, Program>(Object.entries(otherPrograms));
-    // The limit on the inputs of a run also bounds this list.
+    // The history needs no limit, because a simulation run accepts only a limited number of commands.
     history.push(`${String(history.length + 1).padStart(5)}  ${line}`);
     programs.set('history', (task) => printLines(task, history));
     for (const [name, program] of Object.entries(sessionPrograms))

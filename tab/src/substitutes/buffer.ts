@@ -1,8 +1,9 @@
 import { Buffer } from 'buffer/index.js';
 
 /*
- * The package `buffer`, with the additions of Node.js: base64url, and Uint8Array wherever a Buffer is taken.
- * Long texts use the browser's codecs, which are much faster.
+ * Replaces node:buffer in the browser bundle. It extends the npm package `buffer` with two features of
+ * Node.js: base64url, and Uint8Array arguments in place of Buffers. UTF-8 conversion uses the browser's
+ * codecs, which are much faster.
  */
 
 const encoder = new TextEncoder();

@@ -3,7 +3,7 @@ import { sha1 } from '@noble/hashes/legacy.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import type { CHash } from '@noble/hashes/utils.js';
 
-/* The hashes of node:crypto. The browser's are asynchronous, which would change the order of events. */
+/* Replaces the hash functions of node:crypto in the browser bundle. WebCrypto is asynchronous, which would make the simulation nondeterministic. */
 
 const algorithms = new Map<string, CHash>(Object.entries({ sha1, sha256, sha512 }));
 

@@ -1,5 +1,5 @@
-// The command-line parser needs EventEmitter as its base class.
+// Replaces node:events in the browser bundle. The command-line parser needs EventEmitter as its base class.
 export { EventEmitter } from 'eventemitter3';
 
-/** Browsers have no limit on listeners that could be lifted. */
+/** Does nothing, because browsers do not limit the number of listeners. */
 export function setMaxListeners(): void {}

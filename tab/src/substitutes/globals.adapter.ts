@@ -1,4 +1,4 @@
-/* Globals of Node.js, for the bundle. */
+/* Replaces the Node.js globals `process` and `setImmediate` in the browser bundle. */
 
 export const process = { platform: 'browser', env: {}, versions: {} };
 
@@ -8,7 +8,10 @@ interface Immediate {
 
 declare const self: { readonly scheduler?: { yield?(): Promise<void> } };
 
-/** Yielding has priority over the dashboard's messages, so every so often they get a turn. */
+/**
+ * Every Nth immediate uses postMessage(), because scheduler.yield() has a higher priority and would starve
+ * messages from the dashboard.
+ */
 const messageEvery = 32;
 let count = 0;
 const waiting: Immediate[] = [];
@@ -17,7 +20,7 @@ const runNext = () => waiting.shift()?.callback?.();
 port1.addEventListener('message', runNext);
 port1.start();
 
-/** Browsers impose a minimum delay on timers. A message has none, and yielding is cheaper still. */
+/** Uses scheduler.yield() or a MessageChannel, because browsers impose a minimum delay on setTimeout(). */
 export function setImmediate(callback: () => void): Immediate {
   const immediate = { callback };
   waiting.push(immediate);

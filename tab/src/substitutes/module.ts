@@ -7,7 +7,10 @@ declare class XMLHttpRequest {
   send(): void;
 }
 
-/** Only the texts of `kubectl explain` are loaded with require(). They are in a file next to the worker. */
+/**
+ * Replaces createRequire() of node:module in the browser bundle. Its only use is to load the descriptions for
+ * `kubectl explain`, which come from a JSON file next to the worker script.
+ */
 export function createRequire(): (file: string) => unknown {
   let texts: ReadonlyMap<string, string> | undefined;
   return (file) => {
@@ -16,7 +19,9 @@ export function createRequire(): (file: string) => unknown {
   };
 }
 
-/** The request is synchronous, so that no virtual time passes. */
+/**
+ * Downloads a JSON list of [path, content] pairs. The request is synchronous, so that no virtual time passes.
+ */
 export function loadTexts(url: string): ReadonlyMap<string, string> {
   const request = new XMLHttpRequest();
   request.open('GET', url, false);

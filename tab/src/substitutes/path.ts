@@ -1,3 +1,5 @@
+// Replaces node:path in the browser bundle.
+
 export {
   basename,
   dirname,

@@ -1,6 +1,6 @@
 /*
- * The part of pino that packages/telemetry uses. pino's own variant for browsers formats its lines
- * differently.
+ * Replaces pino in the browser bundle, with only the features that packages/telemetry uses. pino's own
+ * variant for browsers formats its lines differently.
  */
 
 const levels = ['debug', 'info', 'warn', 'error', 'silent'];

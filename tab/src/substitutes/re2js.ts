@@ -13,14 +13,17 @@ interface Compiled {
   re2(): unknown;
 }
 
-/** Among patterns of only these parts, RE2 accepts all that JavaScript accepts. */
+/**
+ * Matches patterns that use only basic syntax. If such a pattern is valid in JavaScript, it is also valid in
+ * RE2.
+ */
 const plainParts = /^(?:[\w^$.|+*?)-]|\((?!\?)|\\\.|\[[\w+-]+\]){1,100}$/;
 
 export class RE2JSSyntaxException extends Error {}
 
 /**
- * Loads re2js, which would add a twentieth to the initial download, only when a text is matched or a pattern
- * may be invalid. The start of a cluster does neither.
+ * Replaces re2js in the browser bundle with a lazy loader, which saves about 5% of the initial download. The
+ * library is loaded only to match text or to validate a complex pattern, and cluster startup needs neither.
  */
 export const RE2JS = {
   /** The value of this flag in re2js. */

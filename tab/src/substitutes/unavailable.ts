@@ -1,6 +1,9 @@
-/** Returns a stand-in for a function or class that needs Node.js. */
+/**
+ * Returns a stub that throws when called. The browser bundle uses it in place of a function or class that
+ * needs Node.js.
+ */
 export function unavailable(name: string): () => never {
-  // Classes cannot extend an arrow function.
+  // Not an arrow function, because the stub may be used as a base class.
   function refuse(): never {
     throw new Error(`${name} is not available in a browser tab`);
   }

@@ -1,3 +1,5 @@
+// Replaces node:zlib in the browser bundle.
+
 import * as fflate from 'fflate';
 
 const withBuffers = (convert: (data: Uint8Array) => Uint8Array) => (data: string | Uint8Array) =>

@@ -3,7 +3,7 @@ import { type Input, TabError } from '../run/inputs.js';
 import { encodeMoment } from '../run/moment.js';
 import type { ActiveRun } from './routes.js';
 
-/** Returns the calls that the dashboard can make once the cluster is ready. */
+/** Returns the methods that the dashboard can call on the Web Worker, once the simulated cluster is ready. */
 export function callsOf({ run, player, viewer }: ActiveRun): Omit<WorkerCalls, 'stopReplay'> {
   const record = (input: Input) => player.inTurn(async () => void (await run.apply(input)));
   return {

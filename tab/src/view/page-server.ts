@@ -21,7 +21,8 @@ interface OpenExchange extends Exchange {
 }
 
 /**
- * The worker's side of the dashboard: it starts or replays a run, and then serves the dashboard's messages.
+ * The dashboard's backend in the Web Worker. It starts or replays a simulation run, and then serves the
+ * dashboard's messages.
  */
 export class DashboardServer {
   #post: Post;
@@ -37,7 +38,7 @@ export class DashboardServer {
     this.#playing.catch((error: unknown) => this.#fail(error));
   }
 
-  /** Serves the dashboard after its reload, from the state that the run has. */
+  /** Reconnects a reloaded dashboard to the existing run. */
   async attach(post: Post): Promise<void> {
     for (const { over } of this.#exchanges.values()) over.abort(reloadReason);
     this.#exchanges.clear();
@@ -51,7 +52,7 @@ export class DashboardServer {
     this.#setPhase(this.#phase.type === 'failed' ? this.#phase : { type: 'ready' });
   }
 
-  /** Messages wait until the cluster is ready. */
+  /** Handles a message from the dashboard. Handling is deferred until the cluster is ready. */
   receive(message: DashboardMessage): void {
     const isFollowUp = message.type === 'send' || message.type === 'close';
     const exchange = isFollowUp ? this.#exchanges.get(message.id) : this.#open(message.id);
@@ -129,7 +130,7 @@ export class DashboardServer {
     return { ...copy, player, viewer };
   }
 
-  /** Sends the inputs and the output so far, and from then on each new one. */
+  /** Sends all past inputs and terminal output to the dashboard, and subscribes it to future ones. */
   #report({ run, transcript }: RunWithTranscript): void {
     run.onInput = (mark) => this.#post({ type: 'input', mark });
     for (const mark of run.marks()) run.onInput(mark);

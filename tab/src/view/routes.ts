@@ -8,11 +8,17 @@ import { type Replier, replyJson, replyToRead, splitUrl } from '../run/replies.j
 import type { Run } from '../run/run.js';
 import type { Viewer } from './viewer.js';
 
-/** Each request of the dashboard either only reads and goes to the viewer, or becomes an input of the run. */
+/**
+ * Routes the dashboard's requests in a browser tab. Reads go to the `Viewer`, which does not affect the
+ * simulation. Writes are logged as inputs of the run, so that they can be replayed.
+ */
 
 const dashboardPrefix = '/dashboard/';
 
-/** The reason for which exchanges abort at a reload. The run's streams then stay open. */
+/**
+ * The abort reason of requests and sockets when the dashboard reloads. Streams inside the simulation stay
+ * open in that case.
+ */
 export const reloadReason = new TabError('The page was reloaded.');
 
 export interface ActiveRun {

@@ -13,10 +13,10 @@ import { viewerName } from '../cluster/viewing-network.js';
 
 /** The read-only part of the dashboard's server. It runs outside of the simulation, with real timers. */
 export interface Viewer {
-  /** An apiserver of its own, on the mirror of the store. */
+  /** A separate, read-only apiserver that serves a mirror of etcd's state. */
   readonly api: ApiTransport;
   readonly live: LiveData;
-  /** Handles a request below /dashboard/. The caller has checked that it only reads. */
+  /** Handles a request below /dashboard/. The caller has checked that the request is read-only. */
   answer(path: string, body: unknown): Promise<unknown>;
   stop(): Promise<void>;
 }
@@ -62,7 +62,8 @@ function worldOf(cluster: Cluster, timers: Timers): World {
     ...simulated,
     clock: { nowMs: simulated.clock.nowMs, monotonicMs: realClock.monotonicMs },
     timers,
-    // Queries look for the machine's load in /proc. A read from a simulated disk could change the run.
+    // Component queries try to read the load average from /proc. Reject such reads, because using the
+    // simulated disk could affect the simulation.
     disk: {
       ...simulated.disk,
       readFile: (path) => Promise.reject(new DiskError('notFound', path, `${path}: the viewer has no files`)),

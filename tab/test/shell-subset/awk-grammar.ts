@@ -3,8 +3,9 @@ import { quote } from './run-script.js';
 import { conversion, decimal, inputName, regex } from './text-grammar.js';
 
 /**
- * Numbers stay below 2^31, from where versions of mawk print them differently. Expressions have no side
- * effects, because awk does not define their order.
+ * Generates random awk programs, with which shell-subset.test.ts compares the simulated awk with mawk.
+ * Numbers stay below 2^31, because mawk versions print larger numbers differently. Expressions have no side
+ * effects, because awk does not define their evaluation order.
  */
 class AwkGrammar {
   readonly #choose: Chooser;
@@ -84,7 +85,10 @@ class AwkGrammar {
     return `/${regex(this.#choose, 'awk', { repeatsGroups: false })}/`;
   }
 
-  /** Only these are used in arithmetic, because a concatenation of numbers can be large. */
+  /**
+   * Generates an expression with a small numeric value. Arithmetic uses no other operands, because a
+   * concatenation of numbers can be large.
+   */
   #number(depth: number): string {
     const choose = this.#choose;
     const leaf = () =>
@@ -155,7 +159,10 @@ export function awkScript(choose: Chooser): string {
   return invocation(choose, new AwkGrammar(choose).program({ hasLoops: true }));
 }
 
-/** A mutant has no loop, and no `>` or `|` that could write a file or start a command. */
+/**
+ * Returns a program with random edits. To be safe for the real awk, the program has no loop, and no `>` or
+ * `|` that could write a file or start a command.
+ */
 export function mutatedAwkScript(choose: Chooser): string {
   const tokens = String.raw`\ " / ( ) [ ] { } , ; ! - + ++ = < ~ ? : $ # % . x`;
   for (;;) {

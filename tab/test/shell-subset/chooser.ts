@@ -1,6 +1,6 @@
 import { type Random, Simulation } from '@kubelab/world';
 
-/** The seeded choices of the grammars. */
+/** Makes seeded random choices for the script generators (*-grammar.ts). */
 export class Chooser {
   readonly #random: Random;
 
@@ -13,7 +13,7 @@ export class Chooser {
     return least + this.#random.int(greatest - least + 1);
   }
 
-  /** Returns one of the texts, or the result of one of the rules. */
+  /** Picks a random choice. If the choice is a function, returns its result. */
   one(...choices: readonly (string | (() => string))[]): string {
     const choice = choices[this.#random.int(choices.length)];
     if (choice === undefined) throw new Error('there is nothing to choose from');

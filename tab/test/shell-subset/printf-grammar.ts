@@ -1,8 +1,14 @@
+// Generates random printf commands, with which shell-subset.test.ts compares the simulated printf with a real
+// shell's.
+
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
 import { conversion, decimal } from './text-grammar.js';
 
-/** Returns a format and arguments for up to two uses of it. The last arguments may be missing. */
+/**
+ * Returns a format string, followed by enough arguments to apply the format up to twice. The last arguments
+ * may be missing.
+ */
 function formatAndArguments(choose: Chooser, letters: string): string[] {
   const conversions = Array.from({ length: choose.integer(1, 3) }, () => conversion(choose, letters));
   const argument = (used: string): string => {

@@ -12,7 +12,10 @@ export interface Outcome {
   readonly stdout: string;
 }
 
-/** The options with which bash is the reference for the simulated shell. */
+/**
+ * Options that make a real shell behave like the simulated shell: bash exports all variables, and command
+ * substitutions inherit `set -e`.
+ */
 const referenceOptions = { bash: ['-a', '-O', 'inherit_errexit'], dash: [] };
 export type ReferenceShell = keyof typeof referenceOptions;
 

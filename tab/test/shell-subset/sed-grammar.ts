@@ -1,3 +1,5 @@
+// Generates random sed commands, with which shell-subset.test.ts compares the simulated sed with GNU sed.
+
 import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
 import { inputName, type RegexDialect, regex } from './text-grammar.js';
@@ -49,7 +51,10 @@ function invocation(choose: Chooser, change: (script: string) => string): string
 
 export const sedScript = (choose: Chooser): string => invocation(choose, (script) => script);
 
-/** The tokens lack `b`, `t`, `T` and `D`, with which a script could loop forever. */
+/**
+ * Returns a script with random edits. The inserted tokens exclude the commands `b`, `t`, `T` and `D`, with
+ * which a script could loop forever.
+ */
 export function mutatedSedScript(choose: Chooser): string {
   const tokens = String.raw`\ \1 \U \b \< \> \d \( \) \{ ( ) { } [ ] * + ? | ^ $ ~ , ! ; / // # 0 g G h x y M`;
   return invocation(choose, (script) => choose.mutate(script.replaceAll('\\t', ''), tokens));

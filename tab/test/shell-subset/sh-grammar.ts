@@ -3,7 +3,10 @@ import type { Chooser } from './chooser.js';
 import { quote } from './run-script.js';
 import { inputName, regex } from './text-grammar.js';
 
-/** `a` and `b` hold text, `n` and `m` hold integers, `e` is empty and `u` is not set. */
+/**
+ * Returns the setup of each generated script. The function `p` prints its arguments. The variables `a` and
+ * `b` hold text, `n` and `m` hold integers, `e` is empty and `u` is not set.
+ */
 function prelude(choose: Chooser): string {
   const text = () =>
     quote(
@@ -183,6 +186,7 @@ function command(choose: Chooser, depth: number, jumps: readonly string[]): stri
   );
 }
 
+/** Generates a random script, with which shell-subset.test.ts compares the simulated shell with bash. */
 export function shellScript(choose: Chooser): string {
   // bash 5.2 fails on some here-documents inside `$(...)`, so they occur only at the top level.
   const document = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${parameter(choose)} "\\$a" '\\x' \\\nb\nEND\n`;

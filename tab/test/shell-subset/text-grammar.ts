@@ -1,4 +1,5 @@
-// Input files, regular expressions and printf formats.
+// Generates random input files, regular expressions and printf formats for the scripts of
+// shell-subset.test.ts.
 import type { Chooser } from './chooser.js';
 
 const inputCount = 6;
@@ -53,7 +54,7 @@ export function regex(choose: Chooser, dialect: RegexDialect, { repeatsGroups = 
   return choose.one(branch, branch, () => branch() + operator('|') + branch());
 }
 
-/** Returns a conversion of printf with one of the letters. */
+/** Returns a random printf conversion, such as `%-5d`, that ends with one of `letters`. */
 export function conversion(choose: Chooser, letters: string): string {
   const letter = choose.one(...letters);
   const flags = 'sbc'.includes(letter) ? choose.maybe('-') : choose.many(0, 2, () => choose.one(...'-+ 0'));

@@ -6,16 +6,22 @@ import type { CommandHost } from '../../host/command-host.js';
 
 export interface DashboardOptions {
   readonly open: boolean;
-  /** The kubeconfig of a cluster that runs elsewhere, for example in containers. Its user signs in. */
+  /**
+   * The kubeconfig of a cluster that runs elsewhere, for example in containers. The link signs in as the
+   * kubeconfig's user.
+   */
   readonly kubeconfig?: string;
   /**
-   * With `kubeconfig`: the HTTPS port of that cluster's dashboard. If HTTP is published too, it is the next
-   * port.
+   * With `kubeconfig`: the HTTPS port of that cluster's dashboard. The HTTP port, if published, is this port
+   * plus one.
    */
   readonly port?: number;
 }
 
-/** Prints the link. With `open`, opens it in the browser. */
+/**
+ * Implements `kubelab dashboard`: prints a sign-in link to the dashboard. With `open`, also opens the link in
+ * the browser.
+ */
 export async function dashboard(
   host: CommandHost,
   dataDirectory: string,

@@ -6,7 +6,10 @@ import { locationOnHost } from '../../features/access/machine-paths.js';
 import { prometheusConfig } from '../../features/compose/prometheus-config.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Prints a prometheus.yml for a Prometheus on the user's machine, also if this runs in a container. */
+/**
+ * Prints a prometheus.yml that scrapes all components. Its paths and addresses are valid on the user's
+ * machine, even if this command runs in a container.
+ */
 export async function envPrometheus(host: CommandHost, dataDirectory: string): Promise<void> {
   const { cluster } = await requireCluster(host.world, dataDirectory);
   const { below, path: pki } = locationOnHost(host, cluster, 'pki');

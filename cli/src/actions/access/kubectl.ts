@@ -31,7 +31,10 @@ export async function kubectl(
 
 const endpointInstance = { name: 'endpoint-0', index: 0, description: descriptionOf('endpoint') };
 
-/** Prints Docker's command if kubectl has failed because the endpoint's container does not run. */
+/**
+ * In Compose, kubectl reaches the apiservers through the load balancer endpoint-0. If that container is down,
+ * prints the Docker command that brings it back.
+ */
 async function explainEndpointDown(host: CommandHost, known: KnownCluster): Promise<void> {
   const address = reachableAddress(known.cluster, endpointInstance, 'wire');
   if ((await connectFailure(host.world, address, known.tls)) === undefined) return;

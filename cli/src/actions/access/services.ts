@@ -16,7 +16,10 @@ export interface ServicesOptions {
   readonly output: 'table' | 'json';
 }
 
-/** Prints the URLs of Services and Ingresses. Returns 1 if a named one has none. */
+/**
+ * Prints the URLs of Services and Ingresses. Returns exit code 1 if `name` is given and that object has no
+ * URL.
+ */
 export async function services(
   host: CommandHost,
   dataDirectory: string,

@@ -28,7 +28,7 @@ export async function disable(
     const present = (await fetchExisting(client, wanted)).filter((object) => belongsTo(name, object));
     await remove(`the objects of ${name}`, present.toReversed());
     const { items: crds } = await client.for(crdKind).list({ labelSelector: `${addonLabel}=${name}` });
-    // Keeps CRDs that are in use, because deleting one also deletes all its objects.
+    // Keeps CRDs that are in use, because deleting a CRD also deletes all its objects.
     const inUse = deleteRoutes ? [] : await listCustomResources(client, crds);
     if (inUse.length === 0) await remove('the definitions', crds);
     host.terminal.print(present.length > 0 ? `${name} is disabled.` : `${name} is already disabled.`);

@@ -51,7 +51,10 @@ export async function enable(
   });
 }
 
-/** Returns the URL of the add-on's Service, or else the command that explains why it has none. */
+/**
+ * Returns the URL of the add-on's Service, or, if the Service has no URL yet, a hint with a kubectl command
+ * that shows why.
+ */
 async function urlOrHint(
   host: CommandHost,
   client: Client,

@@ -6,6 +6,9 @@ import { type AddonName, addonNames } from '../../features/addons/contract.js';
 import { belongsTo, isWorkload, stateOf } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 
+/**
+ * Implements `kubelab addons list`: prints each add-on's state, and whether it has been tested on kubelab.
+ */
 export function list(host: CommandHost, dataDirectory: string, output: 'table' | 'json'): Promise<void> {
   return withApi(host, dataDirectory, async (client) => {
     const addons = await Promise.all(addonNames.map((name) => describe(host, client, name)));

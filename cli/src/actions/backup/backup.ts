@@ -23,7 +23,9 @@ export interface BackupOptions {
   readonly member?: string;
 }
 
-/** `kubelab backup` */
+/**
+ * Implements `kubelab backup`: writes an etcd snapshot, and optionally the data of volumes, to an archive.
+ */
 export async function backup(
   host: CommandHost,
   dataDirectory: string,
@@ -36,12 +38,13 @@ export async function backup(
     host,
     { of: await requireCluster(world, dataDirectory), command: 'backup' },
     async ({ lost }) => {
-      // The command that held the lock may have changed the topology.
+      // Reads the cluster again, because the previous lock holder may have changed the topology.
       const known = await requireCluster(world, dataDirectory);
       await requireRunning(world, known);
       const calls = new ComponentCaller(host.wireContext('kubelab'), known);
       const isComplete = await interruptible((interrupted) => {
-        // The pending call then fails, and the unfinished file is removed.
+        // On Ctrl-C or loss of the lock, closes the connections. The pending call then fails, and the
+        // unfinished file is removed.
         for (const signal of [interrupted, lost]) signal?.addEventListener('abort', () => void calls.close());
         return save({ host, known, calls }, { path, file }, options).catch((error: unknown) => {
           lost?.throwIfAborted();
@@ -76,6 +79,7 @@ async function save(
   });
   const created = new Date(world.clock.nowMs()).toISOString();
   const manifest = { version: host.version, created, withVolumes: options.volumes };
+  // Gaps are messages about volume data that could not be saved.
   const gaps = () => saver.gaps.all();
   const bytes = await writeAtomically(
     path,

@@ -23,7 +23,7 @@ import { interruptible } from '../../host/signals.adapter.js';
 
 export interface RestoreOptions {
   readonly yes: boolean;
-  /** Undefined: the data of volumes is restored if the backup has it. */
+  /** Whether to restore volume data. By default it is restored if the backup contains any. */
   readonly volumes?: boolean;
 }
 
@@ -51,6 +51,7 @@ export async function restore(
   }
 }
 
+/** Restores into an existing cluster, running or stopped. `lost` aborts if the command lock is lost. */
 async function restoreInto(
   host: CommandHost,
   { known, lost }: { readonly known: KnownCluster; readonly lost: AbortSignal | undefined },
@@ -79,7 +80,8 @@ async function restoreInto(
     ? new RunningClusterDriver(host, known, facts)
     : stoppedClusterDriver(host, cluster);
   try {
-    // Removes a backup left by an interrupted first start. The next start would restore it over this one.
+    // Removes a backup left by an interrupted first start. Otherwise the next start would restore that stale
+    // backup over the data restored now.
     if (!isClusterRunning)
       for (const path of Object.values(pendingBackupPaths(cluster.dataDirectory)))
         await world.disk.remove(path);
@@ -110,8 +112,8 @@ async function confirm(host: CommandHost, { yes }: RestoreOptions, question: str
 }
 
 /**
- * Copies the backup into the folder for `kubelab up` to restore, because only that command knows the port,
- * the runtime and the components of a new cluster.
+ * Copies the backup into the data directory for `kubelab up` to restore, because only that command knows the
+ * port, the runtime and the components of a new cluster.
  */
 async function stageForFirstStart(
   host: CommandHost,

@@ -5,7 +5,10 @@ import { requireKind, withApi } from '../../features/by-hand/observe.js';
 import { firstNode } from '../../features/by-hand/plan.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Prints the object that a scheduler would send for the first pod without a node. */
+/**
+ * Implements `kubelab by-hand binding`: prints the Binding that a scheduler would create for the first
+ * unscheduled pod, so that the user can schedule the pod manually.
+ */
 export async function binding(host: CommandHost, directory: string): Promise<void> {
   const cluster = await requireKind(host, directory, 'apiserver');
   const { items } = await withApi(host, cluster, (client) =>

@@ -19,8 +19,8 @@ import { hasNodeAddresses } from '../../features/machine/system.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
- * Creates the cluster's folder and its certificates. A later call replaces the certificates that are missing
- * or wrong.
+ * Implements `kubelab by-hand certificates`, the first step of assembling a cluster manually. Creates the
+ * cluster's folder and its certificates. A later call replaces the certificates that are missing or wrong.
  */
 export async function certificates(host: CommandHost, directory: string, port?: number): Promise<void> {
   const known = await readByHandCluster(host, directory);

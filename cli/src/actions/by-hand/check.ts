@@ -8,7 +8,10 @@ import { progressOf } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { printHint } from './hint.js';
 
-/** Prints the components, and either the problems or the next step. Returns the exit code. */
+/**
+ * Implements `kubelab by-hand check`. Prints the state of each manually started component, followed by any
+ * problems or by the next tutorial step. Returns the exit code.
+ */
 export async function check(host: CommandHost, directory: string): Promise<number> {
   const { terminal } = host;
   const cluster = await requireByHand(host, directory);

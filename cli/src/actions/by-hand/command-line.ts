@@ -1,3 +1,5 @@
+// Formats a component's command line for the `kubelab by-hand` tutorial.
+
 import { shellQuote, styled, type Terminal } from '@kubelab/terminal';
 import { type Instance, programOf } from '@kubelab/topology';
 import { type Flag, formatFlag } from '../../features/by-hand/plan.js';
@@ -8,7 +10,10 @@ const helpBytesMax = 1 << 16;
 /** Longer flags push their explanation to the right instead of widening the column. */
 const columnMax = 56;
 
-/** Queries the program itself for the help text of its flags, so that they are never out of date. */
+/**
+ * Reads each flag's description from the component's `--help` output, so that the descriptions are never out
+ * of date.
+ */
 export async function flagDescriptions(
   host: CommandHost,
   { description }: Instance,
@@ -45,7 +50,7 @@ export function explainedLines(
   ];
 }
 
-/** Returns a command that a shell runs in any directory. */
+/** Returns the lines of a command that can be pasted into a shell in any working directory. */
 export function shellLines(root: string, { description }: Instance, flags: readonly Flag[]): string[] {
   const lines = [
     `cd ${shellQuote(root)} && node ${programOf(description.kind)}`,

@@ -5,7 +5,10 @@ import { componentProcesses } from '../../features/by-hand/processes.adapter.js'
 import { stopGraceMs, terminateProcess } from '../../features/by-hand/stop.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** `kill` sends SIGKILL. `stop` sends SIGTERM, so that the component can hand over its work. */
+/**
+ * Implements `kubelab by-hand kill` and `stop` for manually started components. `kill` sends SIGKILL. `stop`
+ * sends SIGTERM, so that the component can shut down gracefully.
+ */
 export async function end(
   host: CommandHost,
   directory: string,

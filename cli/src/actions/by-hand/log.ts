@@ -4,7 +4,10 @@ import { linesOf, logPaths, requireByHand } from '../../features/by-hand/folder.
 import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/plan.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Prints the end of the log of a component that `start` has started, and then its other output. */
+/**
+ * Implements `kubelab by-hand log`: prints the last `tail` lines of a component's log file followed by its
+ * stdout and stderr.
+ */
 export async function log(host: CommandHost, directory: string, name: string, tail: number): Promise<void> {
   const cluster = await requireByHand(host, directory);
   requireInstance(cluster, name);

@@ -16,11 +16,17 @@ import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { printHint } from './hint.js';
 
-/** etcd rejects membership changes while a learner is behind, and shortly after a member has connected. */
+/**
+ * How long a membership change is retried. etcd rejects changes while a learner is behind, and shortly after
+ * a member has connected.
+ */
 const retryTimeoutMs = 30_000;
 const retryMs = 200;
 
-/** `add-learner` and `promote` are safe to repeat, even after an interruption. */
+/**
+ * Implements `kubelab by-hand add-learner`, which adds a non-voting etcd member. This command and `promote`
+ * are safe to repeat, even after an interruption.
+ */
 export async function addLearner(host: CommandHost, directory: string, name: string): Promise<void> {
   const before = await requireKind(host, directory, 'etcd-raft');
   const member = requireMember(before, name);

@@ -24,7 +24,10 @@ const readyMsMax = 120_000;
 const requestTimeoutMs = 2_000;
 const pollMs = 100;
 
-/** Starts the components one after the other, each as a process that outlives this command. */
+/**
+ * Implements `kubelab by-hand start`. Starts the components one after the other, each as a process that
+ * outlives this command.
+ */
 export async function start(host: CommandHost, directory: string, names: readonly string[]): Promise<void> {
   const cluster = await requireByHand(host, directory);
   for (const instance of names.map((name) => requireInstance(cluster, name)))
@@ -104,7 +107,7 @@ async function startComponent(host: CommandHost, before: ClusterOptions, instanc
     terminal.print(`The kubeconfig now points to https://${address}.`);
 }
 
-/** Resolves with the component's role. */
+/** Waits until the component is ready, and returns its role, such as "leader". */
 export async function untilReady(
   host: CommandHost,
   cluster: ClusterOptions,

@@ -21,7 +21,10 @@ import { stopComponents } from '../../features/by-hand/stop.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { untilReady } from './start.js';
 
-/** The value of system-node-critical. Set in the pod, because a kubelet without an API cannot look it up. */
+/**
+ * The priority of the system-node-critical PriorityClass. The pod spec sets it explicitly, because a kubelet
+ * cannot resolve the class without an apiserver.
+ */
 const systemNodeCritical = 2_000_001_000;
 
 /** Returns the pod of a component, with the same flags, ports and folders as its process. */
@@ -54,7 +57,10 @@ export function staticPodOf(cluster: ClusterOptions, instance: Instance): Pod {
   };
 }
 
-/** Stops the components' processes, and gives their manifests to the kubelet. */
+/**
+ * Turns manually started components into static pods: stops their processes and writes pod manifests into the
+ * kubelet's manifest directory.
+ */
 export async function makeStatic(
   host: CommandHost,
   directory: string,

@@ -1,3 +1,6 @@
+// Implements `kubelab by-hand store put`, `get` and `keys`, which access etcd directly, like a minimal
+// etcdctl.
+
 import { connectStore, prefixEnd, type Store, StoreError } from '@kubelab/store';
 import { addressesOf } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';

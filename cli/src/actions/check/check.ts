@@ -6,9 +6,10 @@ import { Check, type CheckRequest, requireReady } from '../../features/check/run
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
- * Runs a mixed workload on the running cluster while its members are killed, paused and partitioned. Then
- * checks whether the clients' results satisfy the store's guarantees. Returns the exit code: 0 passed, 1 a
- * violation or a fault that could not be repaired, 2 undecided.
+ * Implements `kubelab check`, a consistency test. Runs a mixed workload on the running cluster while its etcd
+ * members are killed, paused and partitioned. Then checks whether the clients' results satisfy the store's
+ * guarantees. Returns the exit code: 0 passed, 1 a violation or a fault that could not be repaired, 2
+ * undecided.
  */
 export async function check(
   host: CommandHost,

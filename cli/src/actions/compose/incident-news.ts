@@ -5,17 +5,26 @@ import { withHistory } from '../../cluster/history-client.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 const pollMs = 1_000;
-/** Steps can reach history-0 late, so each query covers this much of the time before the previous one. */
+/**
+ * An incident's events can reach the history service (history-0) late, so consecutive queries overlap by this
+ * much.
+ */
 const overlapMs = 120_000;
 /**
- * An unresponsive component is detected within this time. Until then, its stall may be attributed to another
- * cause.
+ * The delay before a resolved incident is printed. Detecting an unresponsive component can take this long,
+ * and until then the incident may name the wrong cause.
  */
 const settleMs = 10_000;
-/** Beyond this, the oldest lines are forgotten, and could be printed again. */
+/**
+ * How many printed lines are remembered for deduplication. Older lines are forgotten, and could be printed
+ * again.
+ */
 const reportedMax = 2_000;
 
-/** Turns the repeated summaries of incidents into lines, each of which is returned once. */
+/**
+ * Converts polled incident summaries into lines for the `docker compose up` output, omitting lines that were
+ * already returned.
+ */
 export class IncidentUpdates {
   readonly #reported = new Set<string>();
 
@@ -41,7 +50,7 @@ export class IncidentUpdates {
 /** A line in which only durations or counts have changed does not count as new. */
 const deduplicationKey = (line: string) => line.replace(/ [\d.,]+ (?:(?:ms|s|min)\b)?/g, ' ');
 
-/** Prints the incidents that have steps after `sinceMs`, until `signal` aborts. */
+/** Prints the incidents that have activity after `sinceMs`, until `signal` aborts. */
 export async function printIncidentUpdates(
   host: CommandHost,
   dataDirectory: string,
@@ -65,7 +74,8 @@ export async function printIncidentUpdates(
         }
       });
     } catch (error) {
-      // history-0 is down. It reports that as an incident when it is back.
+      // history-0 is down. No message is needed here, because history-0 reports its own outage after it
+      // recovers.
       if (!(error instanceof UsageError)) throw error;
       await timers.sleep(3 * pollMs);
     }

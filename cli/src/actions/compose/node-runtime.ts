@@ -4,9 +4,9 @@ import type { NodeOptions } from '../../features/compose/runtime-file.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
- * Returns the runtime of a cluster in containers: the user's choice, or else the runtime recorded in its
- * volumes. Volumes without a record used processes. Throws UsageError if the proxy mode is incompatible,
- * because the other containers wait for set-up and would only fail later.
+ * Chooses the pod runtime of a Docker Compose cluster: the user's choice, else the runtime saved in the data
+ * directory, else the default. An incompatible proxy mode throws UsageError here, in the set-up container, so
+ * that the user sees it before any node starts.
  */
 export async function chooseRuntime(
   { world, terminal }: CommandHost,

@@ -58,7 +58,8 @@ export async function setUpContainers(
   const address = options.address === wildcardAddress ? '127.0.0.1' : options.address;
   const published = { prefix: options.portPrefix, ports: options.published, address, folder: options.folder };
   const isNew = !(await host.world.disk.exists(clusterPaths(dataDirectory).clusterFile));
-  // A new cluster deletes any note of an unfinished change, which can outlive `down --volumes`.
+  // A new cluster deletes any marker file of an unfinished topology change, which can outlive `down
+  // --volumes`.
   if (isNew)
     await host.world.disk.remove(pendingWorkPath(clusterPaths(dirname(options.kubeconfigPath)).compose));
   const cluster: ClusterOptions = {
@@ -103,7 +104,7 @@ export async function setUpContainers(
     await host.world.disk.makeDirectory(registryConfig);
     await copyOwnership(options.ownerOf, [registryConfig, ...written]);
   }
-  // Compose runs this again for each `docker compose start`.
+  // Prints nothing for an existing cluster, because Compose reruns set-up on every `docker compose start`.
   if (!isNew && options.folder !== undefined) return;
   host.terminal.print(
     `certificates in ${dataDirectory}/pki, kubeconfig in ${written.at(-1)} (server ${server})`,
@@ -117,7 +118,8 @@ async function versionOf(
 ) {
   const wanted = readVersion(versionVariable, env[versionVariable]);
   const before = await readCluster(world, dataDirectory);
-  // Swarm's volumes may be older than this folder, and compose files up to 0.12 cannot name a version.
+  // Applies no default version here: with Docker Swarm, the volumes may hold an older cluster although this
+  // folder is new, and Compose files of kubelab 0.12 and earlier do not pass a version.
   if (before === undefined && (options.anyAddress || env[versionVariable] === undefined)) return wanted;
   const deletion = options.anyAddress ? "'s volumes and folder" : " with 'docker compose down --volumes'";
   return chooseVersion(wanted, before, {

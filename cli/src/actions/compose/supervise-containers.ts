@@ -25,9 +25,12 @@ import type { CommandHost } from '../../host/command-host.js';
 import { commonSuggestions, printWelcome, type SuggestedCommand } from '../lifecycle/welcome.js';
 import { printIncidentUpdates } from './incident-news.js';
 
-/** At this interval, the supervisor names the components that it still waits for. */
+/** How often the supervisor prints the components that are not ready yet. */
 const reportIntervalMs = 45_000;
-/** An older run of set-up belongs to another command, such as `docker compose start NAME`. */
+/**
+ * If the set-up container ran longer ago than this, it was triggered by an earlier command and does not count
+ * towards the reported startup time.
+ */
 const setUpAgeMsMax = 600_000;
 
 const unknownToCompose =
@@ -37,11 +40,14 @@ export interface SuperviseOptions {
   /** See ContainerOptions in set-up-containers.ts. */
   readonly net: string;
   readonly identities: string;
-  /** False with compose files of version 0.8, whose clusters cannot change their topology. */
+  /** Whether components can be added and removed at runtime. False for Compose files of kubelab 0.8. */
   readonly reshapes: boolean;
 }
 
-/** Runs in the container `supervisor` of docker-compose.yml, until a signal ends it. */
+/**
+ * The main function of the `supervisor` container in docker-compose.yml. It monitors the components, and
+ * prints startup progress, the welcome message and incidents until it receives a signal.
+ */
 export async function superviseContainers(
   host: CommandHost,
   dataDirectory: string,
@@ -111,8 +117,8 @@ export async function superviseContainers(
 }
 
 /**
- * Returns when this start began. `docker compose up` begins with set-up, which on a busy machine runs long
- * before this process. A supervisor that restarts alone has already reported that set-up, and uses
+ * Returns the time at which the cluster began to start. That is normally when the set-up container ran, which
+ * on a busy machine is long before this process. If only the supervisor restarted, returns
  * `supervisorStartMs`.
  */
 async function startTimeMs(
@@ -129,7 +135,10 @@ async function startTimeMs(
   return startedAtMs;
 }
 
-/** Returns the lines for each status of a slow start. Advice comes once, when a status shows no progress. */
+/**
+ * Returns a function that turns a cluster status into progress messages. It gives troubleshooting advice
+ * once, when two consecutive statuses show no progress.
+ */
 export function createSlowStartReporter(): (status: ClusterStatus, overload?: string) => string[] {
   let before = '';
   let hasAdvised = false;

@@ -4,7 +4,10 @@ import type { TopologyChoices } from '../../features/reconfigure/compose-file-to
 import { chosenInstances } from '../../features/reconfigure/compose-file-topology.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Without a file, the text goes to standard output. */
+/**
+ * Generates a Docker Compose file for the chosen topology. Writes it to `file`, or to stdout if no file is
+ * given.
+ */
 export async function writeComposeFile(
   host: CommandHost,
   file: string | undefined,

@@ -3,7 +3,10 @@ import { readKubeconfig } from '../../features/kubeconfig/read.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { runBuiltInKubectl } from '../access/kubectl.js';
 
-/** Runs the built-in kubectl with `--kubeconfig`, which envtest passes, or else with KUBECONFIG. */
+/**
+ * The kubectl replacement for envtest suites. Runs the built-in kubectl with `--kubeconfig`, which envtest
+ * passes, or else with KUBECONFIG.
+ */
 export async function suiteKubectl(host: CommandHost, args: readonly string[]): Promise<number> {
   const rest = [...args];
   const at = rest.findIndex((word) => /^--(kubeconfig(=.*)?)?$/s.test(word));

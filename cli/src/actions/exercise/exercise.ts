@@ -1,3 +1,6 @@
+// The `kubelab exercise` subcommands for troubleshooting exercises. They call the chaos engine (chaos-0),
+// which tracks the open exercise.
+
 import { type ExerciseList, exerciseMethods, type OpenExercise } from '@kubelab/chaos';
 import { styled } from '@kubelab/terminal';
 import { noBytes, type WireClient } from '@kubelab/wire';
@@ -101,7 +104,7 @@ export async function endExercise(host: CommandHost, dataDirectory: string): Pro
   await withEngine(host, dataDirectory, {}, async (client) => {
     const options = { deadlineMs: Number.POSITIVE_INFINITY };
     const stream = client.openStream(exerciseMethods.end, { head: {}, payload: noBytes }, options);
-    // The stream has no messages, only an end.
+    // The stream carries no messages. It closes when the cleanup is complete.
     await stream[Symbol.asyncIterator]().next();
   });
   host.terminal.print('cleaned up; no exercise is open');

@@ -1,3 +1,5 @@
+// Formats the terminal output of the `kubelab exercise` commands.
+
 import type { ExerciseCheck, ExerciseList } from '@kubelab/chaos';
 import { columns, styled, type Terminal } from '@kubelab/terminal';
 import { wrapText } from '../../host/words.js';

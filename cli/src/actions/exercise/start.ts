@@ -18,7 +18,10 @@ import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
 import { wrapParagraphs } from './lines.js';
 
-/** `kubelab exercise start`. If it is interrupted, chaos-0 undoes the set-up. */
+/**
+ * Implements `kubelab exercise start`: sets up a troubleshooting exercise and prints its symptom. If the
+ * command is interrupted, the chaos engine (chaos-0) undoes the set-up.
+ */
 export async function openExercise(
   host: CommandHost,
   dataDirectory: string,

@@ -1,4 +1,7 @@
-/** `--app` of `kubelab test` and `kubelab scenario run`. */
+/**
+ * Implements the `--app` flag of `kubelab test` and `kubelab scenario run`, which generates a failover test
+ * (the "plan") from an application's manifests or chart.
+ */
 import { dirname, join } from 'node:path';
 import { redactFreeText } from '@kubelab/telemetry/redaction';
 import { UsageError } from '@kubelab/terminal';
@@ -48,7 +51,7 @@ export async function planSource(
   return { path, text, isDerived: true };
 }
 
-/** Prints or saves the plan for `--plan`. `command` runs the saved file. */
+/** Prints or saves the plan for `--plan`. `command` is shown to the user as the way to run the saved file. */
 export async function writePlan(host: CommandHost, flags: AppFlags, command: string): Promise<number> {
   const { disk } = host.world;
   const renderer = createRenderer(host, flags.kubernetesVersion);

@@ -16,7 +16,7 @@ import { invokedCommand } from '../../host/invoked-command.js';
 import { type AppFlags, planSource } from './app.js';
 
 export interface FailoverFlags extends AppFlags {
-  /** Absent with `--app`. */
+  /** The path of the scenario file. Undefined when `--app` is used. */
   readonly scenario?: string;
   readonly strict?: boolean;
   readonly only?: string;
@@ -24,7 +24,10 @@ export interface FailoverFlags extends AppFlags {
   readonly output?: 'text' | 'json';
 }
 
-/** Turns a problem with a file into an exit code other than 1, which means that the test failed. */
+/**
+ * Returns a catch handler that rethrows file errors with the given exit code. Exit code 1 is reserved for a
+ * failed test.
+ */
 export function exitWith(code: number): (error: unknown) => never {
   return (error) => {
     if (error instanceof DiskError) throw new UsageError(diskErrorText(error), code);

@@ -21,9 +21,12 @@ import {
   readSource,
 } from './command.js';
 
-/** These flags override the fields of the same names under `cluster`. */
+/** These flags override the fields of the same names in the scenario file's `cluster` section. */
 const clusterFlags = ['timings', 'proxyMode', 'kubernetesVersion', 'port'] as const;
-/** /tmp is often in memory, where images and volumes do not belong. */
+/**
+ * Where temporary clusters are created. /tmp is often a tmpfs, so images and volumes there would use up
+ * memory.
+ */
 const defaultDirectory = '/var/tmp';
 
 export interface NewClusterFlags
@@ -35,7 +38,7 @@ export interface NewClusterFlags
   readonly tryFixes?: boolean;
 }
 
-/** Runs `kubelab test --scenario` or `--app`, and returns its exit code. */
+/** Runs `kubelab test --scenario` or `--app` in a temporary cluster, and returns its exit code. */
 export async function testInNewCluster(host: CommandHost, flags: NewClusterFlags): Promise<number> {
   if (flags.plan !== undefined)
     return writePlan(host, flags, commandLine(host, ['test', '--scenario', flags.plan])).catch(
@@ -98,7 +101,7 @@ async function readTest(host: CommandHost, flags: NewClusterFlags): Promise<Fail
     host,
     await readFailoverTest(disk, source, {
       renderer,
-      // A plan lists these paths itself.
+      // A plan generated from --app already includes the --manifests paths.
       manifests: source.isDerived ? [] : flags.manifests?.map((path) => sourcePath(host, path)),
       isNewCluster: true,
       isStrict: flags.strict,

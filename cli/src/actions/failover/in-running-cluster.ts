@@ -19,7 +19,8 @@ import {
 } from './command.js';
 
 /**
- * Runs `kubelab scenario run`, and returns its exit code. Labs and plain scenarios are delegated to chaos-0.
+ * Runs `kubelab scenario run`, and returns its exit code. A failover test runs in this process, against the
+ * running cluster. Built-in labs and other scenarios are sent to the chaos engine (chaos-0).
  */
 export async function runScenarioOrTest(
   host: CommandHost,

@@ -11,7 +11,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { reportLines } from './verdict.js';
 
 export interface ReportOptions extends EngineOptions {
-  /** If undefined, the latest fault or `kubelab kill`. */
+  /** The ID of the fault to report on. Defaults to the most recent fault or `kubelab kill`. */
   readonly id: string | undefined;
   readonly output: 'text' | 'json';
 }

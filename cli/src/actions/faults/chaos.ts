@@ -1,3 +1,5 @@
+// Implements `kubelab chaos inject`, `list` and `heal`. Each is a request to the chaos engine (chaos-0).
+
 import {
   chaosMethods,
   type Fault,
@@ -109,14 +111,18 @@ export async function chaosHeal(
   });
 }
 
-/** Names the components that a fault hit, for example the one that was `leader` at that time. */
+/**
+ * Returns a suffix such as " [etcd-raft-1]" with the targets that the fault's description does not name, for
+ * example the member that `leader` resolved to.
+ */
 function targetsSuffix({ text, targets, fault, pods, nodes }: FaultRecord): string {
   if (pods !== undefined) return ` [${pods.map(podKey).join(', ')}]`;
   if (fault.kind === 'partition' && nodes?.some((node) => !text.includes(node)))
     return ` [${nodes.join(', ')}]`;
   if (fault.kind === 'link' || isTrafficFault(fault)) return '';
   if (fault.kind === 'partition') {
-    // The targets have the same order as the groups. A role, such as `leader`, is one instance.
+    // `targets` is in the order of the partition's groups. If the first group is a role such as `leader`, the
+    // first target is the instance that held the role.
     const [[role = '', ...more] = []] = fault.groups;
     const isRole = more.length === 0 && /^(leader|active .+)$/.test(role);
     return isRole && targets[0] !== undefined ? ` [${targets[0]}]` : '';

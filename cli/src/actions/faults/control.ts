@@ -47,8 +47,8 @@ export interface ControlOptions extends Omit<ControlRequest, 'name'> {
 }
 
 /**
- * Runs kill, pause, resume, restart, stop or start on components. With `wholeNode`, on a node's kubelet,
- * kube-proxy and pods. Prints what happened next and how to undo it.
+ * Runs kill, pause, resume, restart, stop or start on components. With `wholeNode`, the action applies to a
+ * node's kubelet, kube-proxy and pods. Prints what happened next and how to undo it.
  */
 export async function control(
   host: CommandHost,
@@ -93,7 +93,10 @@ export async function control(
   }
 }
 
-/** Finds all instances first, so that a typing error changes nothing, and a role means its present holder. */
+/**
+ * Applies the action to several targets. All targets are resolved first, so that a typo aborts before
+ * anything changes, and a role such as `leader` refers to the instance that held it at the start.
+ */
 async function controlEach(
   host: CommandHost,
   client: SupervisorClient,
@@ -145,7 +148,10 @@ export function undoHint(
   return `to undo: ${commands.join(', ')}`;
 }
 
-/** A report is made only for the kill of a single component that will be restarted. */
+/**
+ * Prepares the recovery report that is printed after a kill. There is a report only for the kill of a single
+ * component that will be restarted.
+ */
 async function prepareKillReport(
   host: CommandHost,
   dataDirectory: string,
@@ -163,7 +169,10 @@ async function prepareKillReport(
   return { request: { ...request, name: victim.name }, lines };
 }
 
-/** Waits a while if the target is a role that no instance holds, as during an election. */
+/**
+ * Returns the status of all components. Waits up to `roleWaitMs` if the target is a role that no instance
+ * holds, as during an election.
+ */
 async function componentsOnceElected(
   { world }: CommandHost,
   client: SupervisorClient,

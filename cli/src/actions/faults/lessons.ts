@@ -9,8 +9,8 @@ const width = 100;
 type WaitingEvent = Extract<ScenarioEvent, { readonly state: 'waiting' }>;
 
 /**
- * Leads a learner through a scenario: explains the next steps, asks what will happen, and shows the learner's
- * guess next to the answer after these steps have shown their results.
+ * Presents `kubelab scenario run --step` in the terminal. It explains the upcoming steps and asks the learner
+ * to predict the result. After the steps have run, it prints the prediction and the correct answer.
  */
 export class LessonPresenter {
   readonly #terminal: Terminal;
@@ -42,7 +42,7 @@ export class LessonPresenter {
     this.#openQuestion = { lesson, expected: expected.trim() };
   }
 
-  /** Prints the answer to the last question, after the steps that show it. */
+  /** Prints the correct answer to the pending question, and commands to verify it. */
   answer(): void {
     const { lesson, expected } = this.#openQuestion ?? {};
     this.#openQuestion = undefined;

@@ -26,12 +26,15 @@ export interface ScenarioOptions extends EngineOptions {
   readonly scenario: string;
   /** The content of the file, if it has been read already. */
   readonly text?: string;
-  /** Explains each part and waits for the user before it. */
+  /** Interactive mode: explains each part of the scenario, and waits for Enter before running it. */
   readonly step?: boolean;
   readonly output: 'text' | 'json';
 }
 
-/** Runs a scenario and prints its steps. The exit code is 1 if a step failed. */
+/**
+ * Runs a scenario file or a named lab in the chaos engine (chaos-0), and prints its steps. The exit code is 1
+ * if a step failed.
+ */
 export async function runScenario(
   host: CommandHost,
   dataDirectory: string,
@@ -106,7 +109,7 @@ const interruptedCode = 130;
 /** Replaces the scenario syntax of a lab's step with a sentence. A failed step keeps its details. */
 function withPlainStepText(event: ScenarioEvent, lab: Partial<LabSummary> | undefined): ScenarioEvent {
   if ('done' in event || event.state === 'failed') return event;
-  // A cluster that an earlier release started sends no outline.
+  // `outline` is missing if the cluster runs an older kubelab release.
   return { ...event, text: lab?.outline?.[event.step - 1]?.sentence ?? event.text };
 }
 
@@ -158,11 +161,14 @@ function introduction({ terminal, env }: CommandHost, about: ScenarioIntro | und
 interface ScenarioInput {
   /** The request for chaos-0. */
   readonly head: object;
-  /** Undefined for a lab, which only chaos-0 knows. */
+  /** Undefined for a lab, whose introduction must be fetched from chaos-0. */
   readonly about: ScenarioIntro | undefined;
 }
 
-/** A single word is the name of a lab. A teacher's lab is named after its folder, which may have any name. */
+/**
+ * Returns whether the argument names a lab rather than a file. A lowercase word always does. Custom labs can
+ * have other names, so anything that neither looks like a path nor exists on disk also counts.
+ */
 export async function isLabName(host: CommandHost, given: string): Promise<boolean> {
   if (/^[a-z0-9-]+$/.test(given)) return true;
   return !/[/\\]|\.(ya?ml|json)$/i.test(given) && !(await host.world.disk.exists(host.resolvePath(given)));

@@ -4,7 +4,10 @@ import { noBytes, type WireClient, WireError } from '@kubelab/wire';
 import { type EngineOptions, withEngine } from '../../features/faults/engine.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** The time limit for stopping, which checks the last operations and removes the verdict's objects. */
+/**
+ * The request timeout. It is long because `verdict stop` checks the remaining operations and deletes the test
+ * objects.
+ */
 const deadlineMs = 60_000;
 
 export interface VerdictOptions extends EngineOptions {
@@ -17,8 +20,9 @@ export interface VerdictOptions extends EngineOptions {
 }
 
 /**
- * Starts or stops the live verdict, or prints its result. The exit codes are those of `check`: 0
- * passed, 1 violated, 2 undecided.
+ * Implements `kubelab verdict`: starts or stops the background correctness checks of etcd, watches,
+ * controllers and Services, or prints their result. The exit codes are those of `check`: 0 passed, 1
+ * violated, 2 undecided.
  */
 export function verdict(host: CommandHost, dataDirectory: string, options: VerdictOptions): Promise<number> {
   return withEngine(host, dataDirectory, options, async (client) => {

@@ -6,9 +6,9 @@ import { clusterStatus } from '../../features/compose/cluster-status.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
- * Prints the names of the instances that a target stands for. On failure it prints a dummy name if stdout is
- * not a terminal, because with empty output `docker compose kill $(kubelab which leader)` would kill all
- * containers.
+ * Implements `kubelab which`: resolves targets such as `leader` to component names such as etcd-raft-1. On
+ * failure it prints a dummy name if stdout is not a terminal, because with empty output `docker compose kill
+ * $(kubelab which leader)` would kill all containers.
  */
 export async function which(
   host: CommandHost,

@@ -6,7 +6,7 @@ import type { CommandHost } from '../../host/command-host.js';
 
 const sourcesShownMax = 20;
 
-/** Prints the state of history-0. */
+/** Prints the disk usage, retention and dropped records of the history service (history-0). */
 export async function historyStatus(
   host: CommandHost,
   dataDirectory: string,
@@ -45,7 +45,7 @@ export function statusLines(terminal: Terminal, status: HistoryStatus): string[]
   return lines;
 }
 
-/** Adds up the gaps of each source and kind of record. The latest come last. */
+/** Formats a table of dropped records (gaps), totalled by source and record type (`lane`), oldest first. */
 function gapLines(terminal: Terminal, gaps: readonly Gap[]): string[] {
   if (gaps.length === 0) return ['No records were dropped.'];
   const sums = new Map<string, Gap>();

@@ -1,3 +1,6 @@
+// Implements the `--cache` flag of `kubelab image`: shows or empties the image cache that temporary test
+// clusters share.
+
 import { type CacheSettings, cacheUsage } from '@kubelab/registry';
 import { columns, UsageError } from '@kubelab/terminal';
 import { codeOf, messageOf } from '@kubelab/world/helpers';
@@ -20,6 +23,7 @@ export async function showImageCache(host: CommandHost, output: 'table' | 'json'
 export async function emptyImageCache(host: CommandHost): Promise<void> {
   const { directory } = requireCache(host);
   if (await host.world.disk.exists(directory)) {
+    // Opening and closing the cache with a size limit of 0 evicts its entries.
     const cache = await openImageCache(host, { directory, bytesMax: 0 }).catch(rethrowAsUsageError);
     await cache.close().catch(rethrowAsUsageError);
   }

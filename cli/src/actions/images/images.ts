@@ -18,7 +18,7 @@ const megabytes = (bytes: number): string => `${(bytes / 1_000_000).toFixed(1)} 
 const progressOf = ({ doneBytes, totalBytes }: PullProgress): string =>
   totalBytes === 0 ? 'contacting the registry' : `${megabytes(doneBytes)} of ${megabytes(totalBytes)}`;
 
-/** Lists the images that `kubelab image` and pods have brought to the machine, and the pulls in progress. */
+/** Lists the images that were loaded or pulled into the cluster's image store, and the pulls in progress. */
 export async function listImages(
   host: CommandHost,
   dataDirectory: string,
@@ -96,7 +96,7 @@ async function showProgress(images: ImageManager, line: LiveLine): Promise<void>
     line.show(pulls.map((pull) => `${familiarName(pull.name)}: ${progressOf(pull)}`).join(', '));
 }
 
-/** Removes images. Containers that run keep their files. */
+/** Removes images. Running containers are not affected. */
 export async function removeImages(
   host: CommandHost,
   dataDirectory: string,

@@ -25,7 +25,10 @@ export interface IncidentsOptions {
   readonly output: 'text' | 'json';
 }
 
-/** Lists the incidents, or shows, follows or saves one. */
+/**
+ * Implements `kubelab incidents`: lists the recorded incidents, or shows, follows or saves a single
+ * incident's report.
+ */
 export async function incidents(
   host: CommandHost,
   dataDirectory: string,
@@ -69,7 +72,10 @@ export async function incidents(
   await withHistory(host, dataDirectory, print, waitWhileBusy);
 }
 
-/** The warnings are part of a text report, so that they survive a redirection. */
+/**
+ * Warns if the recorded history may be out of date. In text mode the warnings go to stdout, so that a report
+ * redirected to a file includes them.
+ */
 function printWarnings(terminal: Terminal, freshness: Freshness | undefined, output: string): void {
   for (const warning of freshnessWarnings(freshness)) {
     if (output === 'json') terminal.progress(warning);

@@ -1,3 +1,5 @@
+// Formats the terminal output of `kubelab incidents`: the list, and an incident's summary and timeline.
+
 import { summaryOf } from '@kubelab/history/incident-summary';
 import {
   counted,
@@ -28,11 +30,14 @@ import { columns, shellQuote, styled, type Terminal } from '@kubelab/terminal';
 import { componentName } from '../component-text.js';
 
 const stateStyles = { ongoing: 'red', recovered: 'yellow', resolved: 'green', unknown: 'yellow' } as const;
-/** Wide enough for `controller-manager-0`, because --follow does not know the later steps. */
+/**
+ * With --follow, the column cannot be sized from steps that have not happened yet, so it always fits
+ * `controller-manager-0`.
+ */
 const componentWidthMin = 20;
 const headingWidth = 'Next step  '.length;
 const timeWidthMin = '+12:34.567'.length;
-/** With less room than this, the terminal breaks the lines. */
+/** If the text column would be narrower than this, wrapping is left to the terminal. */
 const textWidthMin = 30;
 
 export function listLines(terminal: Terminal, incidents: readonly IncidentSummary[]): string[] {
@@ -69,7 +74,7 @@ export function summaryLines(terminal: Terminal, incident: Incident, command: Co
   const availableWidth = (terminal.columns ?? 0) - headingWidth - 1;
   const width = availableWidth < textWidthMin ? Number.POSITIVE_INFINITY : availableWidth;
   const related = (incident.overlapping ?? []).map((other) => overlapText(incident, other));
-  // A line break would get in the way of copying the command.
+  // Advice is not wrapped, so that the commands in it can be copied.
   const advice = (text: string) =>
     printable(text).replace(/(?<=[:;] )kubelab ([^;]*)/g, (_, words: string) => command(words));
   return [...summaryOf(incident), { heading: 'Related', paragraphs: related }].flatMap(

@@ -16,7 +16,7 @@ import { type JoinNetwork, networkCommands } from '../../features/join/site.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export interface JoinOptions {
-  /** In milliseconds. */
+  /** The lifetime of the bootstrap token, in milliseconds. */
   readonly ttl: number;
   readonly output: 'text' | 'json';
 }
@@ -28,7 +28,10 @@ export interface JoinSteps {
   readonly kubeProxy: string;
 }
 
-/** Prepares the cluster for `kubeadm join`, makes a token, and prints the commands for the new node. */
+/**
+ * Prepares the cluster for `kubeadm join`, creates a bootstrap token, and prints the commands for the new
+ * node.
+ */
 export async function joinCommand(
   host: CommandHost,
   dataDirectory: string,

@@ -3,7 +3,7 @@ import { columns, styled } from '@kubelab/terminal';
 import { clusterDirectories, describeCluster, nameOf } from '../../features/lifecycle/named-clusters.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Lists the default cluster, the named clusters and the one of `--data`. */
+/** Lists the default cluster, the named clusters and the cluster in the `--data` directory. */
 export async function listClusters(
   host: CommandHost,
   dataDirectory: string,

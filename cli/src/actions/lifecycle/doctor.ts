@@ -6,8 +6,9 @@ import { findingsOf } from '../../features/machine/findings.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
- * Prints what this machine allows, and how to fix what it lacks. Returns 1 if containers do not work. Inside
- * a container, this command cannot see the machine, so it examines the cluster instead.
+ * Implements `kubelab doctor`: prints which features this machine supports, and how to enable the missing
+ * features. Returns 1 if containers do not work. Inside a container, this command cannot see the machine, so
+ * it examines the cluster instead.
  */
 export async function doctor(
   host: CommandHost,

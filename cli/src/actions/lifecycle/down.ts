@@ -78,18 +78,20 @@ async function stopCluster(
       cluster.byHand ? stopByHandCluster(host, dataDirectory) : stopSupervisor(host, cluster),
     ));
   if (composeRuns && !wasStopped) throw onlyDocker;
-  // A cluster that does not respond may still run. Then it still holds the lock, so its
-  // pods and data are not removed.
+  // An unresponsive supervisor may still be running. It then holds this lock, which prevents the removal of
+  // its pods and data.
   const lock = await lockCluster(host, dataDirectory, {
     holder: "'kubelab down'",
     advice: 'It is not responding: stop that process, then try again',
   });
   const placement = cluster === 'damaged' ? undefined : placementOf(host, cluster);
   try {
-    // The cluster may have been built by hand, and then its components do not exit on their own.
+    // With a damaged cluster.json, this could be a `kubelab by-hand` cluster, whose components must be
+    // stopped explicitly.
     if (cluster === 'damaged') await stopByHandCluster(host, dataDirectory);
-    // Needed when the supervisor was killed: its components then exit on their own, but pods do not,
-    // unless the kernel has killed them together with the cluster's own namespaces.
+    // Cleans up after a killed supervisor. Components exit with the supervisor, but pods that run directly on
+    // the machine survive. If the cluster ran in separate Linux namespaces, the kernel has killed its pods
+    // and only the cgroup remains.
     if ((placement ?? 'machine') === 'machine') await stopOrphanedPods(host, dataDirectory);
     else await removeStaleCgroup({ dataDirectory, isRoot: host.uid === 0 });
     if (cluster !== 'damaged' && placement === 'machine') await releaseRanges(world, cluster);

@@ -4,7 +4,10 @@ import { styled, type Terminal, UsageError } from '@kubelab/terminal';
 import type { World } from '@kubelab/world';
 import { withOverloadNotice } from '../../features/lifecycle/overload-notice.js';
 
-/** `up` fails if no further component becomes ready within this time. Load extends it. */
+/**
+ * `up` fails if no further component becomes ready within this time. The deadline is extended while the
+ * machine is overloaded.
+ */
 const progressDeadlineMs = 120_000;
 /** Delay before the next poll if nothing has changed, or if the supervisor does not respond yet. */
 const pollMs = 100;
@@ -17,8 +20,8 @@ const isDone = ({ ready, change }: ComponentStatus) => ready && change?.phase !=
 const isBroken = ({ ready, restarts }: ComponentStatus) => !ready && restarts >= exitsMax;
 
 /**
- * Reports whether the cluster should run without this component. The user needs a running cluster to remove
- * a program that fails, or to replace a member whose disk is damaged.
+ * Returns whether `kubelab up` may succeed although this component is not ready. The user needs a running
+ * cluster to remove a failing custom component, or to replace an etcd member whose disk is damaged.
  */
 function isOptional(component: ComponentStatus, all: readonly ComponentStatus[]): boolean {
   if (component.change !== undefined || component.program !== undefined) return true;
@@ -27,7 +30,10 @@ function isOptional(component: ComponentStatus, all: readonly ComponentStatus[])
   return members.filter(isBroken).length < members.length / 2;
 }
 
-/** Prints each component when it becomes ready. Throws the reason if one cannot start. */
+/**
+ * Waits for the cluster during `kubelab up`, printing each component as it becomes ready. Throws UsageError
+ * if a required component cannot start.
+ */
 export const untilReady: typeof followStart = (world, terminal, ...rest) =>
   withOverloadNotice({ world, terminal }, followStart(world, terminal, ...rest));
 
@@ -67,7 +73,8 @@ async function followStart(
       for (const component of missing) terminal.progress(warningAbout(component));
       return;
     }
-    // A fault from the previous run may keep components down, and only a running cluster can heal it.
+    // A fault injected in the previous run may keep components down. Healing it needs a running cluster, so
+    // `up` succeeds with a warning.
     const isStuck = missing.length > 0 && elapsed() - lastReadyAtMs > stragglerMs;
     const faults = isStuck ? await activeFaults() : [];
     if (faults.length > 0) return terminal.progress(faultWarning(missing, faults));

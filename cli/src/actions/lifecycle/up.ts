@@ -35,7 +35,10 @@ import { commonSuggestions, hasDashboard, printWelcome, type SuggestedCommand } 
 export interface UpOptions extends Lifetime {
   /** Adds a context to the user's own kubeconfig until the cluster stops. */
   readonly mergeKubeconfig: boolean;
-  /** `up --detach` has just checked the machine and made the certificates for this process. */
+  /**
+   * True in the background process of `up --detach`, whose parent has already checked the machine and created
+   * the certificates.
+   */
   readonly prepared?: boolean;
   /** When the command began, by the monotonic clock. */
   readonly startedMs: number;
@@ -117,7 +120,10 @@ function startInThisProcess(
   });
 }
 
-/** Checks that the cluster's ports are free, and holds its folder and addresses until release() is called. */
+/**
+ * Checks that the cluster's ports are free, and locks its data directory and address range until release() is
+ * called.
+ */
 async function prepare(
   host: CommandHost,
   cluster: ClusterOptions,
@@ -134,7 +140,8 @@ async function prepare(
   await requireFreePorts(cluster, async () => (await runningInCompose(world, dataDirectory)) !== undefined);
   const known = prepared ? await loadOperatorTls(world, dataDirectory) : undefined;
   const tls = known ?? (await preparePki(world, cluster));
-  // A restore whose supervisor was killed may still be changing the members' folders.
+  // Takes the command lock, because a `kubelab restore` can outlive a killed supervisor and still be writing
+  // to the etcd data directories.
   if (!prepared)
     await withCommandLock(host, { of: dataDirectory, command: 'up' }, () =>
       restorePendingBackup(host, cluster, tls.caPem),
@@ -247,7 +254,10 @@ async function reportedUnavailable(world: World, outputPath: string): Promise<st
     .map((line) => line.slice(unavailablePrefix.length));
 }
 
-/** A problem with the user's own kubeconfig does not make the cluster fail. */
+/**
+ * Merges the cluster into the user's kubeconfig. A failure only prints a warning, because the cluster is
+ * still usable.
+ */
 async function mergeOrWarn(host: CommandHost, cluster: ClusterOptions) {
   try {
     return await mergeKubeconfig(host, cluster);

@@ -49,7 +49,10 @@ export async function printWelcome(
   for (const line of lines) terminal.print(line);
 }
 
-/** A problem with the dashboard does not make the cluster fail. */
+/**
+ * Returns the dashboard's sign-in link. If that fails, returns the error message instead, so that startup
+ * still succeeds.
+ */
 async function linkOrErrorText(known: KnownCluster): Promise<string> {
   try {
     return `${await dashboardLink(known)}   (dashboard; one-time sign-in link)`;

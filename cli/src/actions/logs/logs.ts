@@ -21,7 +21,10 @@ export interface LogsOptions extends Selection {
 const tailBeforeFollowing = 100;
 const traceIdLength = 32;
 
-/** Prints the lines that history-0 has stored. Without a handler, Ctrl-C terminates the process quietly. */
+/**
+ * Implements `kubelab logs`: prints pod and component logs from the history service (history-0). It installs
+ * no interrupt handler, so Ctrl-C simply terminates the process.
+ */
 export async function logs(host: CommandHost, dataDirectory: string, options: LogsOptions): Promise<void> {
   const namespace = await chosenNamespace(host, dataDirectory, options.namespace);
   const filter = buildLogFilter(options, host.world.clock.nowMs(), namespace);
@@ -46,7 +49,10 @@ interface Request extends Pick<LogsOptions, 'tail' | 'follow' | 'output'> {
   readonly components: readonly string[];
 }
 
-/** With `follow` it does not return. */
+/**
+ * Prints the matching log lines, with a notice for each gap (lines that were dropped). With `follow`,
+ * continues with new lines and never returns.
+ */
 export async function printLogs(
   { world, terminal }: Pick<CommandHost, 'world' | 'terminal'>,
   queryLogs: QueryLogs,
@@ -62,7 +68,8 @@ export async function printLogs(
   let printed = 0;
   let laterGaps: Gap[] = [];
   for await (const { lines, gaps, older, ...page } of storedPages(queryLogs, filter, count)) {
-    // Skips gaps before the tail. Gaps after this page are printed with a later page.
+    // Omits gaps that are older than the first line shown by --tail. Defers gaps that are newer than this
+    // page's last line.
     const beginsTail = printed === 0 && (older !== undefined || count === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;

@@ -11,13 +11,16 @@ const encoder = new TextEncoder();
 const dayOf = (timeMs: number) => new Date(timeMs).toISOString().slice(0, 10);
 const timeOfDay = (timeMs: number) => new Date(timeMs).toISOString().slice(11, 23);
 
-/** Prints lines to standard output. Gaps and dates go to standard error, so that pipes get only lines. */
+/**
+ * Prints the output of `kubelab logs`. Notices about dropped lines and date changes go to stderr, so that
+ * stdout contains only log lines.
+ */
 export class LogPrinter {
   readonly #terminal: Terminal;
   readonly #format: LogFormat;
   #day: string;
   #buffer = '';
-  /** In the format `raw`, the source of a part that was printed without a line break. */
+  /** In the format `raw`, the container and stream whose incomplete line was printed last. */
   #partialLineSource: string | undefined;
 
   constructor(terminal: Terminal, format: LogFormat, nowMs: number) {

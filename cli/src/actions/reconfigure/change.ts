@@ -12,8 +12,8 @@ import type { CommandHost } from '../../host/command-host.js';
 const pastTense = { add: 'added', remove: 'removed', replace: 'replaced' } as const;
 
 /**
- * Asks the supervisor for a change, and prints its steps until it is done. `words` are the command's own
- * arguments. Returns the exit code.
+ * Implements `kubelab add`, `remove` and `replace`: sends the topology change to the supervisor and prints
+ * its progress. `words` are the command's own arguments. Returns the exit code.
  */
 export function changeCluster(
   host: CommandHost,
@@ -31,7 +31,10 @@ export function changeCluster(
   });
 }
 
-/** Completes the changes whose commands have exited early. Returns the exit code. */
+/**
+ * Implements `kubelab finish`: completes topology changes whose original command exited before they were
+ * done. Returns the exit code.
+ */
 export function finishChanges(host: CommandHost, dataDirectory: string): Promise<number> {
   return withChangeSession(host, dataDirectory, ['finish'], async (session) => {
     const { known, docker } = session;
@@ -62,4 +65,8 @@ async function complete(session: Session, state: ChangeState): Promise<void> {
   else print(`${names.join(', ')} ${stage === 'leave' ? 'will be ' : ''}${pastTense[action]}`);
 }
 
+/**
+ * With Docker Compose, this command exits so that the wrapper script can run Docker. The encoded state is
+ * passed back in KUBELAB_RESUME.
+ */
 const encodeChangeState = ({ action, stage, names }: ChangeState) => [action, stage, ...names].join('.');

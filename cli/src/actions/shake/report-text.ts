@@ -1,3 +1,6 @@
+// Formats the report of `kubelab shake` as text and as JUnit XML. A "plan" is a set of faults injected into
+// one run of an operator, and a "finding" is a suspected operator bug.
+
 import { printable } from '@kubelab/telemetry';
 import { columns } from '@kubelab/terminal';
 import {
@@ -24,7 +27,10 @@ function section(title: string, lines: readonly string[], linesMax = listLinesMa
   return [`${title}:`, ...[...lines.slice(0, linesMax), ...rest].map((line) => `  ${line}`)];
 }
 
-/** A long line loses its middle, because loggers put the message first and the error last. */
+/**
+ * Returns the last distinct lines of the operator's output. Long lines are truncated in the middle, because
+ * loggers put the message first and the error last.
+ */
 function excerptOf(output: readonly string[]): string[] {
   const lines = output
     .filter((line) => !stackLine.test(line))
@@ -101,7 +107,10 @@ function escapeXml(text: string): string {
     .replace(/[<>&"]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
-/** One test case for each plan. A plan that proves nothing is skipped, never passed. */
+/**
+ * One test case for each plan. A plan that was inconclusive, did not run or never triggered its fault is
+ * reported as skipped.
+ */
 export function junitXml({ title, seconds, plans, findings }: Report): string {
   const failure = (finding: Finding) =>
     `<failure message="${escapeXml(finding.differences[0]?.text ?? '')}">${escapeXml(findingLines(finding, plans).join('\n'))}</failure>`;

@@ -25,8 +25,9 @@ import type { CommandHost } from '../../host/command-host.js';
 import { diskErrorText } from '../../host/disk-error.js';
 import { junitXml, reportLines } from './report-text.js';
 
-/** Times are in milliseconds. */
+/** The flags of `kubelab shake`. Durations are in milliseconds. */
 export interface ShakeFlags extends ClusterFlags {
+  /** The time limit for the whole search. */
   readonly budget?: number;
   readonly jobs: number;
   readonly kinds?: readonly PlanKind[];
@@ -52,7 +53,10 @@ interface Invocation {
   readonly repeatedFlags: readonly string[];
 }
 
-/** Returns the exit code. Errors in the input exit with 2, because 1 means a finding. */
+/**
+ * Implements `kubelab shake`, which looks for bugs in an operator by rerunning a scenario with injected
+ * faults. Returns the exit code. Invalid input exits with 2, because 1 means that a bug was found.
+ */
 export async function shake(host: CommandHost, invocation: Invocation): Promise<number> {
   try {
     return await searchAndReport(host, invocation);
@@ -105,7 +109,7 @@ async function searchAndReport(host: CommandHost, invocation: Invocation): Promi
   return exitCodeOf(report);
 }
 
-/** Returns how clusters are started, and how many of them can run at once. */
+/** Returns the function that starts a cluster for one run, and how many runs can be concurrent. */
 async function createClusterStarter(
   { world, terminal, env, resolvePath }: CommandHost,
   { flags, operator }: Invocation,
@@ -115,7 +119,7 @@ async function createClusterStarter(
     crds: flags.crds?.map(resolvePath) ?? [],
     manifests: flags.manifests?.map(resolvePath) ?? [],
   };
-  // kubebuilder's operators serve no webhooks with this variable.
+  // Operators scaffolded by kubebuilder disable their webhook server when ENABLE_WEBHOOKS=false.
   const areWebhooksDisabled = env.ENABLE_WEBHOOKS === 'false' || operator.includes('ENABLE_WEBHOOKS=false');
   const objects = areWebhooksDisabled
     ? undefined
@@ -151,7 +155,7 @@ async function searchOptionsOf(
   const { scenario } = await readScenarioFile(host.world.disk, path, { customKinds: true });
   const all = stagesOf(path, scenario.steps);
   const stages = flags.steps === undefined ? all : selectStages(all, flags.steps);
-  // Refuses a plan for a step that does not run.
+  // Called only for validation: throws if --plan refers to a step that is not selected.
   selectStages(stages, flags.plan?.flatMap(stepsOfPlan) ?? []);
   return {
     title: scenario.title,

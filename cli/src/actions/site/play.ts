@@ -15,13 +15,19 @@ import { type BuiltSite, withTab } from './tab.adapter.js';
 interface MaterialTest {
   readonly title: string;
   readonly runsInTab: boolean;
-  /** Only files with `right` or `wrong` must pass. Other solutions may need an interactive editor. */
+  /**
+   * Whether a failure is an error instead of a warning. True only for exercises that list test repairs in
+   * their `right` or `wrong` fields, because other solutions may need an interactive editor.
+   */
   readonly mustPass: boolean;
   /** Returns the problem, if there is one. */
   play(runCommand: RunInShell): Promise<string | undefined>;
 }
 
-/** Runs a teacher's labs and exercise solutions as a student would, each in a new cluster. */
+/**
+ * Tests custom labs and exercises before `kubelab site` publishes them. Each runs in a new simulated cluster,
+ * as it would in a student's browser tab.
+ */
 export async function testCustomMaterial(
   { world: { disk }, terminal }: Pick<CommandHost, 'world' | 'terminal'>,
   { exercises, labs }: CustomFolders,

@@ -11,7 +11,7 @@ export interface BuiltSite {
 
 /** A command times out after this much simulated time. */
 const commandMinutesMax = 10;
-/** Only the end of a longer output is kept. */
+/** Command output is truncated to this many trailing characters. */
 const outputLengthMax = 8_000;
 const fastestSpeed = 100;
 
@@ -35,7 +35,10 @@ Object.assign(globalThis, {
 importScripts(href);
 parentPort.on('message', (data) => onmessage({ data }));`;
 
-/** Runs the site's own worker. Its shell is simulated, so commands reach no files and no network. */
+/**
+ * Runs the generated site's in-browser cluster in a Node.js worker thread, so that labs can be tested without
+ * a browser. The cluster's shell is simulated, so commands reach no files and no network.
+ */
 export async function withTab<T>(
   { site, assets }: BuiltSite,
   work: (runCommand: RunInShell) => Promise<T>,

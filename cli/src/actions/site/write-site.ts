@@ -11,9 +11,9 @@ import { testCustomMaterial } from './play.js';
 
 const workerFolder = 'tab/dist/worker';
 const licensesFile = 'THIRD_PARTY_LICENSES.txt';
-/** Names the files that the next run may remove from `assets`. */
+/** Lists the generated assets, so that regenerating the site deletes only files that kubelab wrote. */
 const assetList = 'kubelab-files.txt';
-/** The dashboard runs its cluster in the tab if it finds this element. */
+/** The dashboard runs a simulated cluster in the browser tab if index.html contains this element. */
 const marker = '<meta name="kubelab-tab"';
 const contentSecurityPolicy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'";
 
@@ -24,7 +24,10 @@ interface SiteOptions extends CustomFolders {
   readonly play?: boolean;
 }
 
-/** Writes the dashboard, the worker and the labs. It replaces only its own files of an earlier site. */
+/**
+ * Implements `kubelab site`: writes a static website with the dashboard, a Web Worker that simulates a
+ * cluster, and the labs. In an existing site, only generated files are replaced.
+ */
 export async function writeSite(host: SiteHost, folder: string, options: SiteOptions): Promise<void> {
   const { disk } = host.world;
   const bundle = join(host.root, workerFolder);
@@ -52,7 +55,10 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
   await uninterrupted(() => publish(host, folder, { build, assets, onlyOwn: options.onlyOwn }));
 }
 
-/** `npm start` does not build the worker. The package and the image include it. */
+/**
+ * Builds the Web Worker bundle if it is missing. The npm package and the Docker image include it, but `npm
+ * start` does not build it.
+ */
 export async function ensureWorker(host: CommandHost): Promise<void> {
   // The build writes this file last.
   if (await host.world.disk.exists(join(host.root, workerFolder, 'texts.json'))) return;
@@ -108,7 +114,7 @@ async function publish(host: SiteHost, folder: string, { build, assets, onlyOwn 
   host.terminal.print("To try it, run 'python3 -m http.server --bind 127.0.0.1' in that folder.");
 }
 
-/** Returns the folder and its parents, as far as they do not exist. */
+/** Returns the directories that must be created for `folder` to exist. */
 async function missingFolders(disk: Disk, folder: string): Promise<string[]> {
   if (folder === dirname(folder) || (await disk.exists(folder))) return [];
   return [folder, ...(await missingFolders(disk, dirname(folder)))];
@@ -121,7 +127,10 @@ async function removeEarlierAssets(disk: Disk, folder: string): Promise<void> {
   for (const name of names) if (earlier.has(name)) await disk.remove(join(folder, name));
 }
 
-/** Hidden files such as `.git` do not count. */
+/**
+ * Throws unless the folder is missing, empty or a previously generated site. Hidden files such as `.git` are
+ * ignored.
+ */
 async function requireSiteFolder(disk: Disk, folder: string): Promise<void> {
   const names = (await disk.exists(folder)) ? await disk.list(folder) : [];
   if (names.every((name) => name.startsWith('.'))) return;

@@ -23,8 +23,9 @@ export interface TestFlags extends ClusterFlags {
 const leftoverGraceMs = 2_000;
 
 /**
- * Runs `kubelab test` and returns its exit code. From here on signals no longer end this process: the command
- * decides how it reacts to them, and the cluster runs until the command exits.
+ * Implements `kubelab test -- COMMAND`: runs the user's command against a temporary cluster and returns its
+ * exit code. Termination signals are passed to that command, and the cluster keeps running until the command
+ * exits.
  */
 export async function runTest(
   host: CommandHost,

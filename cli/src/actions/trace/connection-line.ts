@@ -1,3 +1,5 @@
+// Formats pod traffic and proxied connections as lines of `kubelab trace` output.
+
 import {
   type ConnectionRecord,
   hasFailed,

@@ -1,7 +1,10 @@
 import { styled, type Terminal } from '@kubelab/terminal';
 import { changesShownMax, indent, type ObjectRevision } from '../../features/trace/object-history.js';
 
-/** Returns a line for each revision, followed by the reason for the write. Times are UTC. */
+/**
+ * Formats an object's history for `kubelab trace KIND/NAME`: one line for each revision, followed by the
+ * reason for the write. Times are UTC.
+ */
 export function historyLines(
   terminal: Terminal,
   revisions: readonly ObjectRevision[],

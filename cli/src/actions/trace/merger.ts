@@ -8,16 +8,22 @@ import { RoutineMessages, routineName } from '../../features/trace/routine-messa
 import type { CommandHost } from '../../host/command-host.js';
 import { BodyPrinter, formatRecord } from './message-lines.js';
 
-/** How long records wait, so that those of several components are printed in order of time. */
+/**
+ * How long records are buffered, so that records from different components can be printed in timestamp order.
+ */
 export const settleMs = 150;
-/** With `--bodies`, a request waits this long for its response. A later response repeats the request. */
+/**
+ * With `--bodies`, a request is buffered this long so that it can be printed with its response. If the
+ * response arrives later, the request is printed again.
+ */
 const responseWaitMs = 600;
 const pendingMax = 50_000;
 const dayMs = 86_400_000;
 
 /**
- * Sorts the records of all components by time and prints those that match the filter. With a limit, prints
- * the first matches when following, otherwise the latest stored ones.
+ * Produces the output of `kubelab trace`. Sorts the message records of all components by time and prints
+ * those that match the filter. With a limit, prints the first matches when following, otherwise the latest
+ * stored ones.
  */
 export class TraceMerger {
   readonly #host: Pick<CommandHost, 'world' | 'terminal'>;
@@ -29,7 +35,10 @@ export class TraceMerger {
   readonly #connections = new ConnectionJoiner();
   #pending: MessageRecord[] = [];
   #printed = 0;
-  /** Whether a message matched the filter, but was not printed because it is routine. */
+  /**
+   * Whether a message matched the filter, but was not printed because it is routine traffic, such as a
+   * heartbeat.
+   */
   #hidden = false;
   #hint = '';
   /** The time of the first message, if the limit has cut off earlier ones. */
@@ -76,7 +85,7 @@ export class TraceMerger {
     return `no message matches${follow ? ' yet' : ''}; ${this.#seenMessages.hint(this.#filter)}`;
   }
 
-  /** Stored messages can be days old. */
+  /** Returns a date prefix for a stored message that is not from today. */
   #dateOf({ timeMs }: MessageRecord): string {
     const isToday = Math.floor(timeMs / dayMs) === Math.floor(this.#host.world.clock.nowMs() / dayMs);
     return isToday || this.#filter.follow ? '' : `${new Date(timeMs).toISOString().slice(0, 10)} `;

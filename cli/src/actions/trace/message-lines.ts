@@ -36,20 +36,26 @@ export function formatRecord(terminal: Terminal, record: MessageRecord): string 
   return `${styled(terminal, 'dim', time)}  ${route}  ${kind}${about}  ${size}  ${styled(terminal, 'dim', traceId)}`.trimEnd();
 }
 
-/** Prints messages for `--bodies`. A response that was printed with its request is not printed again. */
+/**
+ * Formats messages with their contents, for `kubelab trace --bodies`. A response that was printed with its
+ * request is not printed again.
+ */
 export class BodyPrinter {
   readonly #archive = new MessageArchive(messagesPerList);
   readonly #listed = new WeakMap<MessageRecord, ListedMessage>();
   readonly #printedResponses = new Set<number>();
 
-  /** Takes every message, because a filter may match a request and not its response. */
+  /**
+   * Stores a message for later formatting. Call this for filtered-out messages too, because they may be
+   * responses to requests that are printed.
+   */
   keep(captured: CapturedRecord): MessageRecord {
     const listed = this.#archive.add(captured);
     this.#listed.set(listed, listed);
     return listed;
   }
 
-  /** Returns undefined for a record that is not from keep(). */
+  /** Returns undefined for a record that this printer has not stored. */
   linesOf(terminal: Terminal, record: MessageRecord, output: 'text' | 'json'): string[] | undefined {
     const listed = this.#listed.get(record);
     if (listed === undefined) return undefined;

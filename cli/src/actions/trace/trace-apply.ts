@@ -18,7 +18,8 @@ import { treeLines } from './trace-spans.js';
 import { causalPathLines } from './way-lines.js';
 
 /**
- * The time for spans that end after all objects are ready: the last watch events, status updates and Events.
+ * The wait before spans are collected, because some spans end after all objects are ready: the last watch
+ * events, status updates and Events.
  */
 const settleMs = 1_000;
 
@@ -32,9 +33,9 @@ export interface TraceApplyOptions {
 }
 
 /**
- * Applies manifests in one sampled trace and waits until they are ready and every Service has returned a
- * byte. Then prints what the components did. The exit code is 1 if the objects were not ready in time;
- * the trace is printed in any case.
+ * Implements `kubelab trace apply`. Applies manifests in one sampled trace and waits until they are ready and
+ * every Service has responded to a connection. Then prints what the components did. The exit code is 1 if the
+ * objects were not ready in time; the trace is printed in any case.
  */
 export async function traceApply(
   host: CommandHost,
@@ -86,7 +87,7 @@ function printTrace(host: CommandHost, collected: CollectedSpans, { output, all 
   else for (const line of formatTrace(host.terminal, collected, all)) host.terminal.print(line);
 }
 
-/** Formats a summary of what the user waited for, then the tree of spans. */
+/** Formats the causal path from the apply to its final effect, then the tree of spans. */
 function formatTrace(terminal: Terminal, collected: CollectedSpans, all: boolean): string[] {
   const { spans } = collected;
   const effect = lastEffect(spans);

@@ -10,11 +10,14 @@ import type { CommandHost } from '../../host/command-host.js';
 import { settleMs, type TraceMerger } from './merger.js';
 
 /**
- * If nothing matches the filter for this time, prints which messages there are, and
- * again when there are new kinds.
+ * While no message matches the filter, a hint that lists the observed message kinds is refreshed at this
+ * interval.
  */
 const noticeDelayMs = 3_000;
-/** If no component is connected for this time, the cluster has stopped. A killed component is back sooner. */
+/**
+ * If no component is connected for this time, the cluster has stopped. Restarting a killed component takes
+ * less time than this.
+ */
 const clusterStoppedAfterMs = 5_000;
 
 interface FollowOptions {
@@ -25,7 +28,10 @@ interface FollowOptions {
   readonly stop: AbortController;
 }
 
-/** Prints new messages until `stop` aborts, or the cluster stops. */
+/**
+ * Implements `kubelab trace --follow`: prints new messages between components until `stop` aborts, or the
+ * cluster stops.
+ */
 export async function followMessages(
   host: CommandHost,
   { context, known, filter, merger, stop }: FollowOptions,
@@ -51,7 +57,8 @@ export async function followMessages(
   const readers = targets.map(({ name, client }) => {
     const take = (head: unknown) => {
       const batch = parseMessageRecords(head);
-      // Messages between the start of this command and that of its stream were not captured.
+      // With --bodies, skips messages without content. They were sent before the stream opened and enabled
+      // content capture.
       for (const record of live.select(name, batch))
         if (!filter.bodies || 'content' in record) merger.add(record);
       return Math.max(0, ...batch.map(({ timeMs }) => timeMs));

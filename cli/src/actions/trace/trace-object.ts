@@ -19,8 +19,8 @@ import { treeLines } from './trace-spans.js';
 import { causalPathLines } from './way-lines.js';
 
 /**
- * Prints an object's history: each known revision with its changes, its writer and the reason. Then prints
- * the trace that led to the latest revision.
+ * Implements `kubelab trace KIND/NAME`. Prints an object's history: each known revision with its changes, its
+ * writer and the reason. Then prints the trace that led to the latest revision.
  */
 export async function traceObject(
   host: CommandHost,
@@ -31,6 +31,7 @@ export async function traceObject(
   parseObjectName(options.object);
   const cluster = await clusterOf(host, dataDirectory);
   const withCommands = (line: string) => adaptQuotedCommands(host, dataDirectory, line);
+  // `before` and `after` are notices about revisions that are missing at either end of the history.
   const { place, states, before, after, spans } = await withHistory(host, dataDirectory, (history) =>
     readTimeline({ host, cluster, options, history }),
   ).catch(async (error: unknown) => {

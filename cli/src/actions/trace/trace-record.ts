@@ -11,7 +11,7 @@ import type { CommandHost } from '../../host/command-host.js';
 export interface RecordOptions {
   /** If the path ends in `.gz`, the file is compressed. */
   readonly path: string;
-  /** If undefined, records until it is interrupted. */
+  /** How long to record. If undefined, recording continues until Ctrl-C. */
   readonly durationMs: number | undefined;
 }
 

@@ -7,7 +7,10 @@ import { RoutineMessages } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { formatRecord } from './message-lines.js';
 
-/** Entries within this time are printed together. The difference is not visible. */
+/**
+ * Entries that are due within this time are printed without waiting, because so short a delay is
+ * imperceptible.
+ */
 const batchWindowMs = 5;
 
 export interface ReplayOptions extends Omit<TraceFilter, 'follow'> {
@@ -17,8 +20,8 @@ export interface ReplayOptions extends Omit<TraceFilter, 'follow'> {
 }
 
 /**
- * Prints a recording in the format of `trace --follow`. Without a filter, it also prints changes of
- * roles, states and faults, and notes.
+ * Replays a file written by `kubelab trace record`, in the format of `trace --follow`. Without a filter, it
+ * also prints changes of roles, states and faults, and notes.
  */
 export async function traceReplay(host: CommandHost, options: ReplayOptions): Promise<number> {
   const { header, entries, truncated } = await readRecordingFile(host.world.disk, options.path);

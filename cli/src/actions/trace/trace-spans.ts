@@ -10,7 +10,7 @@ const linesMax = 2_000;
 /**
  * Selects the spans that lead from a cause to an effect. Leaves out admission, Events and spans without
  * further effects. The Raft spans of a transaction become a short note with the leader and the number of
- * disks, which is printed only when it changes.
+ * members that ran fsync, which is printed only when it changes.
  */
 class TraceCondenser {
   #lastNote = '';
@@ -39,14 +39,17 @@ class TraceCondenser {
   }
 }
 
-/** Formats the tree of causes, sorted by time: start, duration, component and action. */
+/**
+ * Formats a trace's spans as a tree for `kubelab trace`, with each span's start, duration, component and
+ * name.
+ */
 export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans, all: boolean): string[] {
   const joined = joinTrace(spans);
   const short = new TraceCondenser();
   const shown = (nodes: readonly TraceNode[]) => (all ? nodes : short.shorten(nodes));
   const roots = shown(joined.roots);
   // A user's request has a parent span in the client, which does not report its spans.
-  // So this is not a missing span.
+  // Such requests are therefore shown as roots instead of orphans.
   const [userRequests, lost] = splitBy(shown(joined.orphans), ({ span }) => isUserRequest(span));
   const startMs = Math.min(...spans.map((span) => span.startMs));
   const width = Math.max(8, ...spans.map(({ instance }) => instance.length));
@@ -106,7 +109,7 @@ function spanLine(
   return `${times}  ${componentName(terminal, span.instance, width)}  ${lead}${name} ${styled(terminal, 'dim', subject)}${links}${error}`.trimEnd();
 }
 
-/** Another writer was faster. This is normal: the writer reads the object again and retries. */
+/** Matches a resourceVersion conflict, which is harmless: the writer reads the object again and retries. */
 const conflict = /^Operation cannot be fulfilled on .* the object has been modified/;
 
 function errorText(terminal: Terminal, error: string, all: boolean): string {

@@ -15,7 +15,10 @@ export interface TraceCommand extends Omit<TraceFilter, 'about'> {
   readonly namespace: string;
 }
 
-/** Prints the messages between components, similar to tcpdump. Each message appears once. */
+/**
+ * Implements `kubelab trace`: prints the messages between components, similar to tcpdump. Each message
+ * appears once.
+ */
 export async function trace(
   host: CommandHost,
   dataDirectory: string,

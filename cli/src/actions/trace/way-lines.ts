@@ -2,7 +2,10 @@ import { styled, type Terminal } from '@kubelab/terminal';
 import { barWidth, formatTimeShares, type PathStep, spanSubject } from '../../features/trace/trace-way.js';
 import { componentName } from '../component-text.js';
 
-/** Formats each step with its share of the time, then the total time of each component. */
+/**
+ * Formats the chain of spans that led to an effect, for `kubelab trace`. Shows each step with its share of
+ * the time, then the total time of each component.
+ */
 export function causalPathLines(terminal: Terminal, title: string, path: readonly PathStep[]): string[] {
   const [first] = path;
   if (first === undefined) return [];

@@ -12,8 +12,8 @@ import type { LiveEvidence } from '../../features/why/read-evidence.js';
 import { noteLines } from './why-object.js';
 
 /**
- * Explains whether a pod can connect to another pod, a Service or an address. `service` is
- * `NAMESPACE/NAME` if the target is a Service.
+ * Implements `kubelab why POD --to TARGET`. Explains whether a pod can connect to another pod, a Service or
+ * an address. `service` is `NAMESPACE/NAME` if the target is a Service.
  */
 export async function whyConnection(
   evidence: LiveEvidence,
@@ -33,7 +33,7 @@ export async function whyConnection(
   return observeConnection(evidence, explainConnection(objects, options), service);
 }
 
-/** Endpoints beyond this number are only counted. */
+/** The maximum number of endpoints that are printed in detail. */
 const resultsMax = 10;
 
 export function connectionLines(terminal: Terminal, report: ConnectionReport): string[] {
@@ -62,6 +62,7 @@ export function connectionLines(terminal: Terminal, report: ConnectionReport): s
 function resultLines(terminal: Terminal, from: string, result: DestinationResult): string[] {
   const { name, port, protocol, open, problem, verdict } = result;
   const state = open ? styled(terminal, 'green', 'open') : styled(terminal, 'red', 'closed');
+  // `always` is set if the connection is allowed regardless of NetworkPolicies.
   const { always, egress, ingress } = verdict;
   return [
     `  ${name} port ${port}/${protocol}: ${state}`,

@@ -21,6 +21,10 @@ const styles = {
   broken: 'red',
 } as const;
 
+/**
+ * Formats the output of `kubelab why KIND/NAME`: each symptom with its chain of causes, followed by recent
+ * changes and notes.
+ */
 export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string[] {
   const { works, findings, lastChange, failures, notes, lastKnown, configurationChanges } = diagnosis;
   const lines = findings.flatMap((finding, at) => {
@@ -45,6 +49,7 @@ export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string
   return [...lines, ...noteLines([...notes, ...historyNotes(diagnosis)])];
 }
 
+/** Formats the warning that the API is down, with the source and age of the data used instead. */
 export function outageLines({ reason, source, asOfMs, ageMs = 0 }: LastKnown): string[] {
   const age = asOfMs === undefined ? 'of unknown age' : `as of ${timeText(asOfMs)} (${ago(ageMs)})`;
   const sourceLines = source === undefined ? [] : [`Using the last known objects from ${source}, ${age}.`];

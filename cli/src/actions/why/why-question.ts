@@ -19,7 +19,7 @@ export interface WhyQuery extends WhyOptions {
   /** The path of a manifest, which is not applied. `-` is standard input. */
   readonly file?: string | undefined;
   readonly namespace: string;
-  /** The namespace is that of kubectl's context, not of `--namespace`. */
+  /** True if `namespace` comes from the kubeconfig context because `--namespace` was not given. */
   readonly isNamespaceImplicit: boolean;
   readonly to?: string | undefined;
   readonly toNamespace?: string | undefined;
@@ -40,7 +40,8 @@ export async function answerWhy(host: CommandHost, dataDirectory: string, query:
       }
       return explain(terminal, session);
     });
-  // If the chosen apiserver fails during the command, the second attempt finds another source.
+  // If the chosen apiserver fails during the command, the second attempt uses another apiserver or the last
+  // known state.
   return attempt()
     .catch((error: unknown) => (error instanceof ApiError ? attempt() : Promise.reject(error)))
     .catch((error: unknown) => {
@@ -97,7 +98,11 @@ async function explainObject(
   return diagnosis.works ? 0 : 1;
 }
 
-/** Scripts for kubelab 0.11 and earlier expect `default`. Deleted objects in the history count too. */
+/**
+ * Returns whether the object is found, live or in the history, in the `default` namespace but not in the
+ * target's. The command then falls back to `default`, which scripts written for kubelab 0.11 and earlier rely
+ * on.
+ */
 async function isOnlyInDefault(evidence: Evidence, target: Target): Promise<boolean> {
   if (target.namespace === '' || target.namespace === 'default') return false;
   const isKnown = async (ref: Target) =>
@@ -105,7 +110,7 @@ async function isOnlyInDefault(evidence: Evidence, target: Target): Promise<bool
   return !(await isKnown(target)) && isKnown({ ...target, namespace: 'default' });
 }
 
-/** Returns 0 if an endpoint can be reached. The text also diagnoses a failing target or Ingress. */
+/** Returns 0 if an endpoint can be reached. Text output also diagnoses a failing target or Ingress. */
 async function printConnection(
   terminal: Terminal,
   evidence: LiveEvidence,
@@ -158,7 +163,10 @@ async function targetOf(
   );
 }
 
-/** Adds the pod's problems to a scheduling decision, or else only the notes. */
+/**
+ * Prints the pod's current problems below its scheduling decision. For a healthy pod, prints only the
+ * diagnosis notes.
+ */
 async function printCause(terminal: Terminal, evidence: LiveEvidence, pod: Target): Promise<void> {
   try {
     const diagnosis = await diagnoseObject(evidence, pod);

@@ -17,7 +17,10 @@ import { columns, UsageError } from '@kubelab/terminal';
 
 const warnings = ['FailedAttachVolume', 'FailedMount', 'ProvisioningFailed'];
 
-/** Returns the lines about the PVCs of the pod NAMESPACE/NAME; none if it has no PVCs. */
+/**
+ * Formats a table of a pod's PVCs and their latest warning Events, for `kubelab why`. `key` is the pod's
+ * NAMESPACE/NAME. Returns no lines if the pod has no PVCs.
+ */
 export async function volumeLines(client: Client, key: string): Promise<string[]> {
   return linesOf(client, key).catch((error: unknown) => {
     if (!(error instanceof ApiError || error instanceof UsageError)) throw error;
@@ -35,6 +38,7 @@ async function linesOf(client: Client, key: string): Promise<string[]> {
     client.for<VolumeAttachment>(volumeAttachmentKind).list(),
     client.for<Event>(eventKind).list({ namespace, fieldSelector: 'type=Warning' }),
   ]);
+  // Each chain links one of the pod's PVCs to its PersistentVolume and attachments.
   const chains = chainsOf(pod, {
     claims: claims.items,
     volumes: volumes.items,

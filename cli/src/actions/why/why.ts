@@ -27,7 +27,7 @@ export async function whyScheduled(
   pod: string,
   options: WhyOptions,
 ): Promise<number> {
-  // A pod may wait for its volumes, both before and after it gets its node.
+  // Volumes are always shown, because they can block a pod both before and after it is scheduled.
   const volumes = options.output === 'json' ? [] : await volumeLines(session.client, pod);
   try {
     const records = await recordedDecisions(terminal, session, pod, options);

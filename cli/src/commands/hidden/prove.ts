@@ -2,6 +2,10 @@ import { type OciRuntimeName, ociRuntimeNames } from '@kubelab/supervisor/cluste
 import type { AddCommand } from '../../flags/add-command.js';
 import { choice } from '../../host/option-values.js';
 
+/**
+ * Registers the internal command `kubelab prove`, a self-test that checks whether an OCI runtime can run
+ * containers on this machine.
+ */
 export const addSelfTest: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('prove', { hidden: true })

@@ -1,5 +1,9 @@
 import type { AddCommand } from '../../flags/add-command.js';
 
+/**
+ * Registers an internal command that `kubelab restore` runs in the cluster's user namespace to restore volume
+ * files.
+ */
 export const addRestoreVolumes: AddCommand = (program, _host, getDataDirectory) => {
   program
     .command('restore-volumes', { hidden: true })

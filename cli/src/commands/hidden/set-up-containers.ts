@@ -9,6 +9,7 @@ function addPort(text: string, known: Readonly<Record<string, number>>): Record<
   return { ...known, [wholeNumber(defaultPort)]: wholeNumber(port) };
 }
 
+/** Registers the internal command that the one-shot `set-up` service of docker-compose.yml runs. */
 export const addSetUpContainers: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('set-up-containers', { hidden: true })

@@ -1,6 +1,7 @@
 import type { SuperviseOptions } from '../../actions/compose/supervise-containers.js';
 import type { AddCommand } from '../../flags/add-command.js';
 
+/** Registers the internal command that the `supervisor` service of docker-compose.yml runs. */
 export const addSuperviseContainers: AddCommand = (program, host, getDataDirectory) => {
   program
     .command('supervise-containers', { hidden: true })

@@ -12,7 +12,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { readKubeconfig } from '../kubeconfig/read.js';
 import { dashboardToken, hasHttpDashboard } from './dashboard-token.adapter.js';
 
-/** Returns a link to the dashboard that signs the user in once. */
+/** Returns a one-time sign-in link to the dashboard. */
 export async function dashboardLink({ cluster, tls }: KnownCluster): Promise<string> {
   if (addressesOf(cluster, 'dashboard').length === 0)
     throw new UsageError("this cluster has no dashboard; add it with 'kubelab add dashboard'");

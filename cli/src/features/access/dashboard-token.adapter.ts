@@ -6,7 +6,7 @@ const timeoutMs = 15_000;
 const httpTimeoutMs = 2_000;
 const responseBytesMax = 64 * 1024;
 
-/** Requests a one-time token for the dashboard. Its user is the one that the certificate names. */
+/** Requests a one-time token for the dashboard. The token signs in as the user of the client certificate. */
 export function dashboardToken(
   tls: Pick<TlsMaterial, 'caPem' | 'certPem' | 'keyPem'>,
   host: string,
@@ -44,8 +44,8 @@ export function dashboardToken(
 }
 
 /**
- * Reports whether the dashboard is also available over HTTP. Browsers on this machine
- * then show no certificate warning.
+ * Reports whether the dashboard is also available over HTTP. An HTTP link is preferred, because it avoids the
+ * browser's certificate warning.
  */
 export async function hasHttpDashboard(origin: string): Promise<boolean> {
   try {

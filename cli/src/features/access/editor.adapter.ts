@@ -3,7 +3,10 @@ import { KubectlError } from '@kubelab/kubectl';
 import type { CommandHost } from '../../host/command-host.js';
 import { withCleanUp } from '../../host/signals.adapter.js';
 
-/** Runs `KUBE_EDITOR` or `EDITOR`. Only the user can read the file, because it may hold a Secret. */
+/**
+ * Opens `text` in `KUBE_EDITOR` or `EDITOR` for the built-in `kubectl edit`, and returns the edited content.
+ * Only the user can read the temporary file, because it may hold a Secret.
+ */
 export async function editInTerminal(host: CommandHost, name: string, text: string): Promise<Uint8Array> {
   const { env, world } = host;
   const isWindows = host.platform === 'win32';

@@ -10,8 +10,9 @@ interface HostLocation {
 }
 
 /**
- * Returns the host's path of one of the cluster's files. In a container, the path may stay relative to the
- * checkout, unless the wrapper ./kubelab has set KUBELAB_HOST_DIRECTORY.
+ * Returns where a cluster file, such as the kubeconfig, is on the user's machine. When the CLI runs in a
+ * container, it knows the checkout's absolute path only if the ./kubelab wrapper script has set
+ * KUBELAB_HOST_DIRECTORY. Otherwise the result can be relative.
  */
 export function locationOnHost(
   host: Pick<CommandHost, 'env'>,
@@ -33,7 +34,10 @@ export function locationOnHost(
     : { path: posix.join(withForwardSlashes(checkout), path) };
 }
 
-/** Returns the file's host path as a shell word. Without the wrapper, the shell must be in the checkout. */
+/**
+ * Returns the file's host path quoted for a shell. A checkout-relative path uses $PWD, so it is valid only in
+ * the checkout's directory.
+ */
 export function shellPathOnHost(
   host: Pick<CommandHost, 'env'>,
   cluster: ClusterOptions,

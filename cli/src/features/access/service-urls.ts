@@ -10,9 +10,9 @@ export interface ServiceUrl {
   readonly type: string;
   /** The port in the cluster: `80/TCP`. */
   readonly port: string;
-  /** Absent if this machine does not reach it. */
+  /** Absent if the port is not reachable from this machine. */
   readonly url?: string | undefined;
-  /** The name that requests to an Ingress must have in the header Host. */
+  /** The Host header that requests to an Ingress must send. */
   readonly host?: string | undefined;
 }
 
@@ -24,7 +24,10 @@ export interface UrlsInput {
   readonly inContainers: boolean;
 }
 
-/** Returns the URLs of Services and of the Ingresses that the built-in controller serves. Pure. */
+/**
+ * Returns the URLs of Services and of the Ingresses that the built-in controller serves, for `kubelab
+ * services`.
+ */
 export function serviceUrls(input: UrlsInput): ServiceUrl[] {
   return [
     ...input.services.flatMap((service) => urlsOfService(service, input.inContainers)),
@@ -102,18 +105,27 @@ const nonHttpServers = {
   grpc: 50_051,
 };
 
-/** Web interfaces and exporters are named after their server: `mongo-express`, `kafka-ui`. */
+/**
+ * Matches port names that start with a non-HTTP server's name but belong to an HTTP UI or exporter, such as
+ * `mongo-express`, `kafka-ui`.
+ */
 const webSuffix =
   /(express|ui|web|https?|admin|console|dashboard|commander|insight|manager|management|exporter|metrics|rest|api|gateway|connect)$/;
 const webPorts = [80, 443, 3000, 8000, 8080, 8081, 8443];
 
-/** `mongodb` and `redis-sentinel` name a server's own protocol. `redis-stats` on port 80 does not. */
+/**
+ * Returns whether a port name suggests the server's native, non-HTTP protocol. True for `mongodb` and
+ * `redis-sentinel`, false for `redis-stats` on port 80.
+ */
 function namesProtocol(name: string, server: string, port: number): boolean {
   if (!name.startsWith(server) || webSuffix.test(name)) return false;
   return /^(db|ql|d|s|x)?(-(tcp|tls|port|\d+))?$/.test(name.slice(server.length)) || !webPorts.includes(port);
 }
 
-/** Without `appProtocol`, guesses from the port's name and numbers. Most Services speak HTTP. */
+/**
+ * Returns the URL scheme of a Service port. Without `appProtocol`, guesses from the port's name and numbers.
+ * Most Services speak HTTP.
+ */
 function schemeOf({ protocol = 'TCP', appProtocol, name = '', port, targetPort }: ServicePort): string {
   if (protocol !== 'TCP') return protocol.toLowerCase();
   if (appProtocol !== undefined)

@@ -1,3 +1,5 @@
+// Kubernetes API helpers shared by the `kubelab addons` commands.
+
 import { ApiError, type KubeObject, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { ignoreNotFound, withApiClient } from '@kubelab/supervisor/api-client';
@@ -31,7 +33,10 @@ export async function withApi(
   });
 }
 
-/** Runs `work` with the command lock held. Do not wait for pods in it, because that can take minutes. */
+/**
+ * Runs `work` with the command lock held. `work` must not wait for pods, because that could block other
+ * commands for minutes.
+ */
 export async function withAddonLock(
   host: CommandHost,
   dataDirectory: string,
@@ -44,7 +49,7 @@ export async function withAddonLock(
   );
 }
 
-/** Returns the cluster's objects that have the kinds and names of these, in the same order. */
+/** Fetches the live version of each given object, in order. Objects that do not exist are omitted. */
 export async function fetchExisting(client: Client, objects: readonly KubeObject[]): Promise<KubeObject[]> {
   const read = async (object: KubeObject) => {
     const { namespace, name } = object.metadata;

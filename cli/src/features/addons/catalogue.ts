@@ -4,15 +4,19 @@ import { type AddonName, addonLabel, addonNamespace } from './contract.js';
 
 interface Addon {
   readonly description: string;
-  /** The builds that stood in for the official images when the manifest was tested. Absent: never tested. */
+  /**
+   * The software builds that this add-on was tested with, instead of the official images. Absent if it was
+   * never tested.
+   */
   readonly ranWith?: string;
-  /** ConfigMaps by name, each with its files below deploy/. */
+  /** ConfigMaps to generate: maps each name to the files that it contains, relative to deploy/. */
   readonly configMaps?: Readonly<Record<string, readonly string[]>>;
   readonly usesGatewayApi?: boolean;
   /** Printed below the add-on's URL. */
   readonly firstStep: string;
 }
 
+/** The add-ons that `kubelab addons enable` can install. Their manifests are in deploy/addons. */
 export const catalogue: Readonly<Record<AddonName, Addon>> = {
   prometheus: {
     description: 'metrics of apiservers, kubelets and annotated pods',
@@ -27,7 +31,7 @@ export const catalogue: Readonly<Record<AddonName, Addon>> = {
         'monitoring/grafana/provisioning/dashboards/kubelab.yml',
         'monitoring/grafana/provisioning/datasources/prometheus.yml',
       ],
-      // The other dashboards show components that pods cannot scrape.
+      // Only these two dashboards are included, because a Prometheus pod cannot scrape the other components.
       'grafana-boards': [
         'monitoring/grafana/boards/kubelab-apiserver.json',
         'monitoring/grafana/boards/kubelab-nodes.json',

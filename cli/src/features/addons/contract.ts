@@ -1,3 +1,5 @@
+// Names, labels and options shared by the `kubelab addons` commands.
+
 export const addonNames = ['prometheus', 'grafana', 'logs', 'traefik'] as const;
 export type AddonName = (typeof addonNames)[number];
 

@@ -6,8 +6,8 @@ import { parseUserFile } from '@kubelab/world';
 import { isCrd } from 'kubelab/for-commands';
 
 /*
- * The Gateway API CRDs belong to another project, so kubelab ships only their checksums. The
- * release is the one that the pinned Traefik is built with.
+ * Downloads and verifies the Gateway API CRDs for the traefik add-on. kubelab ships only their checksums.
+ * `release` must match the Gateway API version that the pinned Traefik is built with.
  */
 const group = 'gateway.networking.k8s.io';
 const release = 'v1.5.1';

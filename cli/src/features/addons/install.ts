@@ -1,3 +1,5 @@
+// The steps of `kubelab addons enable`: load missing CRDs, apply the objects, and wait until they are ready.
+
 import { crdKind, type KubeObject } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { createHttp, proxySettings } from '@kubelab/registry';
@@ -13,10 +15,13 @@ import { stateOf } from './state.js';
 
 /** Time for controllers to establish a CRD, or to assign a Service's address. */
 export const controllerTimeoutMs = 15_000;
-/** A reason for waiting is printed only if it lasts this long. */
+/** How long to wait silently before printing why the add-on is not ready. */
 const reportAfterMs = 2_000;
 
-/** Existing CRDs are never replaced: another controller may need that version. */
+/**
+ * Returns the Gateway API CRDs that the cluster lacks, read from `file` or downloaded. Existing CRDs are
+ * never replaced, because another controller may need that version.
+ */
 export async function loadMissingCrds(host: CommandHost, client: Client, file: string | undefined) {
   const { items } = await client.for(crdKind).list();
   const names = gatewayCrdNames.filter((name) => !items.some(({ metadata }) => metadata.name === name));

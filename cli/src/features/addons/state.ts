@@ -49,14 +49,14 @@ function whyNotReady(workload: Workload, pods: readonly Pod[]): string[] {
   if ((status?.observedGeneration ?? 0) < (metadata.generation ?? 1))
     return [`${title} is waiting for the controller-manager`];
   const { desired, updated, old, ready: allReady } = rolloutProgress(workload);
-  // Subtracts the old pods, because during a rollout they may be the ready ones.
+  // During a rollout, the ready count can include pods of the old revision, so those are subtracted.
   const ready = Math.max(0, allReady - old);
   if (desired > 0 && updated >= desired && ready >= desired) return [];
   const problems = pods
     .filter((pod) => pod.metadata.labels?.app === spec?.selector.matchLabels?.app)
     .flatMap((pod) => problemOf(pod) ?? []);
   const refusal = status?.conditions?.find(({ type }) => type === 'ReplicaFailure')?.message;
-  // Reports only the first problem, because the pods of a DaemonSet often all have the same one.
+  // Reports only the first problem, because the pods of a DaemonSet often all fail for the same reason.
   const problem = refusal ?? problems[0];
   const summary = `${title} has ${Math.min(ready, updated)} of ${desired} pods ready`;
   return [problem === undefined ? summary : `${summary}: ${problem}`];

@@ -31,8 +31,9 @@ function remapAddress(ranges: readonly Cidr[], text: string): string | undefined
 }
 
 /**
- * Moves the addresses of Services into the target's ranges. They keep their host bits, so `kubernetes` and
- * `kube-dns` stay at the addresses where pods expect them.
+ * Rewrites a backup's Service IPs into the ranges of the cluster that it is restored into, and returns notes
+ * for the user. The IPs keep their host bits, so `kubernetes` and `kube-dns` stay at the addresses where pods
+ * expect them.
  */
 export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): string[] {
   const ranges = parseCidrs(network.serviceCidr);

@@ -7,15 +7,18 @@ import { archivePathOf, nodeRequirements } from './claims.js';
 import { type BackupKeys, editObjects } from './stored-objects.js';
 import type { RestoreTarget } from './target.js';
 
-/** Returns the number of one of kubelab's nodes. Hollow nodes and nodes joined with kubeadm have none. */
+/**
+ * Returns N for a kubelab node named node-N, and undefined for hollow nodes and nodes joined with kubeadm.
+ */
 function nodeNumberOf(name: string): number | undefined {
   const instance = instanceNamed(name);
   return instance?.description.kind === 'kubelet' ? instance.index : undefined;
 }
 
 /**
- * Adapts Nodes, their pods and their volumes to the target's nodes. `hasOtherCa` means that the backup comes
- * from another cluster. Returns the differences that the user should know.
+ * Rewrites a backup's Nodes, Pods and PersistentVolumes to match the nodes of the cluster that it is restored
+ * into. `hasOtherCa` means that the backup comes from another cluster. Returns the differences that the user
+ * should know.
  */
 export function adaptNodes(keys: BackupKeys, target: RestoreTarget, hasOtherCa: boolean): string[] {
   const isMissing = (name: string) => nodeNumberOf(name) !== undefined && !target.nodes.includes(name);
@@ -71,7 +74,10 @@ function resetStatus(pod: Pod): void {
   pod.status = { phase: 'Pending', conditions: retained, ...(qosClass === undefined ? {} : { qosClass }) };
 }
 
-/** The volumes of one missing node go to one other node, because a pod may use several of them. */
+/**
+ * Points local PersistentVolumes at the target cluster's directory. All volumes of a missing node move to the
+ * same replacement node, because a pod may use several of them.
+ */
 function adaptVolumes(
   keys: BackupKeys,
   target: RestoreTarget,
@@ -94,7 +100,7 @@ function adaptVolumes(
   editObjects<PersistentVolume>(keys, 'core/persistentvolumes/', (volume) => {
     const { spec, metadata } = volume;
     if (archivePathOf(volume) === undefined || spec?.hostPath === undefined) return undefined;
-    // Otherwise this cluster would use, and eventually delete, the source cluster's data.
+    // With the old path, the restored cluster would use, and eventually delete, the source cluster's data.
     spec.hostPath.path = `${target.volumeDirectory}/${metadata.name}`;
     for (const requirement of nodeRequirements(volume))
       requirement.values = (requirement.values ?? []).map((name) =>

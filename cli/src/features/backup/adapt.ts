@@ -18,7 +18,10 @@ export const isFromOtherCluster = (keys: BackupKeys, caPem: string): boolean =>
 const namesOtherCa = ({ metadata, data }: ConfigMap, caPem: string) =>
   metadata.name === rootCaName && data?.['ca.crt'] !== caPem;
 
-/** Throws UsageError unless the keys are those of a cluster that this version can run. */
+/**
+ * Throws UsageError unless the backup's etcd keys come from a kubelab cluster whose storage format this
+ * release supports.
+ */
 export function requireKubelabKeys(keys: BackupKeys, path: string): void {
   try {
     storedMinorVersion(keys, `the store in ${path}`);
@@ -50,7 +53,7 @@ export function adaptToTarget(keys: BackupKeys, target: RestoreTarget): string[]
 
 /**
  * Returns whether the backup is from a cluster with another CA. If so, puts the target's CA into the
- * ConfigMaps, and deletes the service account tokens, which another key has signed.
+ * ConfigMaps, and deletes the service account tokens, which were signed with the source cluster's key.
  */
 function adaptCa(keys: BackupKeys, { caPem }: RestoreTarget): boolean {
   let hasOtherCa = false;

@@ -1,4 +1,6 @@
-/** The file of a backup. docs/tasks/backup.md describes its format. */
+/**
+ * Reads and writes the tar archive that `kubelab backup` produces. docs/tasks/backup.md describes its format.
+ */
 import { createHash } from 'node:crypto';
 import type { SnapshotSource } from '@kubelab/etcd-raft/backup';
 import { blockBytes, EntryOrder, isVolumePath, padding, tarHeader } from '@kubelab/kubelet/backup';
@@ -15,14 +17,17 @@ const names = {
   checksum: 'sha256',
 } as const;
 const manifestBytesMax = 64 * 1024;
-/** Twice the store's default quota, because a snapshot's pages are not full. */
+/** Twice etcd's default quota, because a snapshot's bbolt pages are only partly filled. */
 const snapshotBytesMax = 4 * 2 ** 30;
 const gapsBytesMax = 2 * 2 ** 20;
 const volumesMax = 100_000;
 const chunkBytes = 256 * 1024;
 /** The entry with the checksum, and the two empty blocks that end a tar archive. */
 const trailerBytes = 4 * blockBytes;
-/** A bbolt database has this number after the head of its first page. */
+/**
+ * The magic number that follows the first page header of a bbolt database. It identifies a plain etcdctl
+ * snapshot.
+ */
 const boltMagic = { at: 16, value: 0xed0cdaed };
 
 export interface BackupManifest {
@@ -38,12 +43,12 @@ export interface ArchiveContent {
   readonly snapshot: { readonly bytes: number; readonly chunks: AsyncIterable<Uint8Array> };
   /** The entries of all volumes. */
   readonly volumes: AsyncIterable<Uint8Array>;
-  /** Returns what the backup lacks. It is called when the volumes are read. */
+  /** Returns messages about data that could not be saved. Called after `volumes` has been fully consumed. */
   gaps(): readonly string[];
 }
 
 export interface Archive {
-  /** Undefined for a file of `etcdctl snapshot save`. */
+  /** Undefined for a plain snapshot written by `etcdctl snapshot save`. */
   readonly manifest: BackupManifest | undefined;
   readonly snapshot: SnapshotSource;
   /** Returns the entries of each volume, by its path. */

@@ -4,13 +4,18 @@ import { type Message, noBytes, type WireClient, type WireContext, WireError } f
 import { dialComponent } from '../../cluster/dial-component.js';
 
 const connectTimeoutMs = 10_000;
-/** A member needs about a minute to load and write the largest store. */
+/**
+ * The timeout is long because an etcd member needs about a minute to install a snapshot of the maximum size.
+ */
 const callTimeoutMs = 600_000;
 
 /** A component has refused a call, or cannot be reached. */
 export class CallFailed extends UsageError {}
 
-/** Calls components by their names. Each call rejects with CallFailed. */
+/**
+ * Makes wire protocol calls to components by name, for backup and restore. A failed request, download or
+ * upload rejects with CallFailed.
+ */
 export class ComponentCaller {
   readonly #context: WireContext;
   readonly #known: KnownCluster;
@@ -22,7 +27,7 @@ export class ComponentCaller {
     this.#known = known;
   }
 
-  /** Returns the response's head, or undefined if there is none in time. */
+  /** Returns the response's head, or undefined if the call fails or times out. */
   async query(name: string, method: string, deadlineMs = 3_000): Promise<unknown> {
     try {
       return (await this.#client(name).request(method, { head: {}, payload: noBytes }, { deadlineMs })).head;
@@ -81,7 +86,10 @@ export class ComponentCaller {
     return (await this.#connected(name)).openStream(method, { head, payload: noBytes }, options);
   }
 
-  /** Connects with a short timeout first, so that a slow call fails fast if its component is down. */
+  /**
+   * Connects with a short timeout first, so that a call with a long deadline still fails quickly if its
+   * component is down.
+   */
   async #connected(name: string): Promise<WireClient> {
     const client = this.#client(name);
     const probe = name === 'supervisor' ? 'supervisor.status' : 'debug.ready';

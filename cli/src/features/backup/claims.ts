@@ -1,3 +1,5 @@
+// Locates the data of PersistentVolumes for backup and restore.
+
 import { inOwnFolderAnnotation, isLocallyProvisioned, type PersistentVolume } from '@kubelab/api';
 import { diskDriver } from '@kubelab/api/machine-disks';
 import { isVolumePath } from '@kubelab/kubelet/backup';
@@ -5,12 +7,15 @@ import { isVolumePath } from '@kubelab/kubelet/backup';
 export const volumesPrefix = '/registry/core/persistentvolumes/';
 const hostnameLabel = 'kubernetes.io/hostname';
 
-/** Returns the path of a volume's data in a backup, or undefined if kubelab does not keep that data. */
+/**
+ * Returns the path of a volume's data in a backup, or undefined if kubelab does not manage the volume's
+ * storage.
+ */
 export function archivePathOf(volume: PersistentVolume): string | undefined {
   const { name, annotations } = volume.metadata;
   const { csi } = volume.spec ?? {};
   if (csi?.driver === diskDriver) return ifValid(`disks/${csi.volumeHandle}`);
-  // Volumes of earlier versions lack the annotation, so the path is checked too.
+  // Volumes created by older kubelab releases lack the annotation, so the path is checked too.
   const isInOwnFolder =
     annotations?.[inOwnFolderAnnotation] === 'true' ||
     volume.spec?.hostPath?.path.endsWith(`/volumes/${name}`);
@@ -26,11 +31,14 @@ export function nodeRequirements({ spec }: PersistentVolume): { values?: string[
     .filter(({ key, operator }) => key === hostnameLabel && operator === 'In');
 }
 
-/** Returns the node that has a volume's data, or undefined if all nodes reach it. */
+/** Returns the node that has a volume's data, or undefined if the volume has no node affinity. */
 export const nodeOf = (volume: PersistentVolume): string | undefined =>
   nodeRequirements(volume)[0]?.values?.[0];
 
-/** Decodes a value of the store. Returns undefined if it is not an object, which apiservers skip too. */
+/**
+ * Decodes an etcd value. Returns undefined if it is not a valid API object; the apiserver also skips such
+ * values.
+ */
 export function parseStoredObject<T>(value: Uint8Array): T | undefined {
   try {
     const object = JSON.parse(new TextDecoder().decode(value));

@@ -10,7 +10,10 @@ import { UsageError } from '@kubelab/terminal';
 import { codeOf, messageOf, propertiesOf } from '@kubelab/world/helpers';
 import { withCleanUp } from '../../host/signals.adapter.js';
 
-/** Stays open, so that checking and restoring read the same file even if its path is replaced. */
+/**
+ * An open backup file. It stays open, so that verification and restore read the same file even if its path is
+ * replaced.
+ */
 export interface OpenFile {
   readonly path: string;
   readonly bytes: number;
@@ -36,7 +39,7 @@ function rethrowAsUsageError(action: string): (error: unknown) => never {
   };
 }
 
-/** The first bytes of compressed files that Node.js cannot read, in hex, by the program that can. */
+/** The magic bytes, in hex, of unsupported compression formats, keyed by the program that unpacks them. */
 const otherCompressions = { unxz: 'fd377a585a', unzstd: '28b52ffd', bunzip2: '425a68', unzip: '504b0304' };
 const gzipMagic = '1f8b';
 
@@ -55,14 +58,14 @@ export async function openFile(path: string): Promise<OpenFile> {
   throw new UsageError(`${path} is compressed, but not with gzip; unpack it with ${program} first`);
 }
 
-/** Unpacks into a file without a name, which the system deletes however the process exits. */
+/** Unpacks into an unlinked file, so that the OS frees it even if this process is killed. */
 async function gunzipToTempFile(path: string, packed: FileHandle): Promise<FileHandle> {
   const create = async (folder: string) => {
     const name = partialPathOf(join(folder, 'kubelab'));
     return open(name, 'wx+', 0o600).then((handle) => rm(name).then(() => handle));
   };
   const failed = rethrowAsUsageError(`unpack ${path}`);
-  // The folder for temporary files is the second choice, because it is often in memory.
+  // Prefers the backup's directory to the system's temporary directory, which is often a tmpfs.
   const plain = await create(dirname(path))
     .catch(() => create(tmpdir()))
     .catch(failed);
@@ -135,7 +138,10 @@ export async function writeAtomically(
 
 const partialPathOf = (path: string) => `${path}.${randomBytes(4).toString('hex')}.part`;
 
-/** Removes the partial files that `kill -9` has left of this file. Those of other users may stay. */
+/**
+ * Removes `.part` files left by earlier writes to this path that were killed. Files that cannot be removed
+ * are ignored.
+ */
 async function removeStalePartials(path: string): Promise<void> {
   const isPart = (name: string) => /^(.*)\.[0-9a-f]{8}\.part$/.exec(name)?.[1] === basename(path);
   const parts = (await readdir(dirname(path))).filter(isPart);

@@ -8,7 +8,10 @@ import { backupName, loadBackup, type PlanOptions, planRestore } from './plan.js
 import { runRestore } from './steps.js';
 import { stoppedClusterDriver } from './stopped-site.js';
 
-/** Restores a backup that waits in the folder of a new cluster, and then deletes that copy. */
+/**
+ * Called by `kubelab up`: restores a backup that `kubelab restore` staged in the data directory before the
+ * cluster existed, and then deletes the staged copy.
+ */
 export async function restoreAtStart(host: CommandHost, path: string, options: PlanOptions): Promise<void> {
   const { world, terminal } = host;
   const file = await openFile(path);
@@ -17,7 +20,8 @@ export async function restoreAtStart(host: CommandHost, path: string, options: P
     const plan = planRestore(backup, options);
     for (const note of plan.notes) terminal.progress(`note: ${note}`);
     const driver = stoppedClusterDriver(host, options.cluster);
-    // After a signal the restore is undone or finished, and then `up` exits.
+    // On a signal, `interruptible` lets the restore roll back or finish, and `uninterrupted` delays the
+    // process exit until then.
     await uninterrupted(() =>
       interruptible((interrupted) =>
         runRestore(world, driver, plan, { progress: terminal.progress, interrupted }),
@@ -31,7 +35,10 @@ export async function restoreAtStart(host: CommandHost, path: string, options: P
   await world.disk.syncDirectory(options.cluster.dataDirectory);
 }
 
-/** A backup does not record whether its cluster was strict, so it counts as lenient. */
+/**
+ * Returns the Kubernetes version of a backup. Backups do not record whether strict API validation was on, so
+ * it is assumed to be off.
+ */
 export async function versionOfBackup(world: World, path: string): Promise<Versioned> {
   const file = await openFile(path);
   try {

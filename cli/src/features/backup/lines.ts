@@ -1,7 +1,10 @@
 const linesMax = 100;
 const lineCharactersMax = 4_000;
 
-/** Collects lines for the user. Those beyond the limit are only counted. */
+/**
+ * Collects the warnings or notes of a backup. After `linesMax` lines, further lines are summarized as "and N
+ * more".
+ */
 export class BoundedLines {
   readonly #lines: string[] = [];
   #omittedCount = 0;

@@ -18,7 +18,7 @@ export interface Backup {
   readonly keys: SavedKeys;
 }
 
-/** Checks the whole file, and loads its keys. Rejects with UsageError. */
+/** Checks the whole file, and loads the etcd keys of its snapshot. Rejects with UsageError. */
 export async function loadBackup(world: World, file: OpenFile): Promise<Backup> {
   const archive = await readArchive(file);
   const keys = await SavedKeys.load(world, archive.snapshot).catch((error: unknown) => {
@@ -32,7 +32,7 @@ export async function loadBackup(world: World, file: OpenFile): Promise<Backup> 
   return { archive, keys };
 }
 
-/** Returns `the backup of 2026-12-26 23:10:05 UTC`. */
+/** Describes the backup for messages, for example `the backup of 2026-12-26 23:10:05 UTC`. */
 export function backupName({ archive: { manifest }, keys }: Backup): string {
   if (manifest === undefined) return `the snapshot of revision ${keys.revision}`;
   return `the backup of ${manifest.created.slice(0, 19).replace('T', ' ')} UTC`;
@@ -45,8 +45,8 @@ export interface PlanOptions {
 }
 
 /**
- * Adapts the backup's keys to a cluster. `notes` are for the user. Throws UsageError if the backup's objects
- * cannot work in that cluster.
+ * Plans a restore: rewrites the backup's objects for the target cluster, and selects the volumes to restore.
+ * `notes` are printed for the user. Throws UsageError if the backup's objects cannot work in that cluster.
  */
 export function planRestore(
   { archive, keys }: Backup,
@@ -57,7 +57,7 @@ export function planRestore(
   const notes = adaptToTarget(keys, target).map((difference) => `this cluster has ${difference}`);
   notes.push(...versionNotes(minors));
   const all = listStoredObjects<PersistentVolume>(keys, 'core/persistentvolumes/');
-  // Deduplicates by path, because two PersistentVolumes may name one disk.
+  // Deduplicates by path, because two PersistentVolumes may refer to the same disk.
   const byPath = new Map(all.map((volume) => [archivePathOf(volume) ?? '', volume]));
   const volumes = [...byPath].flatMap(([path, volume]) => {
     const entries = withVolumes ? archive.volumes.get(path) : undefined;

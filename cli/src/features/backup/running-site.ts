@@ -18,7 +18,7 @@ import { type MinorVersions, recordVersionOnHost } from './version.js';
 
 const waitMs = 120_000;
 /**
- * The restore has succeeded when the store works. After that, resume() waits this long for the other
+ * The restore has succeeded once etcd is serving again. After that, resume() waits this long for the other
  * components, and then only warns.
  */
 const readyMs = 45_000;
@@ -28,14 +28,15 @@ const pollMs = 150;
 const isDown = ({ state }: ComponentStatus) => state === 'stopped' || state === 'restarting';
 
 interface BackupInfo {
-  /** For the incident's title. */
+  /** Describes the backup in the title of the incident that records the restore. */
   readonly name: string;
   readonly isOfThisVersion: boolean;
   readonly minors: MinorVersions;
 }
 
 /**
- * Restores into a cluster whose supervisor is running. Members in containers change their folders themselves.
+ * Restores into a cluster whose supervisor is running. With Docker Compose, each etcd member is asked to
+ * modify its data directory. Otherwise this process modifies the directories directly.
  */
 export class RunningClusterDriver implements RestoreDriver {
   readonly #host: CommandHost;
@@ -47,7 +48,7 @@ export class RunningClusterDriver implements RestoreDriver {
   readonly #hasContainers: boolean;
   readonly #nodes: readonly string[];
   #members: readonly string[] = [];
-  /** The components that halt() has restarted or relies on. */
+  /** The components that resume() waits for. Set by halt(). */
   #awaited: readonly string[] = [];
 
   constructor(host: CommandHost, known: KnownCluster, backup: BackupInfo) {
@@ -67,7 +68,7 @@ export class RunningClusterDriver implements RestoreDriver {
     const staying = Object.keys(storeMembers(cluster));
     await this.#admit(staying.filter((name) => cluster.own?.[name]?.phase !== undefined));
     const members = await this.#statusOf(namesIn(cluster, 'etcd-raft'));
-    // A member that leaves and is already down stays down.
+    // With Docker Compose, skips a member that is being removed and is already down.
     this.#members = members
       .filter((member) => staying.includes(member.name) || !this.#hasContainers || !isDown(member))
       .map(({ name }) => name);
@@ -170,16 +171,22 @@ export class RunningClusterDriver implements RestoreDriver {
     await Promise.all([this.#calls.close(), this.#supervisor.close()]);
   }
 
-  /** Lets members that are being added or replaced start: their containers may be waiting for permission. */
+  /**
+   * Allows etcd members that are being added or replaced to start. Their containers may still be waiting for
+   * the supervisor's permission.
+   */
   async #admit(names: readonly string[]): Promise<void> {
     if (!this.#hasContainers) return;
     await this.#control('admit', names, { text: `admits ${names.join(', ')} for a restore` });
     const responds = async (name: string) => (await this.#calls.query(name, 'debug.ready')) !== undefined;
-    // A timeout is ignored here: the member's status will show the remedy.
+    // A timeout is ignored here: prepare() checks the member's status next, and reports what to do.
     await runAllToCompletion(names, (name) => this.#pollUntil(admitMs, () => responds(name)));
   }
 
-  /** The store must still be down, because an apiserver of the higher version would upgrade it. */
+  /**
+   * Restarts the apiservers with another Kubernetes minor version. Call this while etcd is down, because an
+   * apiserver with the higher version would upgrade the restored data.
+   */
   async #changeVersion(minor: number): Promise<void> {
     const { cluster } = this.#known;
     const version = { minor, isStrict: false };

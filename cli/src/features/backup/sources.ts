@@ -1,3 +1,5 @@
+// Reads the inputs of `kubelab backup` from a running cluster: the etcd snapshot and the PersistentVolumes.
+
 import type { PersistentVolume } from '@kubelab/api';
 import { backupMethods, checkingHash } from '@kubelab/etcd-raft/backup';
 import { connectStore, prefixEnd, StoreError } from '@kubelab/store';
@@ -9,7 +11,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { CallFailed, type ComponentCaller } from './calls.js';
 import { parseStoredObject, volumesPrefix } from './claims.js';
 
-/** Long enough for an election. */
+/** How long to wait for an etcd leader, in case an election is in progress. */
 const leaderTimeoutMs = 8_000;
 const retryMs = 200;
 const volumesPerPage = 500;

@@ -8,8 +8,8 @@ import { runAllToCompletion } from './calls.js';
 /** The parts of a restore that differ between a stopped cluster, running processes and containers. */
 export interface RestoreDriver {
   /**
-   * Makes the members reachable, and the kubelets too if `needsNodes` is set. Returns all members that may
-   * have data.
+   * Makes the etcd members reachable, and the kubelets too if `needsNodes` is set. Returns all members that
+   * may have data.
    */
   prepare(needsNodes: boolean): Promise<readonly string[]>;
   member(name: string): RestorableMember;
@@ -36,7 +36,10 @@ export interface PlannedVolume {
 export interface RestorePlan {
   readonly keys: Pick<SavedKeys, 'revision' | 'snapshot'>;
   readonly volumes: readonly PlannedVolume[];
-  /** Disks whose data is not restored. Unlike a local volume, a disk cannot be used without its folder. */
+  /**
+   * CSI disks whose data is not restored. The restore must still ensure that their folders exist, because a
+   * disk without a folder is unusable.
+   */
   readonly otherDisks: readonly string[];
   readonly members: Readonly<Record<string, Address>>;
 }
@@ -48,9 +51,9 @@ const revisionsPerSecond = 100_000;
 const revisionMargin = 1_000_000;
 
 /**
- * Returns a revision that the cluster has never had. A fixed bump would repeat revisions when one backup is
- * restored twice, and members that have lost their disks cannot report their last revision. So the clock sets
- * a lower bound.
+ * Returns the etcd revision at which the restored cluster starts, higher than any that it has used. A fixed
+ * bump would repeat revisions when one backup is restored twice, and members that have lost their disks
+ * cannot report their last revision. So the clock sets a lower bound.
  */
 export function nextRevision(highestKnown: number, nowMs: number): number {
   return Math.max(highestKnown + revisionMargin, Math.floor((nowMs - epochMs) / 1_000) * revisionsPerSecond);
@@ -140,7 +143,8 @@ async function stage(
   } catch (error) {
     // Clean-up is best-effort. The next restore removes any leftovers.
     await Promise.allSettled(members.map((member) => member.unstage(id)));
-    // Staged volumes have no id, so they may be those of the command that has the lock.
+    // If the lock was lost, staged volumes are not removed. They carry no restore ID, so they could belong to
+    // the new lock holder.
     if (lost?.aborted) throw withAdvice(lost.reason, 'Nothing was restored');
     await Promise.allSettled(plan.volumes.map(({ path, node }) => site.volumes(node).unstage(path)));
     if (interrupted.aborted) throw new UsageError('interrupted; nothing was restored', 130);

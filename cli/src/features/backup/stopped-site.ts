@@ -7,10 +7,16 @@ import type { CommandHost } from '../../host/command-host.js';
 import type { RestoreDriver } from './steps.js';
 import { localVolumes, volumesInUserNamespace } from './volumes-inside.adapter.js';
 
-/** A member whose supervisor was killed exits within this time. */
+/**
+ * How long to wait for the lock on an etcd member's directory. After its supervisor is killed, a member takes
+ * a moment to exit.
+ */
 const memberExitMs = 10_000;
 
-/** Returns a member of a cluster of processes, whose folder this process can change itself. */
+/**
+ * Returns the restore operations for an etcd member that runs as a local process. They modify its data
+ * directory directly.
+ */
 export function localMember(
   host: CommandHost,
   { dataDirectory }: ClusterOptions,
@@ -30,7 +36,10 @@ export function localMember(
   };
 }
 
-/** Restores into a stopped cluster of processes. The caller holds the lock of its folder. */
+/**
+ * Returns the driver that `kubelab restore` uses for a stopped local cluster. The caller must hold the lock
+ * on the data directory.
+ */
 export function stoppedClusterDriver(host: CommandHost, cluster: ClusterOptions): RestoreDriver {
   const { world } = host;
   const { dataDirectory } = cluster;
@@ -46,7 +55,8 @@ export function stoppedClusterDriver(host: CommandHost, cluster: ClusterOptions)
     revision: async () => 0,
     halt: async ({ endsPods }) => {
       await writeCluster(world, withSettledMembers(cluster));
-      // Pods outlive a supervisor that was killed, unless they were in its namespaces.
+      // If the supervisor was killed, pods may still be running, unless they ran in the cluster's private
+      // Linux namespaces.
       if (!endsPods || placement !== 'machine') return;
       for (const name of namesIn(cluster, 'kubelet'))
         await stopAllPods(world, { dataDirectory: `${dataDirectory}/${name}` });

@@ -1,7 +1,10 @@
 import type { KubeObject } from '@kubelab/api';
 import { parseStoredObject } from './claims.js';
 
-/** The keys of a backup. services/apiserver/README.md describes them. */
+/**
+ * The etcd keys and values in a backup, which a restore edits to fit the target cluster.
+ * services/apiserver/README.md describes the key layout.
+ */
 export interface BackupKeys {
   list(prefix: string): readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
   put(key: string, value: string): void;
@@ -15,7 +18,10 @@ export function listStoredObjects<T extends KubeObject>(keys: BackupKeys, prefix
   return keys.list(`/registry/${prefix}`).flatMap(({ value }) => parseStoredObject<T>(value) ?? []);
 }
 
-/** Calls `edit` for each object below a prefix. It changes the object in place, or returns `delete`. */
+/**
+ * Calls `edit` for each object below a prefix. The callback either modifies the object in place, or returns
+ * 'delete' to remove it.
+ */
 export function editObjects<T extends KubeObject>(
   keys: BackupKeys,
   prefix: string,

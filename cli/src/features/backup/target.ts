@@ -10,9 +10,12 @@ import { namesIn } from '@kubelab/supervisor/reconfigure';
 import { type ClusterLayout, instancesOf, type Network } from '@kubelab/topology';
 import type { Address } from '@kubelab/world';
 
-/** The properties of a cluster that the restored objects must agree with. */
+/**
+ * Describes the cluster that a backup is restored into. The backup's objects are rewritten to match these
+ * settings.
+ */
 export interface RestoreTarget {
-  /** Each has one CIDR for each IP family, with commas between them. */
+  /** Each range is a comma-separated list with one CIDR per IP family. */
   readonly network: Pick<Network, 'serviceCidr' | 'loadBalancerCidr' | 'podCidr'>;
   readonly nodes: readonly string[];
   /** Per-instance settings, such as a node's labels and taints. */
@@ -30,7 +33,7 @@ export function targetOf(cluster: ClusterOptions, caPem: string): RestoreTarget 
   return { network, nodes, own, caPem, volumeDirectory: settings.volumeDirectory };
 }
 
-/** Returns the members of the restored store, at the addresses that they use among themselves. */
+/** Returns the peer address of each member of the restored etcd cluster, by name. */
 export function storeMembers(cluster: ClusterOptions): Record<string, Address> {
   const all =
     cluster.containers === true

@@ -8,7 +8,10 @@ import { versionVariable } from '../settings/version-choice.js';
 import { isFromOtherCluster, storedMinorVersion } from './adapt.js';
 import type { BackupKeys } from './stored-objects.js';
 
-/** The minor versions of Kubernetes of a backup, and of the cluster before and after its restore. */
+/**
+ * Kubernetes minor versions in a restore: the backup's (`saved`), and the cluster's before and after the
+ * restore.
+ */
 export interface MinorVersions {
   readonly saved: number;
   readonly before: number;
@@ -16,9 +19,9 @@ export interface MinorVersions {
 }
 
 /**
- * With docker compose, a backup of a lost cluster can only be restored into a new, running cluster. That
- * cluster adopts the backup's version, unless the user has chosen a version. Throws UsageError for a backup
- * of a higher version.
+ * Decides which Kubernetes version the cluster runs after a restore. With Docker Compose, a backup of a lost
+ * cluster can only be restored into a new, running cluster. That cluster adopts the backup's version, unless
+ * the user has chosen a version. Throws UsageError for a backup of a higher version.
  */
 export function restoredMinorVersions(
   keys: BackupKeys,
@@ -32,6 +35,7 @@ export function restoredMinorVersions(
       `the backup is from Kubernetes 1.${saved}, but this cluster runs 1.${before}; start it with ${setting}=1.${saved} first`,
     );
   }
+  // `isStrict` is false if the user has not chosen a version explicitly.
   const mayAdoptVersion = cluster.containers === true && cluster.kubernetesVersion?.isStrict === false;
   return { saved, before, after: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? saved : before };
 }
@@ -45,7 +49,7 @@ export function versionNotes({ saved, before, after }: MinorVersions): string[] 
   ];
 }
 
-/** Updates the copy of cluster.json that the command line on the machine reads. */
+/** Updates the copy of cluster.json that the CLI reads when it runs on the Docker host. */
 export async function recordVersionOnHost(
   world: World,
   { fromMachine, dataDirectory }: ClusterOptions,

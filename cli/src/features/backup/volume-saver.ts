@@ -8,9 +8,12 @@ import { BoundedLines } from './lines.js';
 export interface VolumeSource {
   readonly nodes: readonly string[];
   readonly respondingNodes: readonly string[];
-  /** Nodes that are processes share their folder, so any node can read each volume. */
+  /**
+   * True if the nodes are local processes that share one volume directory, so that any node can read any
+   * volume.
+   */
   readonly isFolderShared: boolean;
-  /** Calls volumeMethods.read. */
+  /** Streams a volume's tar entries from a node's kubelet. */
   read(node: string, head: { volume: string; recordedPath: string | undefined }): AsyncIterable<Message>;
   /** Returns the PersistentVolumes that exist now. */
   present(): Promise<readonly PersistentVolume[]>;
@@ -24,11 +27,14 @@ function titleOf({ metadata, spec }: PersistentVolume): string {
 const isBeingDeleted = ({ spec, status }: PersistentVolume) =>
   status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Delete';
 
-/** Reads volumes in any phase. Each of them ends up saved, in `gaps` or in `notes`. */
+/**
+ * Copies the data of PersistentVolumes into the archive of `kubelab backup --volumes`. A volume that cannot
+ * be saved is reported in `gaps` or `notes`.
+ */
 export class VolumeSaver {
-  /** Paths in the archive. */
+  /** The archive paths of the volumes saved so far. */
   readonly saved = new Set<string>();
-  /** Data that the backup lacks. */
+  /** Warnings about data that could not be saved, which make the backup incomplete. */
   readonly gaps = new BoundedLines();
   /** Notes about omissions that lose no data. */
   readonly notes = new BoundedLines();
@@ -53,13 +59,14 @@ export class VolumeSaver {
     const { nodes, respondingNodes, isFolderShared, read } = this.#source;
     const [path, volumeNode, title] = [archivePathOf(volume), nodeOf(volume), titleOf(volume)];
     const gaps = isBeingDeleted(volume) ? this.notes : this.gaps;
-    // A static volume without a PVC has no data of the cluster.
+    // A statically provisioned volume that no PVC has claimed holds no pod data, so skipping it loses
+    // nothing.
     const isUnclaimedStatic = volume.spec?.claimRef === undefined && !isLocallyProvisioned(volume);
     if (path === undefined)
       return (isUnclaimedStatic ? this.notes : gaps).add(
         `${title}: its data is outside the cluster's directories; copy it yourself`,
       );
-    // Two PersistentVolumes may name one disk.
+    // Two PersistentVolumes may refer to the same disk.
     if (this.saved.has(path)) return;
     const isOnExternalNode = volumeNode !== undefined && !nodes.includes(volumeNode);
     const externalNodeMessage = `${title}: its data is on ${volumeNode}, which is not a kubelab node`;
@@ -82,7 +89,8 @@ export class VolumeSaver {
       }
     }
     if (hasFolder) return;
-    // A disk has its folder from the start, and a local volume gets it with its first pod.
+    // A CSI disk always has a directory, so a missing one means lost data. A local volume has no directory
+    // until a pod mounts it.
     if (path.startsWith('disks/')) gaps.add(`${title}: its disk directory is missing`);
     else if (isOnExternalNode) gaps.add(externalNodeMessage);
     else this.notes.add(`${title}: it has no directory, so there is no data to save`);

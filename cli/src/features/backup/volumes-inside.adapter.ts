@@ -5,16 +5,19 @@ import { messageOf, propertiesOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 
 /*
- * The files in the volumes of an ordinary user's cluster belong to ids of its user namespace. While no
- * kubelet runs there, a child process in such a namespace carries out each step. It asks for each piece of
- * the entries with `next`, and ends with `result` or `error`.
+ * Restores volume data into a stopped rootless cluster. The files must be owned by UIDs of the cluster's user
+ * namespace, so each restore step runs in a child process in such a namespace. The child requests each chunk
+ * of the archive with a `next` message, and finishes with a `result` or `error` message.
  */
 
 export function localVolumes(dataDirectory: string): VolumeFolders {
   return volumeFolders({ volumes: `${dataDirectory}/volumes`, disks: `${dataDirectory}/volumes/disks` });
 }
 
-/** Like localVolumes(), with the ids that the cluster's pods see. */
+/**
+ * Like localVolumes(), but runs each step in a user namespace, with the same UID mapping as the cluster's
+ * pods.
+ */
 export function volumesInUserNamespace(
   host: CommandHost,
   dataDirectory: string,

@@ -11,7 +11,10 @@ export function pendingBackupPaths(dataDirectory: string) {
   };
 }
 
-/** Called by `kubelab up`, which holds the folder's lock and has not started any component. */
+/**
+ * Restores the backup that `kubelab restore` staged for a new cluster, if there is one. Called by `kubelab
+ * up`, which holds the folder's lock and has not started any component.
+ */
 export async function restorePendingBackup(
   host: CommandHost,
   cluster: ClusterOptions,
@@ -25,7 +28,7 @@ export async function restorePendingBackup(
   }
 }
 
-/** Returns the version of the backup with which a new cluster begins, if there is one. */
+/** Returns the Kubernetes version of the staged backup, or undefined if no backup is staged. */
 export async function pendingBackupVersion(
   world: World,
   dataDirectory: string,

@@ -2,10 +2,13 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { CertificateRequest } from '@kubelab/pki/files';
 import { identityOf } from '@kubelab/world';
 
-/** The texts of the files in the folder `pki`, by their names. */
+/** The contents of the files in the cluster's `pki` directory, keyed by file name. */
 export type PkiFiles = ReadonlyMap<string, string>;
 
-/** Returns the first reason why peers would reject a certificate, or why its owner could not start. */
+/**
+ * Validates a component's certificate and key for `kubelab by-hand check`. Returns a description of the first
+ * problem, or undefined if they are valid.
+ */
 export function certificateDefect(
   files: PkiFiles,
   wanted: CertificateRequest & { readonly sharedKeys?: readonly string[] | undefined },

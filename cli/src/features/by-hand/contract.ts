@@ -1,9 +1,10 @@
 /**
- * A cluster that the user builds one component at a time (docs/start/by-hand.md).
+ * The observed state of a by-hand cluster, which the user builds one component at a time
+ * (docs/start/by-hand.md).
  *
- * It has no supervisor. cluster.json lists the components that have been added, so other commands and the
- * dashboard know exactly these. Everything else is observed again by each command: a component runs if a
- * process of its program uses its certificate, whoever started that process.
+ * Such a cluster has no supervisor. cluster.json records only which components were added. Each command
+ * inspects the machine for everything else: a component counts as running if some process runs its program
+ * with its certificate.
  */
 import type { ComponentKind } from '@kubelab/supervisor/cluster';
 
@@ -16,7 +17,7 @@ export interface Facts {
   readonly objects?: ObjectFacts | undefined;
 }
 
-/** Deployments and pods are those of the namespace `default`. */
+/** Which API objects of the tutorial exist. Only Deployments and pods in the `default` namespace count. */
 export interface ObjectFacts {
   readonly hasDeployment: boolean;
   readonly hasNode: boolean;
@@ -26,13 +27,13 @@ export interface ObjectFacts {
 export interface ComponentFacts {
   readonly name: string;
   readonly kind: ComponentKind;
-  /** cluster.json lists it. */
+  /** Whether the component is listed in cluster.json. */
   readonly isAdded: boolean;
   /** An etcd member that has been added but not yet promoted. */
   readonly isLearner: boolean;
-  /** The folder of static pods has its manifest. */
+  /** Whether the component has a static pod manifest. */
   readonly isStatic: boolean;
-  /** Undefined: it does not run. */
+  /** Undefined if the component is not running. */
   readonly pid?: number | undefined;
   /** Undefined if the component is not running or does not respond. */
   readonly answer?: Reply | undefined;

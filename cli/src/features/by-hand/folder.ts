@@ -1,3 +1,6 @@
+// Reads and updates the data directory of a by-hand cluster, which the user assembles one component at a time
+// with `kubelab by-hand`.
+
 import {
   type ClusterOptions,
   clusterPaths,
@@ -35,7 +38,10 @@ export async function requireByHand(host: CommandHost, directory: string): Promi
   throw new UsageError("there are no certificates yet; step 1 creates them: 'kubelab by-hand certificates'");
 }
 
-/** Stores a change of the cluster, and passes it on to running components and to kubectl. */
+/**
+ * Applies `change` to cluster.json. Also rewrites the kubeconfig and the peer files from which running
+ * components read each other's addresses.
+ */
 export async function changeCluster(
   host: CommandHost,
   directory: string,
@@ -54,7 +60,7 @@ export async function changeCluster(
   }
 }
 
-/** Returns the files of a component's log, and of its other output. */
+/** Returns the paths of a component's log file and of the file that captures its stdout and stderr. */
 export function logPaths({ dataDirectory }: ClusterOptions, name: string) {
   const { logs } = clusterPaths(dataDirectory);
   return { log: `${logs}/${name}.log`, errors: `${logs}/${name}.err` };

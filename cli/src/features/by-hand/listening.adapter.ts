@@ -1,10 +1,16 @@
 import { connect } from 'node:net';
 import type { Address } from '@kubelab/world';
 
-/** On this machine, only a listener with a full queue leaves a connection unanswered for so long. */
+/**
+ * A timeout counts as listening, because a local connection hangs only if the listener's accept queue is
+ * full.
+ */
 const connectMsMax = 5_000;
 
-/** Connects instead of listening, which would take the port from a component that is starting. */
+/**
+ * Returns whether a local port is in use, by connecting to it. Probing with bind() could take the port away
+ * from a component that is starting.
+ */
 export function isListening(address: Address): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ ...address, timeout: connectMsMax });

@@ -1,3 +1,5 @@
+// Collects the current state (`Facts`) of a cluster that the user assembles manually with `kubelab by-hand`.
+
 import { ApiError, deploymentKind, nodeKind, type Pod, podKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { adminName } from '@kubelab/pki/files';
@@ -33,7 +35,7 @@ export const loadAdminTls = (
 ): Promise<TlsMaterial> => operatorTls(world, clusterPaths(dataDirectory).pki);
 
 /**
- * Inspects files, processes and ports. It queries no component, so the facts have no responses and no
+ * Inspects files, processes and ports. Sends no requests, so the result has no component statuses and no API
  * objects.
  */
 export async function observeMachine(host: CommandHost, cluster: ClusterOptions): Promise<Facts> {
@@ -101,7 +103,7 @@ export async function findTakenPort(
   return undefined;
 }
 
-/** Returns the defects by the names of the certificates. */
+/** Maps each certificate's name to its problem, or to undefined if it is valid. */
 async function certificateDefects({ world }: CommandHost, cluster: ClusterOptions) {
   const { pki } = clusterPaths(cluster.dataDirectory);
   const names = (await world.disk.exists(pki)) ? await world.disk.list(pki) : [];
@@ -151,7 +153,7 @@ export async function withApi<T>(
 }
 
 function observeObjects(host: CommandHost, cluster: ClusterOptions): Promise<Facts['objects']> {
-  // From the apiserver's cache, which also responds while the store has no quorum.
+  // Reads from the apiserver's watch cache, which works without an etcd quorum.
   const cached = { resourceVersion: '0' };
   const call = { deadlineMs: responseTimeoutMs };
   return withApi(host, cluster, async (client) => {

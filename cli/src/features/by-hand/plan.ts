@@ -1,3 +1,6 @@
+// The components, flags and paths of a by-hand cluster, which the user assembles one component at a time with
+// `kubelab by-hand`.
+
 import { relative } from 'node:path';
 import {
   type ClusterOptions,
@@ -63,7 +66,10 @@ export function layoutOf(cluster: ClusterOptions): ClusterLayout {
 export type Flag = readonly [name: string, value: string | true];
 
 export interface LaunchOptions {
-  /** The working directory of components. Paths below it are written relative to it, which is shorter. */
+  /**
+   * The working directory of components. Paths in flags are made relative to this directory, to keep command
+   * lines short.
+   */
   readonly root: string;
   /** Replaces 127.0.0.1 for the dashboard, so that a container can publish it. */
   readonly pageHost?: string | undefined;
@@ -89,7 +95,7 @@ export function flagsByHand(cluster: ClusterOptions, instance: Instance, options
   return flagsOf(layout, instance);
 }
 
-/** `--flag=value` also keeps an empty value in one word. */
+/** Uses the `--flag=value` form, so that a flag with an empty value is still a single argument. */
 export const formatFlag = ([name, value]: Flag): string =>
   value === true ? `--${name}` : `--${name}=${value}`;
 

@@ -1,3 +1,6 @@
+// Diagnoses a cluster that the user assembles manually with `kubelab by-hand`. Each "problem" is a message
+// for the user that includes the fix.
+
 import { dependenciesOf, descriptionOf } from '@kubelab/topology';
 import type { ComponentFacts, Facts } from './contract.js';
 import { controlPlaneKinds, firstMember, firstNode } from './plan.js';
@@ -44,7 +47,7 @@ export function startProblem(facts: Facts, component: ComponentFacts): string | 
     return isAdded || name === firstMember
       ? undefined
       : `${name} is not an etcd member yet and would be ignored: 'kubelab by-hand add-learner ${name}'`;
-  // The first node's kubelet needs no API to start the control plane.
+  // When the control plane runs as static pods, their kubelet must be allowed to start before any apiserver.
   if (name === firstNode && facts.components.some(({ isStatic }) => isStatic)) return undefined;
   return dependencyProblem(facts, name, dependenciesOf(descriptionOf(kind)));
 }
@@ -66,8 +69,8 @@ export function staticPodProblem(facts: Facts, chosen: readonly ComponentFacts[]
 }
 
 /**
- * Returns the reason why `dependent` (a component or command) cannot work with these kinds, or with the store
- * behind them.
+ * Returns the reason why `dependent` (a component or command) cannot work: one of the component `kinds` that
+ * it needs is not running, or etcd has no quorum.
  */
 export function dependencyProblem(
   facts: Facts,

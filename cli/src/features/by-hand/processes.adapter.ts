@@ -5,11 +5,11 @@ import { instanceNamed, programOf } from '@kubelab/topology';
 export interface ComponentProcess {
   readonly name: string;
   readonly pid: number;
-  /** A kubelet has started it. */
+  /** Whether a kubelet started the process as a static pod. */
   readonly isInPod: boolean;
 }
 
-/** The process has exited meanwhile, or belongs to another user. */
+/** Errors from reading /proc/PID when the process has exited or belongs to another user. */
 const invisibleCodes = ['ENOENT', 'ESRCH', 'EACCES', 'EPERM', 'ENOTDIR'];
 
 function ignoreInvisible(error: NodeJS.ErrnoException): undefined {
@@ -18,14 +18,15 @@ function ignoreInvisible(error: NodeJS.ErrnoException): undefined {
 }
 
 /**
- * Finds the processes that run a component's program with that component's certificate in this data
- * directory. This includes paused ones, and those that the user has started in a terminal.
+ * Finds the components of a `kubelab by-hand` cluster by scanning /proc. A process matches if it runs a
+ * component's program with a certificate from this data directory, even if it is paused or the user started
+ * it manually.
  */
 export async function componentProcesses(dataDirectory: string): Promise<ComponentProcess[]> {
   const directory = await realpath(dataDirectory).catch(ignoreInvisible);
   const pids = ((await readdir('/proc').catch(ignoreInvisible)) ?? []).filter((name) => /^\d+$/.test(name));
   const found: ComponentProcess[] = [];
-  // Read them sequentially, because a machine may have more processes than the limit of open files.
+  // Reads the processes sequentially, because a machine may have more processes than the limit of open files.
   for (const pid of pids) {
     const component = await componentOf(Number(pid), directory).catch(ignoreInvisible);
     if (component !== undefined) found.push(component);

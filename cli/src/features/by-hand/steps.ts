@@ -1,12 +1,14 @@
 import type { Facts } from './contract.js';
 import { controlPlaneKinds } from './plan.js';
 
-/** A section of docs/start/by-hand.md, which has the same number and title. */
+/**
+ * One step of the `kubelab by-hand` tutorial. Its number and title match a section of docs/start/by-hand.md.
+ */
 export interface Step {
   readonly title: string;
   /** Returns the next command to run, or undefined if the step is done. */
   readonly due: (facts: Facts) => string | undefined;
-  /** The consequence of skipping it. Absent: later steps do not need it. */
+  /** What does not work if the step is skipped. Absent for optional steps. */
   readonly without?: string;
 }
 

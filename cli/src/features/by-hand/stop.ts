@@ -10,8 +10,8 @@ const killedMsMax = 10_000;
 const pollMs = 20;
 
 /**
- * Stops the components that are not pods, each before those that it needs. Resolves with whether any
- * component ran. The caller stops the pods.
+ * Stops the components of a `kubelab by-hand` cluster in reverse dependency order. Static pods are left to
+ * the caller. Returns whether any component was running.
  */
 export async function stopComponents(
   world: World,

@@ -5,17 +5,21 @@ import type { FaultKind } from './plan.js';
 export interface InjectedFault {
   readonly atMs: number;
   readonly untilMs: number;
-  /** For example `kill etcd-raft-1 (leader)`. */
+  /** Describes the fault, for example `kill etcd-raft-1 (leader)`. */
   readonly what: string;
   readonly kind: FaultKind;
 }
 
-/** The output of `-o json`. Times are in milliseconds since the beginning of the check. */
+/**
+ * The result of `kubelab check`, the etcd consistency test, as printed by `-o json`. Times are in
+ * milliseconds since the beginning of the check.
+ */
 export interface CheckReport {
   readonly verdict: 'linearizable' | 'violation' | 'undecided';
   readonly seed: number;
   readonly seconds: number;
   readonly operations: {
+    /** Operations that received a response. */
     readonly answered: number;
     /** Operations whose outcome is unknown. */
     readonly unknownFate: number;
@@ -31,12 +35,14 @@ export interface CheckReport {
     readonly watches: number;
     readonly watchEvents: number;
     readonly reads: number;
+    /** The number of states that the linearizability checker searched. */
     readonly configurations: number;
   };
   readonly faults: readonly InjectedFault[];
   /** The longest time without any successful operation, and the faults that were active then. */
   readonly longestUnavailability: { readonly ms: number; readonly atMs: number; readonly during: string };
   readonly undecided: readonly string[];
+  /** The violated property. `story` is the timeline of the operations involved. */
   readonly violation: Pick<Finding, 'property' | 'message' | 'story'> | undefined;
   /** The path of the counterexample diagram. */
   readonly picture: string | undefined;

@@ -4,7 +4,7 @@ import type { Random } from '@kubelab/world';
 export const faultKinds = ['kill', 'pause', 'partition'] as const;
 export type FaultKind = (typeof faultKinds)[number];
 
-/** A fault that lasts for some time. */
+/** A fault that `kubelab check` will inject into an etcd member. */
 export interface PlannedFault {
   readonly atMs: number;
   readonly kind: FaultKind;
@@ -24,7 +24,7 @@ const faultDurationMs = { least: 500, more: 2_500 };
 const leaderRate = 0.5;
 
 /**
- * Plans random faults, one at a time. So a majority is always healthy, and the store must respond again after
+ * Plans random faults that never overlap, so a majority is always healthy and etcd must respond again after
  * an election. Pure: the same seed gives the same plan.
  */
 export function planFaults(

@@ -21,8 +21,8 @@ import { bindFault, type FaultKind, type PlannedFault, planFaults } from './plan
 const leaseClientCount = 2;
 const leaseTtlSeconds = 2;
 /**
- * The longest acceptable delay of a lease's expiry. The leader finds an expired lease at its next tick and
- * replicates the deletion, and a poll then sees it. Meanwhile members are killed and elections are held.
+ * The longest acceptable delay of a lease's expiry. It allows for the leader's next tick, the replication of
+ * the deletion, the client's polling, and elections caused by faults.
  */
 const leaseLateMs = 5_000;
 /** How early a lease may expire. The time to live is counted in whole seconds. */
@@ -63,6 +63,10 @@ interface CheckDependencies {
   readonly stop: AbortSignal;
 }
 
+/**
+ * One run of `kubelab check`: drives etcd with clients and watchers, injects faults, and then verifies the
+ * recorded history.
+ */
 export class Check {
   readonly #dependencies: CheckDependencies;
   readonly #world: World;
@@ -163,10 +167,11 @@ export class Check {
     try {
       const { id } = await engine.inject(fault, { origin: 'command' });
       await this.#waitUntil(this.#elapsedMs() + forMs);
-      // A kill ends by itself. Waiting for the restart backoff would delay the rest of the plan.
+      // A kill needs no healing, because the supervisor restarts the member. Waiting for the restart backoff
+      // would delay the rest of the plan.
       if (kind !== 'kill') await engine.heal(id);
     } catch (error) {
-      // This happens while a member starts or exits. The fault may still have had an effect.
+      // Injection can fail while a member starts or exits. The fault may still have had an effect.
       if (!(error instanceof WireError)) throw error;
       this.#progress(`${what} failed: ${error.message}`);
     }
@@ -205,8 +210,8 @@ export class Check {
       });
     return [
       ...Array.from({ length: request.clients }, (_, at) => client(`client-${at}`)),
-      // Each of these clients knows only one member. So a partitioned leader and its successor
-      // get requests at the same time.
+      // Each of these clients is pinned to one member, so that a partitioned leader and its successor get
+      // requests at the same time.
       ...members.map((member) => client(`client-of-${member.name}`, member)),
       ...Array.from({ length: leaseClientCount }, (_, at) => lease(`lease-client-${at}`)),
     ];

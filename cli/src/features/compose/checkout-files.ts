@@ -11,13 +11,19 @@ import {
 } from './compose-env.js';
 import { emptyTopologyFile } from './topology-file.js';
 
-/** The files in the user's checkout from which Compose reads a cluster's topology. */
+/**
+ * Manages the files that make Docker Compose aware of added and removed components: a generated override file
+ * (the topology file), and the COMPOSE_FILE line in .env.
+ */
 export class CheckoutFiles {
   readonly #host: Pick<CommandHost, 'world' | 'env'>;
   readonly #checkout: string;
   readonly #topologyFile: string;
 
-  /** `checkout` is the folder as this process sees it. */
+  /**
+   * `checkout` is the repository's path for this process, which may run in a container. `prefix` is
+   * KUBELAB_PORT_PREFIX.
+   */
   constructor(host: Pick<CommandHost, 'world' | 'env'>, checkout: string, prefix: string) {
     this.#host = host;
     this.#checkout = checkout;
@@ -58,12 +64,16 @@ export class CheckoutFiles {
     await copyOwnership(this.#checkout, [folder, file]);
   }
 
-  /** Returns the value that the shell's COMPOSE_FILE needs, or undefined if it is right or not set. */
+  /**
+   * A COMPOSE_FILE set in the user's shell overrides .env. If it lacks the topology file, returns the
+   * corrected value; otherwise undefined.
+   */
   async neededInShell(): Promise<string | undefined> {
     const files = this.#shellComposeFiles();
     if (files === '') return undefined;
     const separator = await this.#separator();
-    // Takes the checkout's path from the first compose file, which must be there for its relative paths.
+    // Takes the checkout's path from the first compose file, which has to be in the checkout because it uses
+    // relative paths.
     const folder = /^.*[/\\]/.exec(files.split(separator)[0] ?? '')?.[0] ?? '';
     const needed = withTopologyFile(files, separator, `${folder}${this.#topologyFile}`);
     return needed === files ? undefined : needed;

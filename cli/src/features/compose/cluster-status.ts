@@ -20,10 +20,15 @@ import { dialWire, noBytes } from '@kubelab/wire';
 import { withQueries } from '../../cluster/component-queries.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** Shorter than a query's timeout, because querying all containers instead also takes time. */
+/**
+ * Shorter than the default query timeout, to leave time for the fallback of querying each container directly.
+ */
 const supervisorTimeoutMs = 400;
 
-/** Returns the status with the pids and addresses that are right for the user. */
+/**
+ * Fetches the cluster's status from the supervisor, and translates PIDs and addresses to those visible to the
+ * user. If a Compose cluster's supervisor is down, queries the containers directly.
+ */
 export async function clusterStatus(host: CommandHost, known: KnownCluster): Promise<ClusterStatus> {
   const { cluster, tls } = known;
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
@@ -49,7 +54,7 @@ export async function clusterStatus(host: CommandHost, known: KnownCluster): Pro
   }
 }
 
-/** Throws NoSupervisor as soon as a query gives up. */
+/** Throws NoSupervisor if the supervisor is down or does not respond to a quick probe. */
 async function requireSupervisor(host: CommandHost, known: KnownCluster): Promise<void> {
   const message = { head: { name: 'supervisor' }, payload: noBytes };
   const result = await withQueries(host.wireContext('kubelab'), known, (queries) =>
@@ -59,14 +64,15 @@ async function requireSupervisor(host: CommandHost, known: KnownCluster): Promis
       { timeoutMs: supervisorTimeoutMs },
     ),
   );
-  // An error is a response too. A supervisor that may only be busy gets the client's longer timeout.
+  // An error response proves that the supervisor is running. A busy supervisor also passes, and the status
+  // request then waits longer.
   if ('reason' in result && ['down', 'unresponsive'].includes(result.reason))
     throw new NoSupervisor(known.cluster);
 }
 
 /**
- * Queries the containers directly. Only from inside their network can it find out why one does not respond,
- * because the ports that show this are not published.
+ * Queries the containers directly. Inside the Compose network, also determines why a container does not
+ * respond. The ports needed for that are not published to the host.
  */
 async function queryContainersDirectly(
   host: CommandHost,
@@ -90,7 +96,10 @@ async function queryContainersDirectly(
   );
 }
 
-/** Shows the pids that `ps` and `kill` use, also if the cluster runs in a pid namespace of its own. */
+/**
+ * If the cluster runs in a separate PID namespace, translates its PIDs to the host PIDs that `ps` and `kill`
+ * use.
+ */
 async function withHostPids({ pidNamespace, ...status }: ClusterStatus): Promise<ClusterStatus> {
   if (pidNamespace === undefined) return status;
   const { pidsOutside } = await import('@kubelab/supervisor/pids');

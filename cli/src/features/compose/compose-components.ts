@@ -37,8 +37,9 @@ const settings = {
 };
 
 /**
- * Returns a service for each component, and one for each node's machine before its first component. No
- * service depends on which others exist, so that Compose leaves it alone when the topology changes.
+ * Returns the docker-compose.yml service of each component, plus a machine-N service that holds each node's
+ * network namespace. A service's definition is independent of the other components, so that Compose does not
+ * recreate it when the topology changes.
  */
 export function componentServices(topology: Topology): ComposeService[] {
   const layout = composeDeployment(topology, settings);
@@ -63,7 +64,10 @@ export function componentServices(topology: Topology): ComposeService[] {
   ];
 }
 
-/** Returns the instances that can share a node's network. Its machine has the ports of all of them. */
+/**
+ * Returns the instances that can share a node's network. The node's machine-N container publishes their
+ * ports.
+ */
 function instancesSharingNetwork(node: number): Instance[] {
   return descriptions
     .filter(({ container }) => container.address === 'machine')
@@ -99,8 +103,8 @@ function componentService(layout: ClusterLayout, instance: Instance): ComposeSer
       ...(machine === undefined
         ? networkFields(layout.topology, name, fixedIp(netExpression, instance), [instance])
         : fieldsOnMachine(machine, instance, volumes)),
-      // Components wait for each other by themselves. `docker compose start NAME` also starts the
-      // dependencies of NAME, which would undo other faults.
+      // Components wait for their dependencies at runtime instead of listing them here. Otherwise `docker
+      // compose start NAME` would also start containers that the user stopped on purpose.
       depends_on: { 'set-up': '*completed' },
     },
   };
@@ -110,7 +114,10 @@ function environmentWith(variables: readonly string[]): Record<string, string> {
   return { '<<': '*environment', ...Object.fromEntries(variables.map((name) => [name, `\${${name}:-}`])) };
 }
 
-/** The host name also works after a `docker network connect`, which forgets the name of the service. */
+/**
+ * Sets `hostname`, which still resolves after `docker network connect`. That command drops the service's DNS
+ * alias.
+ */
 function networkFields(topology: Topology, name: string, ip: string, components: readonly Instance[]) {
   return {
     hostname: name,

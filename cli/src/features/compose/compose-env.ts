@@ -1,7 +1,13 @@
-/** The location of the topology files in the checkout, and the variable that points Compose to them. */
+/**
+ * Topology files are Compose override files that `kubelab add` and `remove` generate. This module defines
+ * their paths, and adds them to COMPOSE_FILE in .env.
+ */
 
 export const topologyFolder = '.compose';
-/** With a higher first digit, ports would exceed 65535. */
+/**
+ * The valid values of KUBELAB_PORT_PREFIX, a digit that is prepended to published ports. With a higher digit,
+ * ports would exceed 65535.
+ */
 export const portPrefixes = ['', '1', '2', '3', '4', '5'];
 export const topologyFileOf = (prefix: string): string => `${topologyFolder}/shape${prefix}.yml`;
 
@@ -30,7 +36,9 @@ export function withTopologyFile(files: string, separator: string, path: string)
     .join(separator);
 }
 
-/** Returns the value that the text of a file .env gives to a variable, and the number of that line. */
+/**
+ * Finds the last assignment of a variable in the text of a .env file, and returns its value and line index.
+ */
 export function findEnvSetting(text: string, name: string): { value: string; line: number } | undefined {
   const pattern = new RegExp(
     `^\\s*(?:export\\s+)?${name}\\s*=\\s*(?:"([^"]*)"|'([^']*)'|(.*?)(?:\\s+#.*)?\\s*$)`,
@@ -43,7 +51,8 @@ export function findEnvSetting(text: string, name: string): { value: string; lin
 
 /**
  * Returns the text to append to .env, which is empty if Compose reads the topology file already. The last
- * line for a variable counts, so the user's lines stay as they are. `present` has the checkout's files.
+ * assignment of a variable wins, so existing lines need no editing. `present` lists the file names in the
+ * checkout's root.
  */
 export function envAddition(text: string, separator: string, present: readonly string[]): string {
   const setting = findEnvSetting(text, 'COMPOSE_FILE');

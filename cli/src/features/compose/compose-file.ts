@@ -19,7 +19,10 @@ x-build: &build
     BASE_IMAGE: \${BASE_IMAGE:-node:22-bookworm-slim}
 `;
 
-/** The fields that services share. A file can only refer to its own anchors. */
+/**
+ * YAML anchors for the fields that services share. Anchors do not work across files, so generated override
+ * files repeat them.
+ */
 export const anchors = `# Each container has only the capabilities in its cap_add. Nodes get more from deploy/compose/rights.yml.
 x-confined: &confined
   cap_drop: [ALL]
@@ -83,7 +86,7 @@ export function isComposeFile(text: string): boolean {
   return text.startsWith(head.slice(0, head.indexOf(':')));
 }
 
-/** Returns the named volumes that the services mount. Other sources are paths of the machine. */
+/** Returns the named volumes that the services mount. Bind mounts are skipped. */
 export function volumeNames(services: readonly ComposeService[]): string[] {
   const mounts = services.flatMap(({ fields: { volumes } }): unknown[] =>
     Array.isArray(volumes) ? volumes : [],

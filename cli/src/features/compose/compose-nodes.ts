@@ -1,8 +1,14 @@
+// Generates the node-related parts of docker-compose.yml. Each node has a machine-N container, whose network
+// namespace the node's components share.
+
 import { containerRanges, machineIp, machineName, netExpression } from '@kubelab/supervisor/cluster';
 import type { Instance, Settings } from '@kubelab/topology';
 import type { ComposeService } from './yaml-text.js';
 
-/** The volume `nodes` shows which machines run, and has the name of the cluster's runtime. */
+/**
+ * The mount point of the shared `nodes` volume. Its files record which machine containers are running, and
+ * which pod runtime the cluster uses.
+ */
 export const nodesFolder = '/nodes';
 export const nodesVolume = `nodes:${nodesFolder}`;
 export const runtimeFileName = 'runtime';
@@ -10,18 +16,18 @@ export const runtimeFileName = 'runtime';
 const scripts = 'deploy/compose';
 export const imageStore = '/images';
 export const imagesVolume = `images:${imageStore}`;
-/** Tells the CLI where its container has mounted that volume. */
+/** Tells the CLI where its container has mounted the `images` volume. */
 export const imageStoreVariable = 'KUBELAB_NODE_IMAGES';
 const registryConfig = '/certs.d';
 const hostRegistryConfig = `\${KUBELAB_DATA:-./.kubelab}/certs.d`;
 const kindsWithDisks = ['kubelet', 'cloud-controller-manager'];
 const proxyVariables = ['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'];
-/** Empty unless the user has chosen one. */
+/** Expands to the pod runtime that the user has chosen, or to an empty string. */
 export const runtimeExpression = `\${KUBELAB_RUNTIME:-}`;
 
 /**
- * The `security_opt` of a service that mounts host files, which SELinux would deny it. The mount
- * option `z` would change the labels of the user's files permanently.
+ * The `security_opt` of a service that mounts host files. It disables SELinux labeling, which would block
+ * access to them. The mount option `z` would change the labels of the user's files permanently.
  */
 export const hostMountSecurityOptions = [
   `no-new-privileges:\${KUBELAB_NO_NEW_PRIVILEGES:-true}`,
@@ -30,7 +36,9 @@ export const hostMountSecurityOptions = [
 
 const lockPathOf = (node: number) => `${nodesFolder}/${machineName(node)}`;
 
-/** Returns the entry point that starts a component once the supervisor admits it. */
+/**
+ * Returns the entry point that starts a component only after the supervisor allows it to join the cluster.
+ */
 export const admissionEntrypoint = (name: string): string[] => [`${scripts}/admit.sh`, name, './start'];
 
 /** The settings of kubelets. They get their runtime from deploy/compose/kubelet.sh. */
@@ -43,7 +51,10 @@ export const nodeSettings = {
   registryConfigName: hostRegistryConfig,
 } satisfies Partial<Settings>;
 
-/** `network` has the fields for its address and its ports. */
+/**
+ * Returns a node's machine-N service. `network` contains the Compose fields for its IP address and published
+ * ports.
+ */
 export function machineService(node: number, network: ComposeService['fields']): ComposeService {
   return {
     name: machineName(node),
@@ -72,7 +83,10 @@ export function machineService(node: number, network: ComposeService['fields']):
   };
 }
 
-/** Returns the fields of a component that shares the network of a node. `volumes` are its own ones. */
+/**
+ * Returns the fields of a component that shares the network of a node. `volumes` lists the component's
+ * existing mounts.
+ */
 export function fieldsOnMachine(node: number, { name, description }: Instance, volumes: readonly string[]) {
   const onMachine = [`${scripts}/on-machine.sh`, lockPathOf(node)];
   const shared = {

@@ -4,7 +4,10 @@ import type { ComposeService } from './yaml-text.js';
 
 const published = (port: number, variable: string) => [`127.0.0.1:${portExpression(port, variable)}:${port}`];
 
-/** Third-party programs, which start only with their Compose profile. */
+/**
+ * The optional third-party services of the generated docker-compose.yml. Each starts only if its Compose
+ * profile is enabled.
+ */
 export const profileServices: readonly ComposeService[] = [
   {
     name: 'jaeger',
@@ -31,9 +34,9 @@ export const profileServices: readonly ComposeService[] = [
       image: `\${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}`,
       profiles: ['monitoring'],
       restart: 'unless-stopped',
-      // Prometheus' private key belongs to root.
+      // Runs as root to read its TLS client key, which root owns.
       user: 'root',
-      // The image's folder for data belongs to another user.
+      // Lets root write to the image's data directory, which another user owns.
       cap_add: ['DAC_OVERRIDE'],
       command: [
         '--config.file=/etc/prometheus/prometheus.yml',
@@ -78,7 +81,7 @@ export const profileServices: readonly ComposeService[] = [
       environment: {
         GF_AUTH_ANONYMOUS_ENABLED: 'true',
         GF_AUTH_ANONYMOUS_ORG_ROLE: 'Viewer',
-        // Without it, viewers lack the page Explore, which takes queries. They still cannot save anything.
+        // Gives viewers access to the Explore page for ad hoc queries. They still cannot save anything.
         GF_USERS_VIEWERS_CAN_EDIT: 'true',
         GF_ANALYTICS_REPORTING_ENABLED: 'false',
         GF_USERS_DEFAULT_THEME: 'system',

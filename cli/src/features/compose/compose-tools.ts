@@ -26,13 +26,19 @@ import {
 } from './compose-nodes.js';
 import type { ComposeService } from './yaml-text.js';
 
-/** The host folder in which the kubeconfig appears. */
+/** The host directory to which the kubeconfig is written. Containers mount it at /out. */
 export const outExpression = `\${KUBELAB_DATA:-./.kubelab}`;
 
-/** Root needs these to read and write files of the machine's user, and to give new ones to that user. */
+/**
+ * The capabilities that root in a container needs to access the host user's files, and to chown new files to
+ * that user.
+ */
 const userFileCapabilities = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
 
-/** Returns the services that run the command line instead of a component. */
+/**
+ * Returns the docker-compose.yml services that run the kubelab CLI instead of a cluster component: set-up,
+ * supervisor, kubelab and cli.
+ */
 export function toolServices(file: FileTopology): ComposeService[] {
   const topology = topologyOfFile(file);
   const variables = { [fileTopologyVariable]: topologyText(file) };
@@ -89,7 +95,7 @@ function setUpService(topology: Topology, variables: Variables): ComposeService 
   };
 }
 
-/** Returns the flags that pass to set-up each port that has a variable of its own. */
+/** Returns a --published flag for each port that users can override with an environment variable. */
 function configurablePortFlags(topology: Topology): string[] {
   return instancesOf(topology).flatMap((instance) =>
     Object.entries(instance.description.ports).flatMap(([name, { variable }]) => {

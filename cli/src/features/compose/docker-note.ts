@@ -2,8 +2,9 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { decodeDocument, encodeDocument, type World } from '@kubelab/world';
 
 /**
- * The services whose containers Docker has yet to start or remove. They are stored in a file next to the
- * host's copy of cluster.json. It exists from before a change is stored until Docker has done its part.
+ * The Compose services that Docker still has to start or remove to complete a `kubelab add` or `remove`. The
+ * list is saved in unfinished.json on the host before the change begins, and deleted when Docker is done, so
+ * that an interrupted change can be resumed.
  */
 export interface PendingDockerWork {
   readonly start: readonly string[];
@@ -12,7 +13,7 @@ export interface PendingDockerWork {
 
 export const noPendingWork: PendingDockerWork = { start: [], remove: [] };
 
-/** The folder `.kubelab/compose`, as the command line sees it in its container. */
+/** Where the host's `.kubelab/compose` directory is mounted in the CLI's container. */
 export const machineCopyInContainer = '/out/compose';
 
 export const pendingWorkPath = (hostFolder: string): string => `${hostFolder}/unfinished.json`;

@@ -1,10 +1,13 @@
+// Computes the Docker commands that apply a `kubelab add` or `remove` to a Compose cluster.
+
 import { machineName, supervisorContainer } from '@kubelab/supervisor/cluster';
 import type { Instances } from '@kubelab/supervisor/containers';
 import { instanceNamed, machineOf, namesOnNode } from '@kubelab/topology';
 import type { PendingDockerWork } from './docker-note.js';
 
 /**
- * Adds to the pending work what Docker has to do, so that the services `before` become the services `now`.
+ * Extends the pending work: services that are only in `now` must be started, and services that are only in
+ * `before` must be removed.
  */
 export function withDifference(
   pending: PendingDockerWork,
@@ -16,7 +19,10 @@ export function withDifference(
   };
 }
 
-/** Returns the services that have to run before the instances that join can become ready. */
+/**
+ * Returns the services that must be started for the instances being added, including their node's machine
+ * container.
+ */
 export function joiningServices({ own = {} }: Instances): string[] {
   return Object.entries(own).flatMap(([name, { phase }]) => {
     const instance = instanceNamed(name);
@@ -37,13 +43,14 @@ export function isLeaving({ own = {} }: Instances, service: string): boolean {
 }
 
 /**
- * Returns the wrapper's steps for the pending work: arguments for `docker`. `project` is the prefix of the
- * volumes' names. If it is unknown, volumes are kept, and are emptied when an instance gets the same name.
+ * Returns the arguments of each `docker` command that the ./kubelab wrapper script must run. `project` is the
+ * prefix of the volumes' names. If the project is unknown, volumes are not deleted; a later instance with the
+ * same name empties its volume.
  */
 export function dockerCommands({ start, remove }: PendingDockerWork, project: string | undefined): string[] {
   const withData = remove.filter((name) => instanceNamed(name)?.description.container.keepsData);
   const volumes = project === undefined ? [] : withData.map((name) => `${project}_${name}`);
-  // Compose recreates the supervisor if it needs the key volume of a new name.
+  // Includes the supervisor, which Compose must recreate to mount a new instance's certificate volume.
   const starting = start.length === 0 ? [] : [...new Set([supervisorContainer.host, ...start])];
   const commands = [
     ['compose rm --stop --force', remove],

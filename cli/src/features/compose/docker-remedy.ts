@@ -9,8 +9,8 @@ import type { CommandHost } from '../../host/command-host.js';
 import { clusterStatus } from './cluster-status.js';
 
 /**
- * Adds Docker's command to the error of a command that failed because containers do not run. Returns other
- * errors unchanged.
+ * If a CLI command failed because a Compose container is down, appends the `docker` command that brings the
+ * container back to the error message. Returns other errors unchanged.
  */
 export async function withDockerRemedy(
   host: CommandHost,
@@ -29,7 +29,10 @@ export async function withDockerRemedy(
   return remedies.length === 0 ? error : new UsageError([message, ...remedies].join('; '));
 }
 
-/** Returns the Docker commands that restore the chosen components, where only Docker can do that. */
+/**
+ * Returns recovery advice for each selected component that only Docker can bring back, such as a stopped
+ * container.
+ */
 export async function dockerRemedies(
   host: CommandHost,
   known: KnownCluster,

@@ -6,15 +6,19 @@ import { codeOf, listOf, propertiesOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 
 const responseTimeoutMs = 10_000;
-/** A kubelet that unpacks an image on a busy machine can be unresponsive for many seconds. */
+/**
+ * The connection's inactivity timeout. A kubelet that unpacks an image on a busy machine can be unresponsive
+ * for many seconds.
+ */
 const silenceMaxMs = 120_000;
 const operationTimeoutMs = 3_600_000;
-/** Below the window of a stream's flow control. */
+/** Upload chunks must be smaller than the stream's flow control window. */
 const chunkBytesMax = 256 * 1024;
 
 /**
- * Manages the images of a cluster in containers. They are in a volume that all nodes share, so the first
- * kubelet that responds does the work (services/kubelet/src/image-service.ts). Rejects with UsageError.
+ * Gives `kubelab image` access to the images of a Docker Compose cluster. The images are in a volume that all
+ * nodes share, so the first kubelet that responds does the work (services/kubelet/src/image-service.ts).
+ * Rejects with UsageError.
  */
 export async function withNodeImages<T>(
   host: CommandHost,

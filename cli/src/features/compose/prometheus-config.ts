@@ -2,9 +2,9 @@ import { readableYaml } from '@kubelab/api/readable-yaml';
 import { prometheusJobs } from '@kubelab/supervisor/containers';
 
 interface ConfigOptions {
-  /** The first lines, without `#`. */
+  /** The lines of the file's header comment, without `#`. */
   readonly comment: readonly string[];
-  /** The folder with the certificate `prometheus`, as Prometheus sees it. */
+  /** The path from which Prometheus reads ca.crt and its client certificate. */
   readonly pki: string;
   /** For each job, the fields that tell Prometheus its targets. */
   readonly jobs: Readonly<Record<string, object>>;
@@ -30,7 +30,10 @@ export function prometheusConfig({ comment, pki, jobs }: ConfigOptions): string 
   return `${comment.map((line) => `# ${line}\n`).join('')}${text}`;
 }
 
-/** Returns the text of deploy/monitoring/prometheus.yml, which is the same for all numbers of containers. */
+/**
+ * Returns the text of deploy/monitoring/prometheus.yml, which uses file-based discovery and therefore fits
+ * any topology.
+ */
 export function prometheusFile(): string {
   return prometheusConfig({
     comment: [

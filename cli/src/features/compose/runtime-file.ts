@@ -6,11 +6,14 @@ export interface NodeOptions {
   /** The value of KUBELAB_RUNTIME. */
   readonly runtime?: RuntimeName | '';
   readonly proxyMode?: ProxyMode;
-  /** The folder from which the nodes of docker compose read their runtime. Those of Swarm run processes. */
+  /**
+   * The shared directory from which Docker Compose nodes read the name of their pod runtime. Not set with
+   * Docker Swarm.
+   */
   readonly nodesFolder?: string;
 }
 
-/** Writes the file that deploy/compose/kubelet.sh reads. */
+/** Saves the name of the pod runtime, so that deploy/compose/kubelet.sh can start each kubelet with it. */
 export async function writeRuntimeFile(
   { world }: CommandHost,
   runtime: RuntimeName,

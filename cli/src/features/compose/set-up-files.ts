@@ -6,22 +6,30 @@ import { DiskError, type World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import type { NodeOptions } from './runtime-file.js';
 
+/**
+ * The flags of `kubelab set-up-containers`, which prepares the certificates and kubeconfig of a Docker
+ * Compose or Swarm cluster.
+ */
 export interface ContainerOptions extends NodeOptions {
   /**
-   * The first three numbers of the containers' network addresses, which the certificates
-   * of nodes and apiservers include.
+   * The first three octets of the containers' network addresses, which the certificates of nodes and
+   * apiservers include.
    */
   readonly net: string;
-  /** The endpoint's port on this machine. */
+  /** The host port of the API endpoint. */
   readonly port: number;
-  /** See Published. */
+  /** The digit that is prepended to all published ports (KUBELAB_PORT_PREFIX), or an empty string. */
   readonly portPrefix: string;
+  /** Maps each default port to the host port on which it is published. */
   readonly published: Readonly<Record<string, number>>;
-  /** Without this folder, as in Swarm, only the kubeconfig is written for the machine. */
+  /**
+   * The host path of the kubeconfig's directory. If it is not set, as with Swarm, only the kubeconfig is
+   * written to the host.
+   */
   readonly folder?: string;
   readonly nodes: number;
   readonly members: number;
-  /** The containers belong to the Swarm stack. Their certificates include all addresses of its network. */
+  /** True for Swarm, where containers have no fixed IPs, so certificates must cover the whole network. */
   readonly anyAddress: boolean;
   /** The path at which the kubeconfig is written. */
   readonly kubeconfigPath: string;
@@ -39,7 +47,10 @@ export interface ContainerOptions extends NodeOptions {
   readonly ownerOf?: string;
 }
 
-/** A compose file of version 0.7 shows whether it has history-0 only by the key volumes that it mounts. */
+/**
+ * Detects a Compose file from kubelab 0.7 that has no history-0 service. Such a file does not declare its
+ * topology, so the mounted certificate volumes are checked instead.
+ */
 export async function lacksHistory(
   { world: { disk }, env }: CommandHost,
   { identities, folder }: ContainerOptions,
@@ -49,8 +60,8 @@ export async function lacksHistory(
 }
 
 /**
- * Writes the kubeconfig, and next to it the folder `compose` for the command line on the machine. Returns the
- * paths of all folders and files, with a kubeconfig last.
+ * Writes the kubeconfig, and next to it a `compose` directory that lets the CLI on the host reach the
+ * cluster. Returns the paths of all folders and files, with a kubeconfig last.
  */
 export async function writeHostFiles(
   world: World,
@@ -94,8 +105,8 @@ export async function writeHostFiles(
 }
 
 /**
- * Reports whether a kubeconfig has the server, certificates and key of `text`. Such a file stays, with the
- * user's namespace and contexts, because each `docker compose start` runs set-up again.
+ * Reports whether a kubeconfig has the server, certificates and key of `text`. Every `docker compose start`
+ * reruns set-up, and overwriting such a file would discard the user's namespace and contexts.
  */
 async function hasSameCredentials({ disk }: World, path: string, text: string): Promise<boolean> {
   if (!(await disk.exists(path))) return false;

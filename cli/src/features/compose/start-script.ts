@@ -11,14 +11,16 @@ export function containerStart(): string {
     const flags = memoryFlags(kind);
     const commands = exportCommands(allocatorOverrides(kind));
     if (flags.length > 0) commands.push(`set -- ${flags.join(' ')} "$@"`);
-    // Loading Node.js' own certificate authorities takes 25 ms, and only calls to the outside need them.
+    // --use-openssl-ca saves the 25 ms of loading Node.js' bundled CA certificates, which only components
+    // that call external servers need.
     if (!descriptionOf(kind).process?.callsOutside)
       commands.push(
         '[ -n "$OTEL_EXPORTER_OTLP_ENDPOINT$OTEL_EXPORTER_OTLP_TRACES_ENDPOINT" ] || set -- --use-openssl-ca "$@"',
       );
     return commands.length === 0 ? [] : [`  dist/${kind}.mjs) ${commands.join('; ')} ;;`];
   });
-  // The first default of a variable applies, so those of a kind come before the general ones.
+  // Each export sets its variable only if it is still unset, so the per-component values must precede these
+  // general defaults.
   const variables = exportCommands(allocatorSettings);
   return ['#!/bin/sh', 'case $1 in', ...programs, 'esac', ...variables, 'exec node "$@"', ''].join('\n');
 }

@@ -12,12 +12,15 @@ import { tuningExpressions } from '../settings/tuning.js';
 import { versionFile } from '../settings/version-choice.js';
 import type { ComposeService } from './yaml-text.js';
 
-/** deploy/swarm/run.sh replaces it with the container's address. */
+/** deploy/swarm/run.sh replaces this placeholder with the container's address. */
 const ipPlaceholder = 'OWN_IP';
 /** run.sh also replaces this path with the content of the file. */
 const versionPath = `/pki/${versionFile}`;
 
-/** The CA key stays with the user, so no component signs certificates. */
+/**
+ * The key file and flags for signing certificates. The stack omits them, because the CA key is not uploaded
+ * to Swarm.
+ */
 const withheld = { file: 'ca.key', flags: /^cluster-signing-/ };
 
 const settings = {
@@ -26,7 +29,7 @@ const settings = {
   clusterCidr: containerRanges.clusterCidr,
 };
 
-/** Returns the services of the stack. */
+/** Returns the services of the generated Docker Swarm stack, deploy/swarm/stack.yml. */
 export function swarmServices(topology: Topology): ComposeService[] {
   const layout = containerDeployment(
     { ...topology, kubernetesVersion: versionPath },
@@ -96,8 +99,8 @@ function commandOf(layout: ClusterLayout, instance: Instance): string[] {
 }
 
 /**
- * Swarm publishes on all networks, so the stack has only the ports that are meant for other machines. Each
- * instance has a machine of its own, so all instances of a kind use the same port.
+ * Swarm publishes on all networks, so the stack has only the ports that are meant for other machines.
+ * Instances of one kind run on different machines, so they can all use the same port.
  */
 function publishedPorts(instance: Instance): object[] {
   return Object.entries(instance.description.ports)

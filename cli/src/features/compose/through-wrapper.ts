@@ -11,8 +11,9 @@ const outputBytesMax = 2 ** 20;
 type Variables = Readonly<Record<string, string>>;
 
 /**
- * Runs a command that needs Docker through ./kubelab in the cluster's checkout, and returns its exit code.
- * Takes the Compose variables from a running container, so that the shell's cannot select another project.
+ * Delegates a command that needs Docker, such as `kubelab add`, to the ./kubelab wrapper script in the
+ * Compose cluster's checkout. Returns its exit code. The Compose variables are read from a running container,
+ * because the user's environment might select a different project.
  */
 export async function throughWrapper(
   host: CommandHost,

@@ -1,3 +1,6 @@
+// Generates and parses the topology file: a Compose override file with the changes that `kubelab add` and
+// `remove` have made to docker-compose.yml.
+
 import {
   asInitialInstances,
   changedTopologyVariable,
@@ -16,7 +19,7 @@ const head = `# The differences between the compose file and the cluster after \
 # docs/tasks/compose.md explains it. Your own changes belong in docker-compose.override.yml.
 `;
 
-/** The file of a cluster that has the topology of its compose file. */
+/** The topology file of a cluster with no added or removed components. */
 export const emptyTopologyFile = `${head}services: {}\n`;
 
 /** The services of components and machines that a topology file names. */
@@ -41,8 +44,9 @@ export function parseTopologyServices(file: FileTopology, text: string): Topolog
 }
 
 /**
- * Returns the text that turns the services of a compose file into those of a cluster. `before` are the
- * services of the text that it replaces. docs/design/decisions/0005-shapes-in-compose.md has the reasons.
+ * Returns the topology file that adapts the base Compose file to the cluster's current components. `before`
+ * lists the services of the previous topology file. docs/design/decisions/0005-shapes-in-compose.md has the
+ * reasons.
  */
 export function topologyFile(file: FileTopology, cluster: Instances, before: TopologyServices): string {
   const founders = asInitialInstances(cluster);

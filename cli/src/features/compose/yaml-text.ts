@@ -1,11 +1,13 @@
 import { readableYaml } from '@kubelab/api/readable-yaml';
 
-/** A service of a compose file or a stack. */
+/** A service in a generated Docker Compose file or Swarm stack file. */
 export interface ComposeService {
   readonly name: string;
-  /** Lines above it, without `#`. */
+  /** Comment lines to write above the service, without `#`. */
   readonly comment?: readonly string[];
-  /** A string `*NAME` refers to the anchor NAME, also as the value of the key `<<`. */
+  /**
+   * The service's YAML fields. A string `*NAME` is written as a YAML alias, and the key `<<` as a merge key.
+   */
   readonly fields: Readonly<Record<string, unknown>>;
 }
 

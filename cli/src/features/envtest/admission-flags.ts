@@ -15,7 +15,10 @@ const missingInKubelab = names(`AlwaysDeny AlwaysPullImages DenyServiceExternalI
   EventRateLimit ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology
   NamespaceAutoProvision NamespaceExists PodNodeSelector PodTolerationRestriction`);
 
-/** Returns for each admission plugin whether it runs. Throws UsageError where kube-apiserver would exit. */
+/**
+ * Parses kube-apiserver's admission flags for the envtest replacement, and returns whether each plugin is
+ * enabled. Throws UsageError for flags that kube-apiserver would also reject.
+ */
 export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<string, boolean> {
   const only = flags.list('admission-control');
   const enabled = flags.list('enable-admission-plugins');

@@ -36,7 +36,10 @@ export interface ApiserverSettings {
   readonly logLevel: LogLevel;
 }
 
-/** Reads kube-apiserver's flags and the files that they name, except for those about etcd. */
+/**
+ * Converts the kube-apiserver flags that envtest passes into settings for kubelab's apiserver, and loads the
+ * files that they refer to. The etcd connection flags are handled in store.adapter.ts.
+ */
 export async function readApiserverFlags(world: World, flags: Flags, warn: Warn): Promise<ApiserverSettings> {
   const port = flags.wholeNumber('secure-port', 6443);
   if (port < 1 || port > 65_535) throw flags.invalid('secure-port', 'from 1 to 65535');
@@ -83,8 +86,8 @@ function readServiceCidr(flags: Flags): string {
 }
 
 /**
- * Refuses modes that kubelab lacks. Ignoring one would give wrong responses to a suite that tests
- * permissions.
+ * Rejects unsupported authorization modes, because silently ignoring a mode would give wrong results in tests
+ * of permissions.
  */
 function readModes(flags: Flags): AuthorizationMode[] {
   const modes = flags.list('authorization-mode').map((name) => {
@@ -121,7 +124,10 @@ async function readCertificate(world: World, flags: Flags): Promise<ApiserverSet
   return { certPem, keyPem };
 }
 
-/** Unlike kubelab's own flags, these allow several key files, and an issuer that is not a URL. */
+/**
+ * Reads the service account and static token flags. Unlike kubelab's native flags, kube-apiserver's flags
+ * allow several key files, and an issuer that is not a URL.
+ */
 async function readTokens(world: World, flags: Flags, warn: Warn): Promise<Tokens> {
   const tokenFile = flags.text('token-auth-file');
   const defaults = await readTokenFlags(world, {

@@ -1,3 +1,6 @@
+// The entry point of the `kube-apiserver` replacement that `kubelab envtest` provides for
+// controller-runtime's envtest.
+
 import { createRealWorld } from '@kubelab/world';
 import { startKubeApiserver } from './apiserver.js';
 import { runServer } from './run-server.adapter.js';

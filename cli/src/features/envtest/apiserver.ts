@@ -21,7 +21,10 @@ interface Invocation {
   readonly print?: (line: string) => void;
 }
 
-/** Starts an apiserver with the command line of kube-apiserver, and the components that variables ask for. */
+/**
+ * Starts kubelab's apiserver as a replacement for kube-apiserver in envtest. Also starts any controllers,
+ * scheduler or simulated nodes that the KUBELAB_ENVTEST_* variables enable.
+ */
 export async function startKubeApiserver(
   world: World,
   { args, env, warn, writeLog, print }: Invocation,
@@ -78,7 +81,10 @@ async function startWithComponents(
   );
 }
 
-/** A suite begins at the first response of `/healthz`, so requests wait until all components are ready. */
+/**
+ * Delays all requests until every component is ready, because envtest starts the tests as soon as `/healthz`
+ * responds.
+ */
 function serveWhenReady(starting: Promise<unknown>, settings: ApiserverSettings): typeof serveHttps {
   return (options) =>
     serveHttps({

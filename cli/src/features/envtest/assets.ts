@@ -15,8 +15,9 @@ export interface AssetFlags {
 }
 
 /**
- * Writes the scripts `etcd`, `kube-apiserver` and `kubectl`, and returns their folder. They name Node.js and
- * this installation by absolute paths. Several processes may do this at once, also while suites run.
+ * Writes the scripts `etcd`, `kube-apiserver` and `kubectl` that controller-runtime's envtest runs, and
+ * returns their folder. The scripts refer to Node.js and this installation by absolute paths. It is safe to
+ * call this concurrently, and while tests are running.
  */
 export async function writeAssets(
   host: CommandHost,
@@ -26,7 +27,8 @@ export async function writeAssets(
     throw new UsageError(
       'on Windows envtest only starts .exe files: use WSL 2, or set USE_EXISTING_CLUSTER=true and run: kubelab test -- go test ./...',
     );
-  // envtest hides the errors of its programs, so wrong values are reported here, too.
+  // Validates the KUBELAB_ENVTEST_* variables now, because envtest would hide the apiserver's error output
+  // later.
   await readVariables(host.env);
   const program = (name: string) => [host.node, join(host.root, 'dist', `${name}.mjs`)];
   const kubectl = await installedKubectl(host);

@@ -1,10 +1,11 @@
 /*
  * controller-runtime's envtest runs the programs `etcd` and `kube-apiserver` of one folder
  * (docs/tasks/envtest.md). It reads the flags of each from `--help`, starts it, polls `/health` or
- * `/healthz`, and ends it by SIGTERM.
+ * `/healthz`, and stops it with SIGTERM.
  *
- * Here `kube-apiserver` is kubelab's apiserver, with the store in its own memory. `etcd` stores nothing. It
- * names its data folder, in which a stopping apiserver leaves a snapshot for the next one.
+ * kubelab replaces both. Its `kube-apiserver` stores objects in memory. Its `etcd` is a stub that only
+ * reports its data directory. The apiserver saves a snapshot there when it stops, and loads the snapshot when
+ * it restarts.
  */
 
 /** In this header of `/health`, `etcd` sends the absolute path of its data folder, percent-encoded. */

@@ -1,3 +1,6 @@
+// The `etcd` stub for controller-runtime's envtest. It stores nothing: it serves /health, and reports its
+// data directory to kubelab's apiserver in a response header (see contract.ts).
+
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -2,8 +2,9 @@ import { UsageError } from '@kubelab/terminal';
 import type { Flag, Warn } from './contract.js';
 
 /**
- * A command line as Kubernetes' programs read it: `--name=value` or `--name value`, `_` in place of `-`, and
- * repeated flags. Unknown flags only cause a warning. Invalid values throw UsageError.
+ * Parses the command lines that envtest passes to etcd and kube-apiserver, with the syntax of Kubernetes' Go
+ * programs: `--name=value` or `--name value`, `_` in place of `-`, and repeated flags. Unknown flags only
+ * cause a warning. Invalid values throw UsageError.
  */
 export class GoFlags<Name extends string> {
   readonly #values = new Map<string, string[]>();
@@ -36,7 +37,7 @@ export class GoFlags<Name extends string> {
     return this.all(name).flatMap((value) => value.split(','));
   }
 
-  /** The last value counts. */
+  /** Returns the flag's value. If the flag is repeated, the last value wins. */
   text(name: Name, fallback = ''): string {
     return this.#values.get(name)?.at(-1) || fallback;
   }

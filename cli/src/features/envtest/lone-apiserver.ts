@@ -17,8 +17,9 @@ export interface ApiserverDependencies {
 }
 
 /**
- * Starts an apiserver without the embedded cluster around it. It is ready sooner, because it issues no
- * certificates and does not load the code of other components.
+ * Starts only an apiserver, for envtest suites that need no controllers or nodes. This is faster than
+ * starting an embedded cluster, because it issues no certificates and does not load the code of other
+ * components.
  */
 export async function startStandaloneApiserver(
   realWorld: World,
@@ -27,7 +28,7 @@ export async function startStandaloneApiserver(
   const { settings, serveSecure, openStore, writeLog } = dependencies;
   const { certificate, clientCaPem, logLevel } = settings;
   const world = { ...realWorld, network: createInProcessNetwork(realWorld.timers) };
-  // The certificate serves as its own CA, because without any CA Node.js would trust the public ones.
+  // The certificate serves as its own CA, because without any CA Node.js would trust its built-in public CAs.
   const tls = { ...certificate, caPem: certificate.certPem, identity: identityOf(certificate.certPem) };
   const config: ApiserverConfig = {
     ...settings.config,

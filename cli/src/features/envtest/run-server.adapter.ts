@@ -8,15 +8,15 @@ const parentPollMs = 500;
 const stopTimeoutMs = 30_000;
 
 /**
- * Runs a server until a signal arrives or the parent process exits: a suite that panics or times out does not
- * stop its servers.
+ * The main loop of the `etcd` and `kube-apiserver` replacements for envtest. Runs the server until a signal
+ * arrives or the parent process exits, because a Go test that panics or times out does not stop its servers.
  */
 export async function runServer(name: string, start: (warn: Warn) => Promise<Server>): Promise<void> {
   const print = (line: string) => void process.stderr.write(`${name} (kubelab): ${terminalLine(line)}\n`);
   const parent = process.ppid;
   const finished = new Promise<unknown>((resolve) => {
     for (const signal of terminationSignals) process.on(signal, resolve);
-    // The reader of the output has closed the pipe.
+    // Also stops if the process that reads stderr has closed the pipe.
     process.stderr.on('error', resolve);
     setInterval(() => process.ppid === parent || resolve(undefined), parentPollMs);
   });

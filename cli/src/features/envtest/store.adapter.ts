@@ -10,7 +10,10 @@ import type { GoFlags } from './go-flags.js';
 
 const etcdTimeoutMs = 10_000;
 
-/** Opens a store in memory if `--etcd-servers` names kubelab's `etcd`, and else connects to the real one. */
+/**
+ * Opens the storage of the envtest apiserver. Uses an in-memory store if `--etcd-servers` points to kubelab's
+ * etcd stub, and otherwise connects to the real etcd.
+ */
 export async function openSuiteStore(
   world: World,
   config: ApiserverConfig,
@@ -34,6 +37,7 @@ export async function openSuiteStore(
   return openStore({ world, telemetry: config.telemetry, links: config.links }, etcd);
 }
 
+/** Returns the data directory that kubelab's etcd stub reports, or undefined for a real etcd. */
 function fetchDataDirectory(url: string): Promise<string | undefined> {
   return new Promise<string>((resolve, reject) => {
     const options = { agent: false, signal: AbortSignal.timeout(etcdTimeoutMs) };
@@ -45,7 +49,7 @@ function fetchDataDirectory(url: string): Promise<string | undefined> {
     .then((path) => (isAbsolute(path) ? path : undefined));
 }
 
-/** The store begins with the snapshot in the folder, and leaves one there when it closes. */
+/** Opens an in-memory store that loads a snapshot from `directory`, and saves a new snapshot on close. */
 async function openPersistentStore(
   world: World,
   { telemetry }: ApiserverConfig,

@@ -3,13 +3,17 @@ import type { StartOptions } from 'kubelab';
 import { simulatedNodesMax } from 'kubelab/options';
 import type { Environment } from './contract.js';
 
-/** The components that run alongside the apiserver. Each is false or 0 unless a variable asks for it. */
+/**
+ * The components that run alongside the envtest apiserver. All are disabled unless an environment variable
+ * enables them.
+ */
 type Components = Pick<StartOptions, 'controllers' | 'scheduler' | 'simulatedNodes' | 'faultObjects'>;
 
 /** Reads the variables KUBELAB_ENVTEST_*. Throws UsageError. */
 export async function readVariables(env: Environment): Promise<Components> {
   const simulatedNodes = readNodes(env.KUBELAB_ENVTEST_NODES || '0');
-  // Simulated nodes turn on the controllers and the scheduler by default, or no pod would reach them.
+  // Simulated nodes turn on the controllers and the scheduler by default, because otherwise no pod would be
+  // scheduled to the nodes.
   const chosen = await readControllers(
     env.KUBELAB_ENVTEST_CONTROLLERS || (simulatedNodes > 0 ? 'all' : 'none'),
   );

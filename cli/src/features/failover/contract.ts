@@ -1,6 +1,6 @@
 /**
  * A failover test runs the user's client during faults, and judges what that client saw
- * (docs/tasks/failover.md). It runs in the command line, so manifests and logs need only the user's own
+ * (docs/tasks/failover.md). It runs in the CLI process, so manifests and logs need only the user's own
  * permissions. chaos-0 injects the faults and runs the steps.
  *
  *     plan/     derives a scenario from an application, for --app
@@ -13,7 +13,8 @@
  *     evidence/, diagnosis/, fixes/   record a failed row, name its causes, and patch them
  *     report/   renders the result
  *
- * A figure without evidence is null, and null never meets a limit. Times are milliseconds since the epoch.
+ * A "row" is one test case in the report. A metric that could not be measured is null, and null never meets a
+ * limit. Times are milliseconds since the epoch.
  */
 import type { KubeObject, PodTemplateSpec } from '@kubelab/api';
 import type { ObjectName, ScenarioFile } from '@kubelab/chaos-engine/scenario';
@@ -33,7 +34,7 @@ export const suiteFaults = [
 ] as const;
 export type SuiteFault = (typeof suiteFaults)[number];
 
-/** Operations that Kubernetes announces to the pods. */
+/** Voluntary disruptions, in which pods are terminated gracefully. */
 export const plannedFaults: readonly string[] = ['rolling-restart', 'pod-deletion', 'drain'];
 export const nodeFaults: readonly string[] = ['drain', 'power-off', 'isolation'];
 
@@ -63,12 +64,12 @@ export interface ClientSpec {
   readonly template: PodTemplateSpec;
   /** The contents of the files that are mounted at /client, by file name. */
   readonly files: Readonly<Record<string, string>>;
-  /** False: only the exit code is judged. */
+  /** Whether the client logs each operation. If not, only its exit code is judged. */
   readonly printsOperations: boolean;
   /** Set for a client that exits by itself after about this time. Other clients get SIGTERM. */
   readonly runsForMs: number | undefined;
   readonly node: string | undefined;
-  /** The Service for which the client's operations are evidence, as `NAME[.NAMESPACE][:PORT]`. */
+  /** The Service that the client calls, for incident reports, as `NAME[.NAMESPACE][:PORT]`. */
   readonly service: string | undefined;
   /** Set for a built-in probe. The URL has no credentials or query. */
   readonly probe?: { readonly url: string; readonly usesIngress: boolean };
@@ -91,12 +92,13 @@ interface CommonCase extends Expectations {
 export interface SuiteCase extends CommonCase {
   readonly name: SuiteFault;
   readonly workloads: readonly [ObjectName, ...ObjectName[]];
-  /** A label selector that chooses among the pods, and a command that succeeds only in the leader. */
+  /** A label selector that restricts which pods are disrupted. */
   readonly target: string | undefined;
+  /** A command that identifies the leader pod by succeeding only there. */
   readonly leader: readonly string[] | undefined;
   /** How many replicas of each workload are hit, one after another. */
   readonly replicasMax: number;
-  /** A strict test holds a fault longer if its rules need that. */
+  /** How long the fault lasts. A strict test holds the fault longer if its rules need that. */
   readonly durationMs: number;
 }
 
@@ -120,7 +122,7 @@ export interface FailoverTest {
   readonly title: string;
   /** The strict rules decide the verdicts, and the cluster must behave like Kubernetes. */
   readonly isStrict: boolean;
-  /** The file of `kubelab up --config`, for a temporary cluster. */
+  /** The settings of a temporary cluster, in the format of `kubelab up --config`. */
   readonly cluster: Readonly<Record<string, unknown>>;
   readonly storage?: StorageChoice | undefined;
   readonly images: readonly { readonly path: string; readonly name: string | undefined }[];
@@ -148,9 +150,11 @@ export interface Period {
 export interface FaultPeriod extends Period {
   readonly text: string;
   readonly kind?: FaultKind | undefined;
-  /** For a fault that lasts: when its healing began. */
+  /** When healing began, for a fault that stays active until it is healed. */
   readonly healedMs?: number | undefined;
-  /** In the suite: the pods that the fault hit as `NAMESPACE/NAME`, and the node of a node fault. */
+  /**
+   * For the built-in faults: the pods that the fault hit as `NAMESPACE/NAME`, and the node of a node fault.
+   */
   readonly pods?: readonly string[] | undefined;
   readonly node?: string | undefined;
   /** When the failed node was first seen NotReady. */
@@ -204,6 +208,7 @@ export interface CaseResult extends Period {
   /** The end of the client's output, without its successes. */
   readonly output: readonly string[];
   readonly incidents: readonly Incident[];
+  /** The command line that runs this case again. */
   readonly rerun: string;
   /** Only for a failed row: its causes, and the folder of its evidence, relative to the report. */
   readonly causes?: readonly Cause[] | undefined;
@@ -223,7 +228,7 @@ export interface Fixes {
   readonly patches: readonly Patch[];
   /** With `--try-fixes`: the failed rows, run again with all of the patches. */
   readonly reruns: readonly CaseResult[];
-  /** Earlier reruns, which revealed a mistake that another one had masked. */
+  /** Intermediate reruns that still failed, because fixing one problem exposed another. */
   readonly masked: readonly CaseResult[];
   /** Why the reruns could not be completed. */
   readonly error?: string | undefined;

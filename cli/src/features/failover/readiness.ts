@@ -1,3 +1,6 @@
+// Readiness checks that failover tests apply to pods, Jobs and workloads. An "obstacle" is a message that
+// says why an object is not ready yet.
+
 import {
   findKind,
   type Job,
@@ -36,7 +39,7 @@ export function podState(pod: Pod): string {
   if (metadata.deletionTimestamp !== undefined) return 'terminating';
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
   const waiting = containers.find(({ state }) => state?.waiting !== undefined)?.state?.waiting;
-  // The runtime's message may quote the command, with its variables expanded.
+  // Redact the container runtime's message, because it may quote the command with secret variables expanded.
   if (waiting?.message) return `${waiting.reason}: ${redactOutput(waiting.message, { pod })}`;
   const cause =
     waiting ??
@@ -45,7 +48,10 @@ export function podState(pod: Pod): string {
   return [cause?.reason ?? status?.phase, cause?.message].filter(Boolean).join(': ');
 }
 
-/** FailureTarget is set as soon as the result is certain, and Failed only when all pods have exited. */
+/**
+ * Returns why a Job failed, if it did. The FailureTarget condition is set as soon as the failure is certain,
+ * and Failed only when all pods have exited.
+ */
 export function jobFailure({ status }: Job): string | undefined {
   const failure = status?.conditions?.find(
     (condition) => ['Failed', 'FailureTarget'].includes(condition.type) && condition.status === 'True',

@@ -8,7 +8,7 @@ import type { FailoverTest } from './contract.js';
 export const pollMs = 500;
 const noticeEveryMs = 15_000;
 
-/** A test's access to its cluster. */
+/** The context of a running failover test: its definition, its cluster connections and its output. */
 export interface Session {
   readonly host: CommandHost;
   readonly dataDirectory: string;
@@ -18,7 +18,7 @@ export interface Session {
   readonly engine: WireClient;
   /** Whether the archives and the local images were loaded while the cluster started. */
   readonly hasLocalImages?: boolean;
-  /** Aborted by Ctrl-C. Waits then reject. */
+  /** Aborted by Ctrl-C. Pending waits reject when that happens. */
   readonly signal: AbortSignal;
   readonly progress: (text: string) => void;
   /** Prints a note about the whole test, and adds it to the report. Repetitions are ignored. */
@@ -34,7 +34,7 @@ export function isSetupError(error: unknown): error is Error {
   return error instanceof UsageError || error instanceof ApiError || error instanceof WireError;
 }
 
-/** For cleanup, which also has to run after Ctrl-C. */
+/** Returns a copy of the session that ignores Ctrl-C, for cleanup that must always run. */
 export function uninterruptible(session: Session): Session {
   return { ...session, signal: new AbortController().signal };
 }

@@ -17,13 +17,16 @@ import { type ProbedWrites, WriteProbe } from './write-probe.js';
 
 const pollMs = 100;
 const waitMaxMs = 15_000;
-/** Without history-0, the report has only upper bounds for the times. */
+/**
+ * How long to wait for history-0. If it does not respond, the report falls back to polling the supervisor,
+ * which gives less exact times.
+ */
 const historyTimeout = { timeoutMs: 3_000 };
 const afterTakeoverMs = 300;
 
 /**
- * Reports what happens when a component is killed: who takes over its role, whether writes to the store fail,
- * and when it runs again. Call this before the kill, and the returned function right after it.
+ * Reports what happens when a component is killed: who takes over its role, whether writes to etcd fail, and
+ * when the component is ready again. Call this before the kill, and the returned function right after it.
  */
 export async function prepareReport(
   host: CommandHost,

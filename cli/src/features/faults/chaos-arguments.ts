@@ -34,8 +34,8 @@ export function parseFaultArguments(words: readonly string[], options: FaultOpti
 }
 
 /**
- * Returns the flags that have no effect on the fault. Throws UsageError instead, unless old scripts may use
- * them.
+ * Returns the flags that have no effect on the fault. Such flags are tolerated only where existing scripts
+ * may pass them. In all other cases, throws UsageError.
  */
 export function ignoredFlags(words: readonly string[], options: FaultOptions): string[] {
   const [first = '', ...rest] = words;
@@ -59,7 +59,10 @@ function typeNamed(word: string) {
   );
 }
 
-/** Refuses API options for other kinds of faults. Ignoring them would affect more than the user meant. */
+/**
+ * Refuses API options for other kinds of faults. These options narrow a fault, so ignoring them would make
+ * the fault broader than the user intended.
+ */
 function refuseApiOptions(options: FaultOptions): void {
   const apiFlags = faultTypeOf('api').command.options?.map(([flags]) => flags.split(' ')[0]) ?? [];
   for (const [name, value] of Object.entries(options)) {

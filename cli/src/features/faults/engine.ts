@@ -12,8 +12,8 @@ import type { CommandHost } from '../../host/command-host.js';
 const deadlineMs = 60_000;
 
 /**
- * How to reach chaos-0, and with which certificate. By default the cluster of the data directory. If both
- * options are set, another cluster, such as one in containers.
+ * How to reach the chaos engine (chaos-0). By default, the address and certificate come from the data
+ * directory. Setting both options selects another cluster, such as one that runs in containers.
  */
 export interface EngineOptions {
   readonly engine?: Address;
@@ -61,7 +61,7 @@ async function engineAccess(
   return { address, tls };
 }
 
-/** Reads the operator's certificate from the kubeconfig that set-up-containers wrote. */
+/** Reads the admin's client certificate from a kubeconfig written by `kubelab set-up-containers`. */
 async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMaterial> {
   const path = host.resolvePath(file);
   const config = parseUserFile(path, await readUserBytes(host.world.disk, path), parseFirstDocument);

@@ -1,7 +1,8 @@
 import type { World } from '@kubelab/world';
 
 /**
- * Describes the faults that chaos-0 has not healed. It reads their file, because the cluster may be broken.
+ * Describes the faults that chaos-0 has not healed. Reads chaos-0's state file directly, so that this works
+ * even if the cluster is down.
  */
 export async function storedFaults(world: World, dataDirectory: string): Promise<string[]> {
   const { StateFile } = await import('@kubelab/chaos-engine/state-file');

@@ -6,7 +6,10 @@ import { clusterOf } from '../../cluster/running-cluster.js';
 import type { CommandHost } from '../../host/command-host.js';
 import type { EngineOptions } from './engine.js';
 
-/** Returns a function that sends the patches that chaos-0 requests, with the user's credentials. */
+/**
+ * During a scenario or exercise, chaos-0 can ask the CLI to patch an object with the user's credentials.
+ * Returns the function that sends such a patch to the apiserver.
+ */
 export function createPatcher(api: ApiTransport): ExerciseCaller['patch'] {
   return async ({ path, query, contentType, body }) => {
     const headers = { 'content-type': contentType };
@@ -23,7 +26,10 @@ export function createPatcher(api: ApiTransport): ExerciseCaller['patch'] {
   };
 }
 
-/** Connects only for a write, because most scenarios have none. */
+/**
+ * Like `createPatcher`, but connects to the apiserver only when a patch is needed, because most scenarios
+ * need none.
+ */
 export function patchAsUser(
   host: CommandHost,
   dataDirectory: string,

@@ -4,7 +4,9 @@ import type { World } from '@kubelab/world';
 const key = Buffer.from('/kubelab/write-probe');
 const pauseMs = 20;
 const attemptMs = 5_000;
-/** Timeout of the first write, which delays the kill. */
+/**
+ * The first write has a shorter timeout, because `kubelab kill` waits for it before killing the etcd member.
+ */
 const firstAttemptMs = 2_000;
 
 export interface ProbedWrites {
@@ -13,11 +15,11 @@ export interface ProbedWrites {
   /** Writes whose response was lost, for example because the leader was killed. They were sent again. */
   readonly repeated: number;
   readonly longestMs: number;
-  /** The store does not hold the last acknowledged write. Undefined: the store does not respond. */
+  /** Whether etcd lost the last acknowledged write. Undefined if etcd does not respond. */
   readonly lost: boolean | undefined;
 }
 
-/** Writes to the store all the time, to measure how clients experience a fault. */
+/** Writes to etcd continuously, to measure how clients experience a fault. */
 export class WriteProbe {
   readonly #store: Store;
   readonly #world: Pick<World, 'clock' | 'timers'>;

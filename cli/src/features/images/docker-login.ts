@@ -9,7 +9,7 @@ const dockerHub = 'https://index.docker.io/v1/';
 /** A long timeout, because a credential helper may ask the user to unlock a keyring. */
 const helperMsMax = 120_000;
 const responseBytesMax = 64 * 1024;
-/** The user name with which a helper returns a refresh token of OAuth instead of a password. */
+/** The user name with which a helper returns an OAuth refresh token instead of a password. */
 const identityToken = '<token>';
 
 interface DockerConfig {
@@ -114,7 +114,9 @@ async function readText(stream: AsyncIterable<Uint8Array>): Promise<string> {
   return text;
 }
 
-/** Drops the parser's message, which may contain a part of a password. */
+/**
+ * Returns undefined for invalid JSON. The parse error is discarded, because it may quote part of a password.
+ */
 function parseObject(text: string): object | undefined {
   try {
     return propertiesOf(JSON.parse(text));

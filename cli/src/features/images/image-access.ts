@@ -21,7 +21,10 @@ import type { CommandHost } from '../../host/command-host.js';
 import { imageStoreVariable } from '../compose/compose-nodes.js';
 import { withNodeImages } from '../compose/node-images.js';
 
-/** Works on the images that the nodes of the cluster share. Errors that the user can fix are UsageError. */
+/**
+ * Runs `work` with a manager for the image store that the cluster's nodes share. Errors that the user can fix
+ * are UsageError.
+ */
 export async function withImages<T>(
   host: CommandHost,
   dataDirectory: string,
@@ -32,13 +35,17 @@ export async function withImages<T>(
   const cluster = known?.cluster ?? (await optionsOf(world, dataDirectory));
   requireImages(cluster);
   if (known === undefined || cluster.containers !== true) return withLocalImages(host, dataDirectory, work);
-  // The CLI's containers mount the nodes' volume. Writing to it is much faster than uploading to a kubelet.
+  // In Docker Compose, the CLI's container mounts the nodes' image volume. Writing to it is much faster than
+  // uploading to a kubelet.
   const volume = host.env[imageStoreVariable];
   const direct = volume ? { load: createImageManager(host, { dataDirectory, store: volume }).load } : {};
   return withNodeImages(host, known, (images) => work({ ...images, ...direct })).catch(rethrowAsUsageError);
 }
 
-/** Like withImages(), for a cluster of processes, which need not exist yet. */
+/**
+ * Like withImages(), but opens the image store in the data directory directly, so it works before the cluster
+ * exists.
+ */
 export function withLocalImages<T>(
   host: CommandHost,
   dataDirectory: string,
@@ -75,7 +82,10 @@ export async function hasImageStore(world: World, dataDirectory: string): Promis
   return runtime === 'namespace' && containerRuntimeEndpoint === undefined;
 }
 
-/** chosenCluster() needs certificates, but cluster.json is enough for a cluster of processes. */
+/**
+ * Reads the cluster's options. Falls back to cluster.json alone, because `chosenCluster` also needs the
+ * cluster's certificates.
+ */
 async function optionsOf(world: World, dataDirectory: string): Promise<ClusterOptions> {
   return (
     (await chosenCluster(world, dataDirectory))?.cluster ??
@@ -97,7 +107,10 @@ function requireImages({ runtime, containers, containerRuntimeEndpoint }: Cluste
     );
 }
 
-/** Whether the folder has an image layout, or an image of the catalogue that is not a stand-in. */
+/**
+ * Whether the built-in image in this folder takes precedence over a pulled image of the same name. That is
+ * true for an OCI layout, and for an image.json that does not set `standIn`.
+ */
 export async function shadowsPulledImage({ disk }: World, folder: string): Promise<boolean> {
   if (await disk.exists(`${folder}/oci-layout`)) return true;
   if (!(await disk.exists(`${folder}/image.json`))) return false;

@@ -1,3 +1,5 @@
+// Locates and opens the per-user cache of container image layers, which outlives individual clusters.
+
 import { statSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { parseQuantity, quantityValue } from '@kubelab/api';
@@ -24,7 +26,8 @@ export function openImageCache(host: CommandHost, settings: CacheSettings): Prom
 }
 
 function defaultDirectory({ env: { XDG_CACHE_HOME = '', HOME = '' }, uid }: Host): string | undefined {
-  // sudo may keep both variables. A cache of root in another user's folder would lock that user out.
+  // Check the owners, because sudo may preserve XDG_CACHE_HOME and HOME. A root-owned cache in another user's
+  // folder would lock that user out.
   if (isAbsolute(XDG_CACHE_HOME) && (uid !== 0 || nearestOwnerOf(XDG_CACHE_HOME) === 0))
     return join(XDG_CACHE_HOME, 'kubelab/images');
   return isAbsolute(HOME) && ownerOf(HOME) === uid ? join(HOME, '.cache/kubelab/images') : undefined;

@@ -1,3 +1,5 @@
+// Follows an incident live: polls history-0 and shows each new step of the incident's timeline.
+
 import { freshnessWarnings } from '@kubelab/history/freshness';
 import type { Freshness, Incident, IncidentList, IncidentStep } from '@kubelab/history/incidents';
 import { type TimelineRow, timelineRows } from '@kubelab/history/timeline';
@@ -5,7 +7,7 @@ import { type HistoryClient, NoHistoryError } from '../../cluster/history-client
 import type { CommandHost } from '../../host/command-host.js';
 
 const pollMs = 250;
-/** history-0 corrects the time of a step by at most this much, when it learns more. */
+/** history-0 may adjust a step's timestamp by up to this much when more records arrive. */
 const correctionMaxMs = 2_500;
 
 type Host = Pick<CommandHost, 'terminal'> & { readonly world: Pick<CommandHost['world'], 'timers'> };
@@ -30,8 +32,8 @@ export async function nextIncident(host: Host, history: HistoryClient): Promise<
 }
 
 /**
- * Shows each step once, until the cluster has recovered, and returns the incident as it is then. A step that
- * arrives late changes the numbers of the later ones, so steps are numbered in the order of showing.
+ * Shows each step once, until the cluster has recovered, and returns the incident as it is then. Steps are
+ * renumbered in display order, because history-0's numbers shift when a step arrives late.
  */
 export async function followIncident(
   host: Host,
@@ -40,7 +42,7 @@ export async function followIncident(
   show: (row: TimelineRow) => void,
 ): Promise<Incident> {
   const shown: IncidentStep[] = [];
-  // The main chain is not known while the incident is ongoing, because each step can change it.
+  // The main causal chain is not known while the incident is ongoing, because each step can change it.
   const isMainChainKnown = first.state !== 'ongoing';
   const warn = delayWarner(host);
   for (
@@ -70,7 +72,10 @@ export async function followIncident(
   }
 }
 
-/** Returns a function that warns once each time that responses become old or incomplete. */
+/**
+ * Returns a function that warns when history-0's data becomes stale or incomplete, without repeating the
+ * warning on every poll.
+ */
 function delayWarner({ terminal }: Host): (freshness: Freshness | undefined) => void {
   let shownCount = 0;
   return (freshness) => {
@@ -85,7 +90,10 @@ function isSame(a: IncidentStep, b: IncidentStep): boolean {
   return isNear && a.instance === b.instance && a.subject === b.subject && a.text === b.text;
 }
 
-/** Queries after a delay, and retries until history-0 responds: it may be affected by the incident. */
+/**
+ * Queries after a delay, and retries until history-0 responds, because history-0 itself may be affected by
+ * the incident.
+ */
 async function queryAfterPause<T>(
   host: Host,
   history: HistoryClient,

@@ -15,12 +15,15 @@ import { restartText } from './recovery.js';
 /** Only this many of the latest incidents are searched for a kill. */
 const searchedMax = 20;
 
-/** `kubelab kill` is not a chaos fault, so the verdict has no measurements for it. */
+/**
+ * A failover report for `kubelab kill`. A kill is not a chaos fault, so it has no fault id, and most
+ * measurements are null.
+ */
 export interface KillReport extends Omit<FailoverReport, 'faultId'> {
   readonly faultId: null;
 }
 
-/** Returns the report of the latest `kubelab kill` after this time, or undefined if there was none. */
+/** Returns the report of the latest `kubelab kill` after `afterMs`, or undefined if there was none. */
 export async function latestKillReport(
   queryHistory: QueryHistory,
   afterMs: number,
@@ -31,7 +34,7 @@ export async function latestKillReport(
     const latestSoFarMs = latest?.kill.timeMs ?? afterMs;
     if (lastMs <= latestSoFarMs) break;
     const incident = await queryHistory<Incident>('incident', { id });
-    // Skips kills with a cause, which chaos-0 issued for a fault.
+    // A kill step that has a cause was issued by chaos-0 for a fault, not by the user, so skip it.
     const kill = incident.steps.findLast(
       ({ subject, causes }) => subject === 'command/kill' && causes.length === 0,
     );

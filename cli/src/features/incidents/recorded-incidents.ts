@@ -3,8 +3,9 @@ import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import type { RecordingEntry } from '@kubelab/telemetry';
 
 /**
- * Returns the entries of a recording for the incidents since its start. Each step of a main chain is a note.
- * A failure that chaos-0 did not inject, such as `kubelab kill`, is also listed among the faults.
+ * Converts the incidents since `startedAtMs` to entries of a cluster recording. Each step in an incident's
+ * main causal chain becomes a `note` entry. A failure that chaos-0 did not inject, such as `kubelab kill`, is
+ * also listed among the faults.
  */
 export async function incidentEntries(
   queryHistory: QueryHistory,

@@ -13,7 +13,7 @@ import { NoHistoryError } from '../../cluster/history-client.js';
 /** If history-0 has no incident this long after a kill, it has missed the kill. */
 const recordTimeoutMs = 5_000;
 
-/** The lines of a kill's report. Each is absent until its event has happened. */
+/** The lines that `kubelab kill` prints about the recovery. Each is absent until its event has happened. */
 export interface Recovery {
   /** Says which instance took over the killed component's role. */
   readonly succession?: string | undefined;
@@ -26,8 +26,8 @@ export interface Recovery {
 export type RecoveryReader = () => Promise<Recovery>;
 
 /**
- * Returns the time of the component's latest exit, or 0. Callers recognize a later exit by this time instead
- * of their own clock, which may differ from the cluster's.
+ * Returns the time of the component's latest exit, or 0. To detect a new exit, callers compare against this
+ * time rather than against their own clock, which may differ from the cluster's.
  */
 export async function lastExitMs(queryHistory: QueryHistory, victim: string): Promise<number> {
   const incident = await findLatestIncident(queryHistory, `component/${victim}`);

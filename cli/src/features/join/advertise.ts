@@ -1,10 +1,13 @@
+// Validates `--advertise-address`, the IP address at which other machines reach the cluster to join it as
+// nodes.
+
 import { type ClusterOptions, placementOf } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { NetworkError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { isPortInUse } from '../machine/port.adapter.js';
 
-/** Returns the address of this start: from the flag, otherwise from the last start. */
+/** Returns the address to advertise: the flag's value, or else the address that the cluster last used. */
 export function chooseAdvertiseAddress(
   flag: string | undefined,
   before: string | undefined,

@@ -45,7 +45,9 @@ export function tokenSecret({ id, secret, expiresMs }: BootstrapToken): KubeObje
   };
 }
 
-/** These follow from the cluster's addresses, so each `join-command` writes them again. */
+/**
+ * The objects that are derived from the cluster's addresses. Every `kubelab join-command` overwrites them.
+ */
 export function derivedObjects(network: JoinNetwork, caPem: string, versioned: Versioned): KubeObject[] {
   const cluster = {
     server: `https://${network.endpoint}`,
@@ -71,7 +73,7 @@ export function derivedObjects(network: JoinNetwork, caPem: string, versioned: V
   ];
 }
 
-/** Users may edit these, so they are created once and never overwritten. */
+/** The ConfigMaps that users may edit. They are created once and never overwritten. */
 export function editableObjects(network: JoinNetwork): KubeObject[] {
   const kubelet = {
     apiVersion: 'kubelet.config.k8s.io/v1beta1',

@@ -1,3 +1,6 @@
+// The steps of `kubelab join-command`, which prepares the cluster so that an external node can join it with
+// `kubeadm join`.
+
 import {
   ApiError,
   type ConfigMap,
@@ -30,7 +33,10 @@ export function joinNetworkOfProcesses(host: CommandHost, cluster: ClusterOption
   );
 }
 
-/** Only Docker knows the containers' network, but the apiservers publish their addresses in it. */
+/**
+ * Returns the addresses of a Docker Compose cluster. The CLI does not know Docker's subnet, so it derives the
+ * subnet from an apiserver's address in the `kubernetes` Endpoints.
+ */
 export async function joinNetworkOfContainers(client: Client, cluster: ClusterOptions): Promise<JoinNetwork> {
   const { subsets } = await client.for<Endpoints>(endpointsKind).get('default', 'kubernetes');
   const address = subsets?.[0]?.addresses?.[0]?.ip ?? '';
@@ -76,6 +82,9 @@ export function newToken({ random, clock }: World, lifetimeMs: number): Bootstra
   return { id: word(6), secret: word(16), expiresMs: clock.nowMs() + lifetimeMs };
 }
 
+/**
+ * Waits until the cluster-info ConfigMap is signed with the bootstrap token `id`. Returns false on timeout.
+ */
 export async function waitForSignature(
   { clock, timers }: World,
   client: Client,

@@ -1,7 +1,7 @@
 import { containsCidr, hasForeignKubelet, type Node, parseCidr } from '@kubelab/api';
 import { type ClusterOptions, containerRanges, networkOf } from '@kubelab/supervisor/cluster';
 
-/** The cluster as a node on another machine sees it. */
+/** The cluster addresses that an external node needs in order to join the cluster. */
 export interface JoinNetwork {
   /** HOST:PORT of the API. */
   readonly endpoint: string;
@@ -66,7 +66,8 @@ export function networkCommands(
   const services = loadBalancerCidr === undefined ? serviceCidr : `${serviceCidr},${loadBalancerCidr}`;
   return [
     ...(gateway === undefined ? [`ip route replace unreachable ${podRange}`] : []),
-    // These see only the packets that kube-proxy has not translated. A route would stop the others, too.
+    // Reject only the packets to Service IPs that kube-proxy has not translated. An unreachable route would
+    // block all Service traffic.
     ...['OUTPUT', 'FORWARD'].map((chain) => `iptables -I ${chain} -d ${services} ! -o lo -j REJECT`),
     ...(machinesRange === undefined ? [] : [ttlLimitCommand(machinesRange)]),
     'sysctl -w net.ipv4.ip_forward=1',
@@ -78,8 +79,9 @@ export function networkCommands(
 }
 
 /**
- * A machine that starts would pass packets for its pods to its default route. With a TTL of 1 they end there,
- * until deploy/close-ranges.sh raises it on arrival. Both use nftables, so a kernel has both rules or none.
+ * While a Compose node is starting, it would forward packets for its pods to its default route, out of the
+ * cluster. A TTL of 1 makes that node drop them, until deploy/close-ranges.sh adds a rule that raises the TTL
+ * on arrival. Both rules use nftables, so a kernel supports both or neither.
  */
 function ttlLimitCommand(range: string): string {
   const chain = `chain leaving { type filter hook postrouting priority 200; ip daddr ${range} ip ttl set 1; }`;

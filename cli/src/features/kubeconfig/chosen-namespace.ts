@@ -14,7 +14,8 @@ export async function chosenNamespace(
 
 /**
  * Like chosenNamespace, for commands that read a named object. Scripts for kubelab 0.11 and earlier expect
- * `default`, so that namespace is used if only it has the object. `objects` are the candidates, as KIND/NAME.
+ * `default`, so `default` is used if the object exists there but not in the context's namespace. `objects`
+ * are the candidates, as KIND/NAME.
  */
 export async function namespaceOfObject(
   host: CommandHost,

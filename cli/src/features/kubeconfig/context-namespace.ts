@@ -5,8 +5,8 @@ import { DiskError, parseUserFile, UserFileError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
- * Returns the namespace of kubectl's current context if that leads to this cluster, and otherwise that of the
- * cluster's own kubeconfig.
+ * Returns the namespace of kubectl's current context if that context points to this cluster. Otherwise
+ * returns the namespace in the kubeconfig that kubelab generated.
  */
 export async function contextNamespace(host: CommandHost, dataDirectory: string): Promise<string> {
   const { KUBECONFIG, HOME } = host.env;
@@ -14,9 +14,10 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
     try {
       return parseUserFile(path, await host.world.disk.readFile(host.resolvePath(path)), parseFirstDocument);
     } catch (error) {
-      // kubelab does not need the file, and kubectl reports what is wrong with it.
+      // Ignore a missing or invalid kubeconfig. It is optional here, and kubectl reports the problem.
       if (error instanceof DiskError || error instanceof UserFileError) return undefined;
-      // The container of `./kubelab` does not see the user's home.
+      // Through the `./kubelab` wrapper, the CLI runs in a container that cannot access the user's home
+      // directory.
       if (error instanceof UsageError) return undefined;
       throw error;
     }
@@ -28,7 +29,10 @@ export async function contextNamespace(host: CommandHost, dataDirectory: string)
   );
 }
 
-/** `kubectlConfigs` are kubectl's files, and `clusterKubeconfig` is the cluster's. */
+/**
+ * `kubectlConfigs` are the user's parsed kubeconfig files, and `clusterKubeconfig` is the one that kubelab
+ * generated.
+ */
 export function selectNamespace(kubectlConfigs: readonly unknown[], clusterKubeconfig: unknown): string {
   const [current, generated] = [currentContextOf(kubectlConfigs), currentContextOf([clusterKubeconfig])];
   const { namespace } = current.server === generated.server ? current : generated;

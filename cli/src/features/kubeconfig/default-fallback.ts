@@ -12,8 +12,9 @@ import type { CommandHost } from '../../host/command-host.js';
 const deadlineMs = 5_000;
 
 /**
- * Reports whether one of `objects` (KIND/NAME) is known in `default`, and none in `namespace`.
- * A deleted object counts while the history has it, because `why` and `trace` explain deletions.
+ * Reports whether one of `objects` (KIND/NAME) exists in the `default` namespace, while none exists in
+ * `namespace`. A deleted object counts as long as history-0 has a record of it, because `kubelab why` and
+ * `kubelab trace` explain deletions.
  */
 export async function isOnlyInDefault(
   host: CommandHost,
@@ -40,7 +41,10 @@ export async function isOnlyInDefault(
   }
 }
 
-/** Reads an apiserver's cache, which needs no quorum. If none responds, the history alone decides. */
+/**
+ * Reads from an apiserver's watch cache, which works without etcd quorum. Returns undefined if no apiserver
+ * responds.
+ */
 async function isInApi(
   context: WireContext,
   cluster: KnownCluster,

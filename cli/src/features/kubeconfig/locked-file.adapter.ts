@@ -21,7 +21,7 @@ export async function changeKubeconfig(
   { change, backup }: { readonly change: (text: string) => string | undefined; readonly backup: boolean },
 ): Promise<{ readonly isPublic: boolean }> {
   const target = await realpath(path).catch(() => path);
-  // The lock is next to a symbolic link rather than its target, which matches kubectl.
+  // If `path` is a symbolic link, the lock file goes next to the link rather than its target, as in kubectl.
   const lock = `${path}.lock`;
   return uninterrupted(async () => {
     await takeLock(lock, timers);

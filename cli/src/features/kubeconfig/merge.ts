@@ -1,8 +1,13 @@
+// Adds a kubelab cluster's context to the text of a user's kubeconfig, and removes it again. No file I/O.
+
 import { isObject, YamlEditor } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 
-/** A cluster, a user and a context in the user's kubeconfig. All three have the same name, as with kind. */
+/**
+ * A cluster, a user and a context in the user's kubeconfig. All three have the same name, as in the entries
+ * that the `kind` tool writes.
+ */
 export interface KubeconfigEntry {
   readonly name: string;
   /** Fields of the cluster and of the user, from the kubeconfig that kubelab wrote. */
@@ -63,7 +68,7 @@ export interface AddedEntry {
 
 /**
  * Removes the entry. If it is selected, selects `previous` instead, provided that this context still exists.
- * Returns undefined if there is nothing to remove, or if the entry has become that of another cluster.
+ * Returns undefined if there is nothing to remove, or if the entry now belongs to another cluster.
  */
 export function removeContext(text: string, { name, authority, previous }: AddedEntry): string | undefined {
   const document = parseKubeconfig(text);
@@ -79,7 +84,10 @@ export function removeContext(text: string, { name, authority, previous }: Added
   return document.text;
 }
 
-/** Identifies a cluster, because each data directory has its own CA. */
+/**
+ * Returns the entry's CA certificate. The certificate identifies a cluster, because each data directory has
+ * its own CA.
+ */
 export function authorityOf({ cluster }: KubeconfigEntry): string | undefined {
   const authority = fieldOf(cluster, authorityField);
   return typeof authority === 'string' ? authority : undefined;

@@ -83,6 +83,10 @@ export async function unmergeKubeconfig(host: KubeconfigHost, dataDirectory: str
   }
 }
 
+/**
+ * The file that records which context was added to which kubeconfig, so that the context can be removed
+ * later.
+ */
 function mergeRecordPath(dataDirectory: string): string {
   return `${dataDirectory}/merged-kubeconfig.json`;
 }

@@ -5,7 +5,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { clusterStatus } from '../compose/cluster-status.js';
 import type { Finding } from '../machine/findings.js';
 
-/** Returns the lines of `kubelab doctor` for the cluster of docker compose. */
+/** Returns the lines of `kubelab doctor` for a Docker Compose cluster. */
 export async function examineContainers(host: CommandHost, dataDirectory: string): Promise<Finding[]> {
   const known = await requireCluster(host.world, dataDirectory);
   return containerFindings(known.cluster, await clusterStatus(host, known));

@@ -1,3 +1,6 @@
+// Determines the cluster's overall health for `kubelab status`, from the component statuses and a test read
+// from the API.
+
 import { ApiError, type Service, serviceKind } from '@kubelab/api';
 import { fencedRole, lostRole } from '@kubelab/etcd-raft/roles';
 import { withApiClient } from '@kubelab/supervisor/api-client';
@@ -8,7 +11,7 @@ import { servicesWithoutEndpoints } from '../../cluster/empty-services.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 const timeoutMs = 3_000;
-/** Applies if a failed component explains why the read is late. */
+/** The shorter timeout for the test read, used when a failed component is likely to block the read. */
 const failureTimeoutMs = 800;
 const namesMax = 4;
 
@@ -69,7 +72,10 @@ function mayServe(components: readonly Component[]): boolean {
   return hasApiserver && (members.length === 0 || mayHaveLeader);
 }
 
-/** Reads wait for a quorum, and for a component that hangs. A "stopped" container may be disconnected. */
+/**
+ * Whether API reads may hang because etcd has no quorum, or an etcd member or apiserver is unresponsive. A
+ * container that is reported as "stopped" counts too, because it may only be disconnected.
+ */
 function mayBlockReads(components: readonly Component[]): boolean {
   const hangs = ({ kind, state, needsDocker }: Component) =>
     ['etcd-raft', 'apiserver'].includes(kind) &&
@@ -87,7 +93,10 @@ function quorumOf(components: readonly Component[]): Quorum {
   return { voters, absent, needed, isLost: voters.length > 0 && voters.length - absent.length < needed };
 }
 
-/** `responds`: an apiserver has just served a read, which needs a leader with a majority. */
+/**
+ * `responds` is true if an apiserver has just served a consistent read, which proves that etcd has a leader
+ * and a quorum.
+ */
 export function healthOf(
   { ready, components }: { readonly ready: boolean; readonly components: readonly Component[] },
   responds: boolean,

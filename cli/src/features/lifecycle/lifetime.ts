@@ -3,7 +3,7 @@ import type { ProcessReference, World } from '@kubelab/world';
 
 const pollMs = 500;
 
-/** Conditions that stop a cluster, in addition to commands. */
+/** Options that make a cluster stop automatically. */
 export interface Lifetime {
   /**
    * The pid of a process. When that process exits, even if it is killed, the
@@ -13,9 +13,9 @@ export interface Lifetime {
 }
 
 /**
- * Stops the cluster when the process of `untilExitOf` exits. A pipe to that process would be faster, but it
- * would close when `up --detach` exits. The process is identified by its pid and start time, so a later
- * process with the same pid is not mistaken for it.
+ * Stops the cluster when the process of `untilExitOf` exits. This function polls, because a pipe to that
+ * process would close when `up --detach` exits. The process is identified by its pid and start time, so a
+ * later process with the same pid is not mistaken for it.
  */
 export function stopOnProcessExit(world: World, { untilExitOf }: Lifetime, cluster: RunningCluster): void {
   if (untilExitOf === undefined) return;

@@ -1,3 +1,5 @@
+// Lists the clusters on this machine, and assigns ports to those created with `--name`.
+
 import { basename, dirname, join } from 'node:path';
 import {
   apiUrl,
@@ -25,7 +27,7 @@ interface ListedCluster {
   readonly port?: number;
   readonly nodes?: number;
   readonly dataDirectory: string;
-  /** Set for a cluster of docker compose. */
+  /** Set for a Docker Compose cluster. */
   readonly containers?: true;
   readonly api?: string;
 }
@@ -39,7 +41,7 @@ export async function portForNewCluster(host: CommandHost): Promise<number> {
     const cluster = await tryReadCluster(host, directory);
     if (cluster !== undefined && cluster !== 'damaged') taken.add(cluster.port);
   }
-  // The first block belongs to the default cluster, also before it is started.
+  // The first block belongs to the default cluster, even if that cluster does not exist yet.
   for (let step = 1; step <= namedClustersMax; step += 1)
     if (!taken.has(defaultPort + step * portStep)) return defaultPort + step * portStep;
   throw new UsageError(`there are already ${namedClustersMax} clusters; choose a port with --port`);

@@ -4,7 +4,9 @@ import type { World } from '@kubelab/world';
 
 const checkMs = 20_000;
 
-/** Waits for `work`. If that takes long on an overloaded machine, tells the user once. */
+/**
+ * Waits for `work`. If the wait is long and the machine is overloaded, prints one notice about the overload.
+ */
 export async function withOverloadNotice<T>(
   { world, terminal }: { readonly world: Pick<World, 'disk' | 'timers'>; readonly terminal: Terminal },
   work: Promise<T>,

@@ -1,7 +1,10 @@
 import { fencedRole, lostRole } from '@kubelab/etcd-raft/roles';
 import { type ComponentStatus, mergeDockerAdvice } from '@kubelab/supervisor/control';
 
-/** Returns a line for each problem that needs the user, and for each change in progress. */
+/**
+ * Returns the advice that `kubelab status` prints: one line for each problem that the user must fix, and for
+ * each component that is being added, removed or replaced.
+ */
 export function remediesOf(components: readonly ComponentStatus[]): string[] {
   const lines = mergeDockerAdvice(components).flatMap((component) => remedyOf(component, components) ?? []);
   return [...new Set(lines)];
@@ -14,24 +17,28 @@ function remedyOf(component: ComponentStatus, all: readonly ComponentStatus[]): 
     const reason = typeof change.waitsFor === 'string' ? `; waiting: ${change.waitsFor}` : '';
     return `${name} is ${change.phase === 'replacing' ? 'being replaced' : change.phase}: ${change.step}${reason}`;
   }
-  // A supervisor of an earlier release does not send this field.
+  // A supervisor of an earlier release does not send `certificateExpired`.
   if (typeof certificateExpired === 'string')
     return `the certificate of ${name} expired at ${certificateExpired}, so connections to it fail; run 'kubelab renew ${name}'`;
   if (kind !== 'etcd-raft') return undefined;
   if (hasLostData(component)) return dataLossRemedy(name, all);
   if (role === fencedRole)
     return "a restore has not finished. If it was interrupted, repeat 'kubelab restore FILE'";
-  // Without containers, a member with unusable data exits, and its error has the remedy.
+  // When components run as host processes, an etcd member with unusable data exits, and its error message
+  // says how to fix that.
   const isRestarting = state === 'restarting' || (state === 'starting' && role === '');
   return isRestarting && lastError !== null ? `the last error of ${name}: ${lastError}` : undefined;
 }
 
-/** Only a member that is being added or replaced has a reason to start without data. */
+/** An etcd member that waits to join has lost its data, unless it is being added or replaced. */
 function hasLostData({ role, waitsToJoin, change }: ComponentStatus): boolean {
   return role === lostRole || (waitsToJoin === true && change === undefined);
 }
 
-/** Replacing a member changes the membership, which needs a quorum. */
+/**
+ * Advises replacing the member if etcd can still reach the quorum that a membership change needs, and
+ * otherwise restoring a backup.
+ */
 function dataLossRemedy(name: string, all: readonly ComponentStatus[]): string {
   const voters = all.filter(({ kind, role }) => kind === 'etcd-raft' && role !== 'learner');
   const lost = voters.filter(hasLostData).map((member) => member.name);

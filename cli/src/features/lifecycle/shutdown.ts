@@ -1,3 +1,5 @@
+// The steps of `kubelab down`.
+
 import { stopAllPods } from '@kubelab/kubelet';
 import {
   type ClusterOptions,
@@ -14,7 +16,7 @@ import type { CommandHost } from '../../host/command-host.js';
 const exitTimeoutMs = 20_000;
 const pollMs = 50;
 
-/** Returns the paths in a data directory that running containers do not need. */
+/** Returns the paths in a data directory that can be deleted while a Docker Compose cluster is running. */
 export async function pathsWithoutCompose({ world }: CommandHost, dataDirectory: string): Promise<string[]> {
   const needed = [clusterPaths(dataDirectory).compose, registryConfigPath(dataDirectory)];
   const paths = (await world.disk.list(dataDirectory)).map((name) => `${dataDirectory}/${name}`);
@@ -31,11 +33,13 @@ export async function requireKubelabDirectory(host: CommandHost, dataDirectory: 
   );
 }
 
+/** Stops a cluster whose components the user started manually, without a supervisor. */
 export async function stopByHandCluster({ world }: CommandHost, dataDirectory: string): Promise<boolean> {
   const { stopComponents } = await import('../by-hand/stop.js');
   return stopComponents(world, dataDirectory);
 }
 
+/** Asks the supervisor to shut down, and waits until it exits. Returns false if it could not be reached. */
 export async function stopSupervisor(host: CommandHost, cluster: ClusterOptions): Promise<boolean> {
   const { world } = host;
   const tls = await loadOperatorTls(world, cluster.dataDirectory);

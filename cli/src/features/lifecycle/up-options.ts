@@ -27,7 +27,9 @@ import { chooseTuning, type TuningFlags } from '../settings/tuning.js';
 import { chooseVersion, readVersion } from '../settings/version-choice.js';
 
 export interface UpFlags extends TuningFlags, TopologyFlags {
-  /** Set for the child of `up --detach`. The parent has checked the machine, and passes on its choices. */
+  /**
+   * Set in the child process of `up --detach`. The parent has checked the machine, and passes on its choices.
+   */
   readonly prepared?: boolean;
   readonly placement?: Placement;
   readonly kubernetesVersion?: string;
@@ -49,9 +51,9 @@ export interface UpFlags extends TuningFlags, TopologyFlags {
 }
 
 /**
- * Returns the options of this start: from the flags, the last start, and what this machine allows. Calls
- * `onUnavailable` with each optional feature that this machine does not support. Rejects with UsageError if
- * the cluster cannot start.
+ * Resolves the cluster options for `kubelab up` from the flags, the options of the previous start, and this
+ * machine's capabilities. Calls `onUnavailable` with each optional feature that this machine does not
+ * support. Rejects with UsageError if the cluster cannot start.
  */
 export async function clusterOf(
   host: CommandHost,

@@ -28,7 +28,10 @@ const workloadKinds = [
   'ReplicationController',
 ];
 
-/** Throws UsageError. `traceId` may be the beginning of an id. */
+/**
+ * Converts the arguments to a log filter for history-0. Its `traceId` may be a prefix of an id. Throws
+ * UsageError.
+ */
 export function buildLogFilter(selection: Selection, nowMs: number, contextNamespace = 'default'): LogFilter {
   const { since, until, grep, trace } = selection;
   const sinceMs = since === undefined ? undefined : parseTime('--since', since, nowMs);
@@ -79,8 +82,9 @@ function isComponent(name: string): boolean {
 const timeOfDay = /^\d?\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
 
 /**
- * A time of day may be up to 12 hours ahead if it would otherwise precede `--since`, and up to one hour ahead
- * without `--since`.
+ * Parses `--until`. A time of day normally means its most recent occurrence. The next occurrence is used
+ * instead if it is at most 12 hours ahead and the recent one precedes `--since`, or at most one hour ahead
+ * and there is no `--since`.
  */
 function parseUntil(text: string, sinceMs: number | undefined, nowMs: number): number {
   const timeMs = parseTime('--until', text, nowMs);
@@ -89,14 +93,17 @@ function parseUntil(text: string, sinceMs: number | undefined, nowMs: number): n
   return isSoon && (sinceMs === undefined || timeMs < sinceMs) ? timeMs + dayMs : timeMs;
 }
 
-/** Parses Go's durations, and weeks and days in front of them: `1d12h`. */
+/** Parses a Go duration, optionally preceded by weeks and days, such as `1d12h`. */
 function parseAge(text: string): number | undefined {
   const [lead = '', weeks = 0, days = 0] = /^(?:(\d+)w)?(?:(\d+(?:\.\d+)?)d)?/.exec(text) ?? [];
   const restMs = lead !== '' && lead === text ? 0 : parseDuration(text.slice(lead.length));
   return restMs === undefined || restMs < 0 ? undefined : (7 * Number(weeks) + Number(days)) * dayMs + restMs;
 }
 
-/** A time of day means its most recent occurrence. Times without a zone are in UTC, as lines show them. */
+/**
+ * A time of day means its most recent occurrence. Times without a zone are in UTC, like the printed log
+ * timestamps.
+ */
 function parseTime(option: string, text: string, nowMs: number): number {
   const ageMs = parseAge(text);
   if (ageMs !== undefined) return Math.max(0, Math.round(nowMs - ageMs));
@@ -107,7 +114,7 @@ function parseTime(option: string, text: string, nowMs: number): number {
   const [, date = '', time = '00:00', zone = 'Z'] =
     /^(\d{4}-\d\d-\d\d)(?:[T ]([\d:.]+)(Z|[+-]\d\d:\d\d)?)?$/.exec(full) ?? [];
   const timeMs = Date.parse(`${date}T${time}${zone}`);
-  // Date.parse() takes the 30th of February for a day in March.
+  // Check the day, because Date.parse() rolls an invalid date such as February 30 over into March.
   if (timeMs >= 0 && new Date(date).getUTCDate() === Number(date.slice(-2)))
     return isTimeOfDay && timeMs > nowMs ? timeMs - dayMs : timeMs;
   throw new UsageError(

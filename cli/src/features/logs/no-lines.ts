@@ -9,7 +9,10 @@ export interface EmptyResultExplanation {
   readonly isUnknown: boolean;
 }
 
-/** Explains an empty result, by querying again with fewer conditions. `components` are the cluster's. */
+/**
+ * Explains why `kubelab logs` found no lines, by querying again with fewer filters. `components` lists the
+ * names of the cluster's components.
+ */
 export async function explainNoLines(
   queryLogs: QueryLogs,
   filter: LogFilter,

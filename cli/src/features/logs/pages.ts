@@ -1,3 +1,5 @@
+// Fetches log lines from history-0 page by page, for `kubelab logs`.
+
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { LogFilter, LogQuery, LogResponse } from '@kubelab/history/logs';
 import { UsageError } from '@kubelab/terminal';
@@ -10,14 +12,17 @@ export type QueryLogs = (query: LogQuery) => Promise<LogResponse>;
 const pageLinesMax = 10_000;
 const pollMs = 500;
 const noticeDelayMs = 3_000;
-/** After a response with this many lines, more are probably waiting. */
+/**
+ * After a response with this many lines, more are probably available, so the next poll follows without a
+ * delay.
+ */
 const busyLines = 100;
 
 /**
  * Yields the last `count` lines in pages, oldest first, and the newest page last.
  *
- * history-0 pages from new to old, so all pages are read before the first is printed. Pages are buffered
- * compressed, so they take less memory than they take on history-0's disk.
+ * history-0 returns the newest page first, so all pages are read before the first is printed. Pages are
+ * buffered compressed, so they take less memory than they take on history-0's disk.
  */
 export async function* storedPages(
   queryLogs: QueryLogs,

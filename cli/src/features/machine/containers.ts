@@ -1,3 +1,6 @@
+// Determines whether and how this machine can run pods as containers. A "self-test" starts one test
+// container.
+
 import { dirname } from 'node:path';
 import { findOciRuntimes, missingPrograms, ociRuntimeAdvice, unmetRequirements } from '@kubelab/kubelet';
 import { type ClusterOptions, type OciRuntimeName, placementOf } from '@kubelab/supervisor/cluster';
@@ -14,14 +17,17 @@ import { selfTest } from './self-test.adapter.js';
 import { readOutcomes, writeOutcomes } from './self-test-cache.js';
 
 export interface ContainerRequirements {
-  /** The options of the cluster's last start, if it has containers. */
+  /** The options of the cluster's last start, if the cluster runs pods as containers. */
   readonly before: ClusterOptions | undefined;
   /** The OCI runtime that the user requested, if any. */
   readonly ociRuntime: OciRuntimeName | undefined;
   readonly ipv6: boolean;
 }
 
-/** Finds out how this machine runs containers, with `selfTest` for each attempt. */
+/**
+ * Finds out how this machine runs containers, by calling `selfTest` for each combination of network placement
+ * and OCI runtime.
+ */
 export async function detectContainerSupport(
   host: CommandHost,
   { before, ociRuntime, ipv6 }: ContainerRequirements,
@@ -55,7 +61,10 @@ function adviceFor(wanted: OciRuntimeName | undefined, installed: readonly OciRu
   return installed.length === 1 ? `${ociRuntimeAdvice}, or ${disk}` : `${disk}, or update crun and runc`;
 }
 
-/** A file with the outcomes of self-tests, and the directory for whose file system they hold. */
+/**
+ * `path` is a file of cached self-test results. The results are valid for the file system that contains
+ * `directory`.
+ */
 export type SelfTestRecord = Readonly<Record<'path' | 'directory', string>>;
 
 export function selfTestRecordOf(dataDirectory: string): SelfTestRecord {

@@ -16,13 +16,14 @@ import type { RuntimeCandidate, RuntimeFailure, UnmetRequirements, WorkingRuntim
 import { selfTest } from './self-test.adapter.js';
 import { hasNodeAddresses, noNodeAddressesMessage, windowsUnsupportedMessage } from './system.js';
 
-/** The findings of `kubelab doctor`. */
+/** What `kubelab doctor` has detected about this machine. */
 export type MachineFacts =
   | { readonly unsupported: string }
   | {
       readonly containers: ContainerFacts | UnmetRequirements;
       /** The existing cluster was made with the process runtime. */
       readonly clusterHasProcesses: boolean;
+      /** Whether this user may listen on ports below 1024. */
       readonly lowPorts: boolean;
       readonly kubectl: string | undefined;
     };
@@ -34,14 +35,17 @@ export interface ContainerFacts extends WorkingRuntime, NodeCapabilities {
   readonly singleId: string | undefined;
   /** The requirement for CPU limits. It completes the sentence "CPU limits take effect when ...". */
   readonly limitsUntil: string;
-  /** Why the cluster's own network cannot be connected to others; '' if no program for that is installed. */
+  /**
+   * Why the cluster's isolated network has no outbound connectivity. Empty if neither slirp4netns nor pasta
+   * is installed.
+   */
   readonly noWayOut: string | undefined;
   /** Whether nft or iptables is installed. One of them is needed to masquerade the pods' traffic. */
   readonly translatesAddresses: boolean;
   readonly missingForIpv6: readonly string[];
 }
 
-/** Runs the checks of `kubelab up` for the data directory. It neither reads nor writes the cache. */
+/** Runs the checks of `kubelab up` for the data directory. Bypasses the self-test cache. */
 export async function examineMachine(host: CommandHost, dataDirectory: string): Promise<MachineFacts> {
   if (host.platform === 'win32') return { unsupported: windowsUnsupportedMessage };
   if (!(await hasNodeAddresses())) return { unsupported: noNodeAddressesMessage };
@@ -101,7 +105,8 @@ async function examineContainers(
     else failures.push({ ociRuntime, reason });
   }
   const natPrograms = await Promise.all(['nft', 'iptables'].map((name) => findProgram(world, name)));
-  // The search tries only the placement of an existing cluster, so it does not explain that placement.
+  // For an existing cluster, `detectContainerSupport` tries only the cluster's current placement. The reasons
+  // why the host network is unavailable must then be looked up here.
   const keepsOwnNetwork = host.uid === 0 && before !== undefined && placement !== 'machine';
   return {
     ...found,
@@ -119,7 +124,10 @@ async function examineContainers(
   };
 }
 
-/** Returns the folder, or the nearest one above it that exists. A new cluster would be on its disk. */
+/**
+ * Returns the folder, or the nearest one above it that exists. A new data directory would be on the same file
+ * system.
+ */
 async function nearestFolder(host: CommandHost, folder: string): Promise<string> {
   return folder === dirname(folder) || (await host.world.disk.exists(folder))
     ? folder

@@ -28,7 +28,10 @@ const placementTexts: Readonly<Record<Placement, string>> = {
   'user-namespace': 'in a user namespace, with an isolated network',
 };
 
-/** Turns the facts into the lines of `kubelab doctor`. The first one says whether containers work. Pure. */
+/**
+ * Turns what was detected about the machine into the lines of `kubelab doctor`. The first one says whether
+ * containers work. Pure.
+ */
 export function findingsOf(facts: MachineFacts): Finding[] {
   if ('unsupported' in facts) return [failedCheck('clusters', 'cannot start here', facts.unsupported)];
   const { containers, clusterHasProcesses, lowPorts, kubectl } = facts;

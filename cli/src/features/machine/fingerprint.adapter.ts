@@ -22,12 +22,13 @@ const settings = [
   '/sys/fs/selinux/enforce',
 ];
 const privilegeFields = /^(Uid|Gid|CapEff|CapBnd|NoNewPrivs|Seccomp):/;
-/** Containers see these parts of the machine. */
+/** Host directories that are visible inside containers. */
 const sharedFolders = /^\/(usr|etc|opt|proc|sys)(\/|$)/;
 
 /**
- * Returns a hash of all that decides whether containers work in the folder: the programs, the kernel and its
- * settings, the user's ids and privileges, the mounts, and the build of kubelab.
+ * Returns the cache key for container self-test results: a hash of everything that determines whether
+ * containers work in the folder: the programs, the kernel and its settings, the user's ids and privileges,
+ * the mounts, and the build of kubelab.
  */
 export function fingerprint(host: Pick<CommandHost, 'root' | 'node' | 'version'>, folder: string): string {
   const inRoot = (path: string) => `${host.root}/${path}`;
@@ -62,7 +63,7 @@ function identityOf(path: string): number[] {
     const { size, mtimeMs, ctimeMs } = statSync(path);
     return [size, mtimeMs, ctimeMs];
   } catch {
-    return []; // It is not installed there.
+    return []; // The file does not exist.
   }
 }
 

@@ -2,7 +2,10 @@ import { findProgram } from '@kubelab/kubelet';
 import { systemPath } from '@kubelab/supervisor/rootless';
 import type { World } from '@kubelab/world';
 
-/** Root may lack user namespaces, and other users need one. */
+/**
+ * The `unshare` flags to try in order. Root needs no user namespace, which may be disabled. Other users do
+ * need one.
+ */
 const namespaceFlags = [['--net'], ['--user', '--map-root-user', '--net']];
 
 /** `unknown`: this process cannot create a network namespace, so it cannot run containers either. */

@@ -1,3 +1,5 @@
+// The checks that `kubelab up` runs before it starts any component.
+
 import { nodeNames, unmetRequirements } from '@kubelab/kubelet';
 import {
   type ClusterOptions,
@@ -134,9 +136,9 @@ export async function requireFreePorts(
 }
 
 /**
- * Claims the addresses of the cluster's pods and Services until the listener is closed. Returns undefined if
- * another cluster on this machine uses the same ones. That can happen because --port selects one of only 31
- * subnets.
+ * Reserves the cluster's pod and Service subnet by listening on an address that serves as a lock, until the
+ * listener is closed. Returns undefined if another cluster on this machine uses the same subnet. That can
+ * happen because --port selects one of only 31 subnets.
  */
 export async function claimAddresses(
   world: World,

@@ -1,3 +1,6 @@
+// Searches for an OCI runtime and a placement with which containers start on this machine. The placement says
+// whether the cluster runs in the host network, in its own network namespace, or in a user namespace.
+
 import type { OciRuntimeName, Placement } from '@kubelab/supervisor/cluster';
 
 export interface RuntimeCandidate {
@@ -10,7 +13,10 @@ export interface RuntimeFailure {
   readonly reason: string;
 }
 
-/** The checks that the search runs on a machine. Each list has unmet requirements with their solutions. */
+/**
+ * The checks that the search runs on a machine. The `missing...` methods return unmet requirements, each with
+ * advice on how to meet it.
+ */
 export interface MachineChecks {
   /** The runtimes to try, in the order of preference. */
   readonly ociRuntimes: readonly OciRuntimeName[];

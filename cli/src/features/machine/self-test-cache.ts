@@ -1,3 +1,5 @@
+// Caches the results of the self-tests with which `kubelab up` checks that containers start on this machine.
+
 import {
   DamagedDocumentError,
   type Disk,
@@ -12,7 +14,10 @@ const format = 1;
 /** Maps a placement and runtime, such as `machine crun`, to its error message, or to '' after a success. */
 export type Outcomes = Map<string, string>;
 
-/** Returns the outcomes that were cached for this fingerprint. Without them, the self-tests run again. */
+/**
+ * Returns the outcomes that were cached for this machine fingerprint, or an empty map if the cache is
+ * missing, stale or unreadable.
+ */
 export async function readOutcomes(disk: Disk, path: string, fingerprint: string): Promise<Outcomes> {
   if (!(await disk.exists(path))) return new Map();
   try {

@@ -24,7 +24,7 @@ const reasonCharactersMax = 400;
 /** How long to wait for the lock. Another command may try all runtimes in two placements. */
 const lockWaitMs = 60_000;
 
-/** The result of a self-test: the reason in one line if it failed. */
+/** Either a one-line reason for the failure, or the detected node capabilities. */
 export type SelfTestResult =
   | { readonly failure: string; readonly timedOut?: true }
   | { readonly abilities: NodeCapabilities };
@@ -32,14 +32,14 @@ export type SelfTestResult =
 /** Further checks, for `kubelab doctor`. */
 export interface ExtraChecks {
   readonly terminal?: boolean;
-  /** Called after a success, with a process of the network namespace. */
+  /** Called after a success, with the pid of a process in the self-test's network namespace. */
   readonly look?: (pid: number) => Promise<void>;
 }
 
 /**
- * Starts a container and runs a command in it, with the privileges that a cluster of this placement has. That
- * happens in new namespaces, also for the placement `machine`, so processes, mounts and interfaces end with
- * it. `folder` is on the disk of the cluster; only its lock stays there.
+ * Starts a container and runs a command in it, with the privileges that a cluster of this placement has. The
+ * test always runs in new namespaces, even for the placement `machine`, so it leaves no processes, mounts or
+ * interfaces behind. `folder` must be on the cluster's file system. Only a lock remains in it afterwards.
  */
 export async function selfTest(
   host: CommandHost,
@@ -89,7 +89,8 @@ async function spawnSelfTest(
     await exited;
     clearTimeout(killTimer);
     await removeGroup();
-    // If the command got no cgroup, a node that runs as root has created one.
+    // If the child was not started in a cgroup and runs as root, it has created its own cgroup, which must be
+    // removed too.
     await removeStaleCgroup({ dataDirectory, isRoot: host.uid === 0 });
   }
 }
@@ -108,7 +109,8 @@ function waitForResult({ world }: CommandHost, child: ChildProcess): Promise<Sel
 }
 
 /**
- * The part of selfTest() that runs in the namespaces. It sends the result, and exits when the channel closes.
+ * The part of selfTest() that runs in the namespaces. It sends the result, and exits when the IPC channel to
+ * the parent closes.
  */
 export async function selfTestInside(
   host: CommandHost,
@@ -134,5 +136,5 @@ export async function selfTestInside(
   await new Promise<never>(() => undefined);
 }
 
-/** Later lines are mostly consequences of the first. */
+/** Keeps only the first line of an error message, which usually has the root cause. */
 const firstLine = (text: string) => text.trim().replace(/\n.*/s, '').slice(0, reasonCharactersMax);

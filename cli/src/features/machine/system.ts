@@ -31,7 +31,7 @@ export async function hasNodeAddresses(): Promise<boolean> {
   }
 }
 
-/** Rejects with UsageError if nodes that run pods cannot have addresses. */
+/** Rejects with UsageError if this system lacks the extra loopback addresses that nodes need. */
 export async function requireNodeAddresses(): Promise<void> {
   if (!(await hasNodeAddresses())) throw new UsageError(noNodeAddressesMessage);
 }

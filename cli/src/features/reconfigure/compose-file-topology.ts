@@ -14,7 +14,10 @@ export interface TopologyChoices {
   readonly config?: string;
 }
 
-/** Returns the instances that the options of `compose-file` ask for. Rejects if they are wrong. */
+/**
+ * Returns the component instances that the options of `kubelab compose-file` select. Rejects if the options
+ * are invalid.
+ */
 export async function chosenInstances(
   host: CommandHost,
   { nodes, members, without = [], config }: TopologyChoices,

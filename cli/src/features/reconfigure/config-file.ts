@@ -5,7 +5,7 @@ import type { InstanceSettings } from '@kubelab/topology';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { validateNodeSettings } from './node-settings.js';
 
-/** The fields that stand for the options of `kubelab up` with the same names. */
+/** The config file fields that correspond to the options of `kubelab up` with the same names. */
 export const optionFields = [
   'port',
   'runtime',
@@ -27,10 +27,11 @@ export const optionFields = [
 const pathOptions = ['schedulerConfig', 'auditPolicyFile'];
 const header = { apiVersion: 'kubelab.dev/v1', kind: 'Cluster' };
 
-/** The file of `up --config` (docs/tasks/resizing.md). */
+/** The parsed config file of `kubelab up --config` (docs/tasks/resizing.md). */
 export interface ClusterConfig {
-  /** The settings of each instance, for the kinds that the file names. */
+  /** The settings of each instance, by component kind, for the kinds that the file lists. */
   readonly instances: Readonly<Record<string, readonly InstanceSettings[]>>;
+  /** The optional component kinds to omit from the cluster. */
   readonly without: readonly string[];
   readonly options: readonly { readonly name: string; readonly text: string; readonly line: number }[];
 }

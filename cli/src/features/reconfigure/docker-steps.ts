@@ -1,5 +1,6 @@
 /**
- * The part of a change that needs Docker (docs/design/decisions/0005-shapes-in-compose.md).
+ * The Docker work of adding, removing or replacing a component in a Compose cluster
+ * (docs/design/decisions/0005-shapes-in-compose.md).
  *
  * The command line runs in a container without Docker's socket. It writes steps to the file that the wrapper
  * names in KUBELAB_STEPS, and exits. The wrapper runs them, and then `kubelab finish`. Each line is a step:
@@ -59,9 +60,10 @@ const leavingMsMax = 20_000;
 
 type Host = Pick<CommandHost, 'world' | 'env' | 'terminal'>;
 
-/** Paths in the container of the command line. */
+/** Paths inside the container in which the CLI runs. */
 export interface ContainerPaths {
   readonly checkout: string;
+  /** The host's copy of the cluster's configuration and certificates. */
   readonly machineCopy: string;
   readonly mountInfo: string;
 }
@@ -114,7 +116,10 @@ async function readTextOrEmpty({ disk }: World, path: string): Promise<string> {
   return (await disk.exists(path)) ? new TextDecoder().decode(await disk.readFile(path)) : '';
 }
 
-/** A method that returns true has written steps. The command then must exit successfully. */
+/**
+ * Writes the Docker steps for the `./kubelab` wrapper. If a method returns true, it has written steps, and
+ * the command must exit with code 0 so that the wrapper runs them.
+ */
 export class DockerSteps {
   readonly #host: Host;
   readonly #known: KnownCluster;
@@ -163,17 +168,21 @@ export class DockerSteps {
     }
   }
 
-  /** Has Docker start the instances that join, also those of an earlier command. */
+  /**
+   * Writes the steps that start the containers of joining instances, including those added by an earlier
+   * command.
+   */
   async accepted(resume: string): Promise<boolean> {
-    // Waits until a replaced member has left the store: it must not start empty while its vote counts.
+    // Waits until a replaced member has left the etcd cluster, because it must not restart without data while
+    // it is still a voter.
     const isReplacing = async () => phasesOf(await this.#readStoredCluster()).includes('replacing');
     await this.#waitFor(async () => !(await isReplacing()), leavingMsMax);
     return this.#writeSteps(await this.#update(joiningServices), resume);
   }
 
   /**
-   * Like accepted(), after an interruption. Meanwhile Compose may have been stopped, or started without the
-   * topology file.
+   * Like `accepted`, but for a change that was interrupted. Meanwhile Compose may have been stopped, or
+   * started without the topology file.
    */
   async interrupted(resume: string): Promise<boolean> {
     const { start } = await this.#update(joiningServices);
@@ -194,7 +203,7 @@ export class DockerSteps {
     if (!(await this.#waitForSupervisor(supervisorStartMsMax))) throw new NoSupervisor(this.#known.cluster);
   }
 
-  /** Has Docker remove the containers of instances that have left. */
+  /** Writes the steps that remove the containers of instances that have left. */
   async finished(resume: string): Promise<boolean> {
     if (await this.#writeSteps(await this.#update(() => []), resume)) return true;
     const advice = await this.#checkout.advice();

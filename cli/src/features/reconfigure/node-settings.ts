@@ -3,7 +3,7 @@ import { parseTaint } from '@kubelab/kubelet';
 import type { NodeSettings } from '@kubelab/topology';
 
 const zoneLabel = 'topology.kubernetes.io/zone';
-/** A smaller amount is most likely a missing unit. */
+/** A smaller memory size most likely means that the user forgot the unit. */
 const memoryBytesMin = 2 ** 20;
 
 /** The settings of a node as users write them. */

@@ -1,16 +1,21 @@
 import { access, constants, open, stat } from 'node:fs/promises';
 
-/** The first bytes of each format, in hexadecimal. Mach-O has thin and universal files. */
+/**
+ * The magic numbers of executable formats, in hexadecimal. Mach-O has one for single-architecture binaries
+ * and one for universal binaries.
+ */
 const formats = [
   ['script', /^2321/],
   ['elf', /^7f454c46/],
   ['mach-o', /^(cffaedfe|cafebabe)/],
 ] as const;
 
+/** The format and permissions of the file given to `kubelab add --program`. */
 export interface ProgramFile {
   readonly format: (typeof formats)[number][0] | undefined;
   /** Whether the user of this process may execute the file. */
   readonly isExecutable: boolean;
+  /** Whether the file mode grants this permission to "others". */
   isOpenToOthers(use: 'read' | 'execute'): boolean;
 }
 

@@ -1,3 +1,5 @@
+// Validates `--program`, with which the user's own executable runs as a scheduler or controller-manager.
+
 import { basename, isAbsolute } from 'node:path';
 import { isNodeScript } from '@kubelab/client/program';
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
@@ -6,7 +8,7 @@ import type { Program } from '@kubelab/topology';
 import type { CommandHost } from '../../host/command-host.js';
 import { inspectFile } from './program-file.adapter.js';
 
-/** Kubernetes' servers, and the kind of component that each can replace. */
+/** The upstream Kubernetes binaries, and the kubelab component that each can replace, if any. */
 const kubernetesPrograms = [
   ['kube-scheduler', 'scheduler'],
   ['kube-controller-manager', 'controller-manager'],
@@ -54,7 +56,8 @@ async function fileProblem(path: string, inContainer: boolean): Promise<string |
   if (file === 'unreadable') return `${path} is not readable; run 'chmod +r' on it`;
   if (inContainer && (isAbsolute(path) || /[:$]/.test(path)))
     return `${path} cannot be mounted: copy it into the directory that contains docker-compose.yml, using a path without : or $`;
-  // The component's container has no capabilities, so the permissions for others apply to it.
+  // The component's container has no capabilities, so it can use the file only if the mode bits for "others"
+  // allow that.
   if (inContainer && !file.isOpenToOthers(isNodeScript(path) ? 'read' : 'execute'))
     return `the container is not allowed to run ${path}; run 'chmod a+rx' on it`;
   if (isNodeScript(path)) return undefined;

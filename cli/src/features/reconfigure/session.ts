@@ -1,3 +1,6 @@
+// Code shared by `kubelab add`, `remove`, `replace` and `finish`: takes the command lock, connects to the
+// supervisor, and prints the progress of the topology change.
+
 import { components, type KnownCluster } from '@kubelab/supervisor/cluster';
 import {
   type Change,
@@ -19,9 +22,9 @@ import type { DockerSteps } from './docker-steps.js';
 import { checkProgram } from './program.js';
 
 const pollMs = 100;
-/** A step's reason for waiting is printed when it has lasted this long. */
+/** If a step is blocked for this long, the reason is printed. */
 const reportAfterMs = 3_000;
-/** A new component that has exited this often cannot start. */
+/** A new component that has exited this many times is considered unable to start. */
 const exitsMax = 3;
 
 /** The remaining work of a command. In docker compose, `kubelab finish` resumes it after Docker's steps. */
@@ -116,7 +119,8 @@ export async function follow(context: FollowContext, name: string): Promise<void
     if (steps.length !== shown) [shown, sinceMs] = [steps.length, clock.monotonicMs()];
     if (done) return;
     if (waitsFor !== undefined && clock.monotonicMs() - sinceMs >= reportAfterMs) {
-      // The remedy may be another command, such as `remove --force` or `restore`.
+      // Release the lock, because the user may need to unblock the change with another command, such as
+      // `remove --force` or `restore`.
       await context.lock.release();
       if (waitsFor !== shownReason)
         host.terminal.progress(
@@ -134,7 +138,9 @@ export async function follow(context: FollowContext, name: string): Promise<void
   }
 }
 
-/** Points to Docker's logs, because the supervisor of containers cannot read why a component has exited. */
+/**
+ * Points to Docker's logs, because in Docker Compose the supervisor cannot see why a component has exited.
+ */
 function logsAdvice(waitsFor: string): string {
   const name = /^(\S+) is not ready$/.exec(waitsFor)?.[1];
   return name === undefined ? '' : `; if this persists, check 'docker compose logs ${name}'`;

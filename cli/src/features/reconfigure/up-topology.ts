@@ -18,7 +18,10 @@ export interface TopologyFlags {
   readonly described?: ClusterConfig | undefined;
 }
 
-/** Returns the components of this start: those of the last one, changed by the file and then by the flags. */
+/**
+ * Returns the components that `kubelab up` runs: those of the previous start, modified by the `--config` file
+ * and then by the flags.
+ */
 export async function chooseTopology(
   { world }: Pick<CommandHost, 'world'>,
   before: ClusterOptions | undefined,
@@ -37,14 +40,15 @@ export async function chooseTopology(
     const hasRun =
       before !== undefined &&
       (await Promise.all(folders.map((path) => world.disk.exists(path)))).includes(true);
-    // With --nodes, the file must not make nodes leave.
+    // If --nodes is given, keep the existing nodes here. Otherwise the config file would reset them to the
+    // default count.
     const retained = namesIn(topology, 'kubelet').map((name) => topology.own?.[name] ?? {});
     const instances =
       nodes === undefined ? described.instances : { ...described.instances, kubelet: retained };
     topology = withConfig(topology, { ...described, instances }, hasRun);
   }
   if (nodes !== undefined && nodes !== topology.nodes) {
-    // An invalid number of nodes passes here, and is refused later.
+    // An out-of-range node count is passed through unchanged, and the preflight checks reject it later.
     const isPlain = topology.numbers?.kubelet === undefined || nodes > nodesMax;
     topology = isPlain
       ? { ...topology, nodes }

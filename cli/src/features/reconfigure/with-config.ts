@@ -17,8 +17,9 @@ import type { ClusterConfig } from './config-file.js';
 const defaults: TopologyOptions = { nodes: defaultNodes, members: defaultMembers };
 
 /**
- * Returns the cluster with the components of a file; kinds that it does not name get their usual numbers.
- * In a cluster that has run before, members and nodes get a phase, so that they join and leave in order.
+ * Applies a `--config` file to the cluster's topology. Component kinds that the file omits get their default
+ * counts. If the cluster has run before, etcd members and nodes are marked `joining` or `leaving` as needed,
+ * so that the supervisor adds and removes them safely.
  */
 export function withConfig<T extends TopologyOptions>(cluster: T, config: ClusterConfig, hasRun: boolean): T {
   let next = optionalKinds

@@ -2,8 +2,8 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 
 /**
- * Returns the IP families for `kubelab up`. `before` are the options of the cluster's last start. The ranges
- * of an existing cluster's nodes cannot change.
+ * Returns the IP families for `kubelab up`. `before` are the options of the cluster's last start. An existing
+ * cluster cannot change its IP families, because its nodes' pod CIDRs are immutable.
  */
 export function chooseIpFamilies(
   requested: Pick<ClusterOptions, 'ipFamilies'>,

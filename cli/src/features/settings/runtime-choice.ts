@@ -10,8 +10,9 @@ export type ContainerSupport =
   | { readonly missing: readonly string[] };
 
 /**
- * Returns the runtime for `kubelab up`. New clusters have containers if they work on this machine, and
- * processes elsewhere. Rejects with UsageError if the user asked for something that is not possible.
+ * Returns the runtime for `kubelab up`. A new cluster runs pods as containers (the `namespace` runtime) if
+ * this machine supports that, and otherwise as host processes. Rejects with UsageError if the user asked for
+ * something that is not possible.
  */
 export async function resolveRuntime(
   requested: RuntimeOptions,
@@ -38,10 +39,11 @@ export async function resolveRuntime(
 }
 
 /**
- * Returns the runtime that the flags and the cluster determine, or undefined if this machine decides.
- * `before` are the options of the cluster's last start. The runtime of an existing cluster cannot change,
- * because addresses differ between runtimes and are part of certificates and stored Services. Pods of
- * containerd and CRI-O have a network of their own, so their cluster has the addresses of `namespace`.
+ * Returns the runtime that the flags and the cluster determine, or an undefined runtime if the choice depends
+ * on what this machine supports. `before` are the options of the cluster's last start. The runtime of an
+ * existing cluster cannot change, because addresses differ between runtimes and are part of certificates and
+ * stored Services. A cluster that uses containerd or CRI-O counts as `namespace`, because its pods also have
+ * their own network namespaces.
  */
 export function chooseRuntime(requested: RuntimeOptions, before: RuntimeOptions | undefined): RuntimeOptions {
   const { containerRuntimeEndpoint: endpoint = before?.containerRuntimeEndpoint } = requested;

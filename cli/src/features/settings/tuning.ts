@@ -8,7 +8,10 @@ import { versionVariable } from './version-choice.js';
 
 export const endpointDelayMsMax = 60_000;
 
-/** Settings that are options of `kubelab up`, and variables of docker compose and Swarm. */
+/**
+ * Cluster settings that can be given both as an option of `kubelab up` and as an environment variable for
+ * Docker Compose and Swarm. `about` is the help text, and `usual` is the default value.
+ */
 export const tunings = [
   {
     setting: 'historyMiB',
@@ -78,8 +81,8 @@ function timingsName(text: string): TimingsName {
 }
 
 /**
- * This variable holds the text of an audit Policy, because the apiservers' containers see no files of the
- * user.
+ * This variable holds the text of an audit Policy, because the apiservers' containers cannot read the user's
+ * files.
  */
 const auditVariable = 'KUBELAB_AUDIT_POLICY';
 
@@ -95,7 +98,7 @@ export interface TuningFlags {
   readonly endpointDelay?: string;
 }
 
-/** Returns the settings of this start: from the flags, otherwise from the last start. */
+/** Takes each setting from its flag, or else from the cluster's previous start. */
 export function chooseTuning(flags: TuningFlags, before: Tuning | undefined): Tuning {
   const strict = flags.strict ?? before?.strict;
   if (strict && flags.timings === 'kubelab')
@@ -122,17 +125,19 @@ export function tuningArguments(tuning: Tuning): string[] {
 
 const variables = [...tunings, { setting: 'auditPolicy', variable: auditVariable, usual: '' }];
 
-/** The Settings of packages/topology, as expressions that Docker replaces. */
+/**
+ * Maps each setting to a `${VARIABLE:-default}` expression, which Docker interpolates in the Compose file.
+ */
 export const tuningExpressions = Object.fromEntries(
   variables.map(({ setting, variable, usual }) => [setting, `\${${variable}:-${usual}}`]),
 );
 
-/** The environment with which set-up checks the variables, before a component fails because of them. */
+/** Passes the variables to the `set-up` container, which validates them before any component starts. */
 export const tuningEnvironment = Object.fromEntries(
   [...variables, { variable: versionVariable }].map(({ variable }) => [variable, `\${${variable}:-}`]),
 );
 
-/** Throws UsageError with the name of a variable that has a wrong value. An empty one means the default. */
+/** Throws UsageError with the name of a variable that has a wrong value. An empty value means the default. */
 export function requireUsableVariables(env: Readonly<Record<string, string | undefined>>): void {
   if (env.KUBELAB_STRICT === 'true' && env.KUBELAB_TIMINGS === 'kubelab')
     throw new UsageError(

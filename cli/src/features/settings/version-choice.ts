@@ -10,7 +10,10 @@ import { UsageError } from '@kubelab/terminal';
 import type { KubernetesVersion } from '@kubelab/world';
 
 export const versionVariable = 'KUBELAB_KUBERNETES_VERSION';
-/** Swarm's containers read their version from this file of the folder `pki`, which becomes a secret. */
+/**
+ * In Docker Swarm, containers read the Kubernetes version from this file in the `pki` folder. The file is
+ * distributed as a Docker secret.
+ */
 export const versionFile = 'kubernetes-version';
 
 /** Returns undefined for an empty text. Throws UsageError, which names the flag or variable `source`. */
@@ -21,8 +24,9 @@ export function readVersion(source: string, text = ''): KubernetesVersion | unde
 }
 
 /**
- * Returns the version of this start: the wanted one, or else that of the last start. `before` is undefined
- * for a new cluster. Throws UsageError for a downgrade; `remedy` explains how to get a new cluster instead.
+ * Returns the Kubernetes version to run: the requested version, or else the version that the cluster last
+ * ran. `before` is undefined for a new cluster. Throws UsageError for a downgrade; `remedy` explains how to
+ * get a new cluster instead.
  */
 export function chooseVersion(
   wanted: KubernetesVersion | undefined,
@@ -35,7 +39,8 @@ export function chooseVersion(
   const reason = downgradeReason({ stored, wanted: wanted.minor });
   if (reason !== undefined) throw new UsageError(`${reason}. ${remedy}`);
   if (wanted.minor > stored) printNote(`note: upgrading Kubernetes from 1.${stored} to 1.${wanted.minor}`);
-  // A lenient cluster stays lenient, because its stored templates must still be able to create pods.
+  // A cluster created with lenient API validation never switches to strict validation, because its stored pod
+  // templates must still be able to create pods.
   const isStrict = wanted.isStrict && before.kubernetesVersion?.isStrict === true;
   if (wanted.isStrict && !isStrict)
     printNote('note: this cluster keeps lenient validation; strict validation needs a new cluster');

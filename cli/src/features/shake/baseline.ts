@@ -7,8 +7,9 @@ import { State } from './state.js';
 const isCount = (difference: Difference) => difference.in === 'creations' || difference.in === 'deletions';
 
 /**
- * Whether the difference only shows that a Deployment went to an earlier spec and back, as it does under any
- * operator that copies the spec from a stale cache. A new template still differs by its ReplicaSet.
+ * Whether the difference only shows that a Deployment reverted to an earlier spec and then returned to the
+ * current one. That happens with any operator that copies the spec from a stale cache. A genuinely new pod
+ * template is still detected, because it creates another ReplicaSet.
  */
 function isRolloutHistory(difference: Difference): boolean {
   return isCount(difference)
@@ -16,7 +17,10 @@ function isRolloutHistory(difference: Difference): boolean {
     : difference.path.startsWith('.metadata.annotations.deployment.kubernetes.io/');
 }
 
-/** Runs of the same stages without faults, against which other runs are compared. */
+/**
+ * The fault-free reference runs of `kubelab shake`. Each run of the operator with an injected fault is
+ * compared against them.
+ */
 export class Baseline {
   readonly stages: readonly Stage[];
   readonly runs: readonly Run[];
@@ -31,7 +35,10 @@ export class Baseline {
     this.#ignores = ignores;
   }
 
-  /** Compares a run at the end of a stage. Leaves out what a correct operator may do under the plan. */
+  /**
+   * Compares a run with the baseline at the end of a stage. Omits the differences that even a correct
+   * operator may show under the fault in `plan`.
+   */
   differences(entries: readonly Entry[], step: number, plan: Plan): Difference[] {
     const actual = this.#checkpoint(entries, step);
     const all = compare(this.checkpoints(step), actual);
@@ -43,7 +50,8 @@ export class Baseline {
           (!isCount(difference) || this.state(plan.step)?.counts(difference.object).existence !== 0),
       );
     if (plan.kind !== 'miss' || plan.until === plan.step || step < plan.until) return all;
-    // The operator has missed a state, and may have skipped its work. So only the end state is compared.
+    // The operator's watch missed an intermediate state, so the operator may rightly have skipped the work
+    // for that state. Therefore only the end state is compared.
     const withoutPreviousStage = ({ now }: Checkpoint) => ({ now, before: now });
     const differencesFrom = (earlier: number) =>
       compare(this.checkpoints(earlier).map(withoutPreviousStage), withoutPreviousStage(actual));
@@ -55,7 +63,10 @@ export class Baseline {
     );
   }
 
-  /** Whether the object's desired state after the stage `until` is the one before the stage `step`. */
+  /**
+   * Whether the object's desired state after the stage `until` equals its desired state before the stage
+   * `step`.
+   */
   isRestored(label: string, { step, until }: { readonly step: number; readonly until: number }): boolean {
     const desired = (at: number) =>
       [...(this.state(at)?.fields(label) ?? [])]

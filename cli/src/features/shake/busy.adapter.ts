@@ -2,8 +2,9 @@ import { readdirSync } from 'node:fs';
 import { isProcessInaccessible, readProc } from '../test-run/process-table.adapter.js';
 
 /**
- * Whether a thread of the process or of a descendant runs, or waits for a CPU or the disk. This distinguishes
- * a starved operator from an idle one. Always false on systems other than Linux.
+ * Whether a thread of the process or its descendants is runnable (state R) or waiting for I/O (state D).
+ * `kubelab shake` uses this to distinguish a CPU-starved operator from an idle one. Always false on systems
+ * other than Linux.
  */
 export function isBusy(pid: number): boolean {
   return threadsOf(pid).some((thread) => {

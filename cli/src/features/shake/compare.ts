@@ -1,3 +1,6 @@
+// For `kubelab shake`: compares the cluster's objects after an operator ran with a fault against the same
+// objects in fault-free runs. A "label" is an object name that is stable across runs.
+
 import type { Difference } from './contract.js';
 import { randomPrefixes } from './names.js';
 import type { State } from './state.js';
@@ -11,7 +14,8 @@ export interface Checkpoint {
 const countNames = ['existence', 'creations', 'deletions'] as const;
 const shownLengthMax = 100;
 /**
- * Strings of at least six characters. Shorter ones, and numbers such as Unix times, often match by chance.
+ * Matches JSON strings of at least six characters. Shorter strings, and numbers such as Unix times, often
+ * match by chance.
  */
 const distinctive = /^"(?![\d.]+")[^"]{6}/;
 
@@ -27,7 +31,10 @@ function pathsOf(states: readonly State[], label: string): string[] {
   return [...new Set(states.flatMap((state) => [...state.fields(label).keys()]))].sort();
 }
 
-/** Returns the ways in which a run departs from everything that the runs without faults have in common. */
+/**
+ * Returns how `actual` differs from the fault-free `references`, wherever the references agree with each
+ * other.
+ */
 export function compare(references: readonly Checkpoint[], actual: Checkpoint): Difference[] {
   const expected = references.map(({ now }) => now);
   const labels = labelsOf([...expected, actual.now]);
@@ -101,8 +108,9 @@ interface FieldLocation {
 }
 
 /**
- * A random value, such as a password, must appear in the same fields as without faults, and must not change
- * in a stage in which it stays the same without faults.
+ * Random values, such as passwords, cannot be compared directly between runs. Instead, fields that share a
+ * value in the fault-free runs must share one in this run, and a value that is unchanged by the stage in
+ * those runs must be unchanged here.
  */
 function compareRandomValues(
   references: readonly Checkpoint[],

@@ -1,12 +1,15 @@
 /*
- * `kubelab shake` (docs/tasks/operator-bugs.md) compares runs of an operator under one fault each with runs
- * without faults. Reading order: search.ts chooses the runs, run.ts performs one, plans.ts derives the
- * faults, and state.ts and compare.ts judge the result.
+ * `kubelab shake` (docs/tasks/operator-bugs.md) runs an operator many times, injects one fault into each run,
+ * and compares the results with fault-free runs. Reading order: search.ts chooses the runs, run.ts performs
+ * one, plans.ts derives the faults, and state.ts and compare.ts judge the result.
  */
 import type { KubeObject } from '@kubelab/api';
 import type { Step } from '@kubelab/chaos-engine/scenario';
 
-/** A step that changes objects, and the waits after it. States are compared at the end of each stage. */
+/**
+ * A scenario step that changes objects, together with the waiting steps that follow it. States are compared
+ * at the end of each stage.
+ */
 export interface Stage {
   /** The position of its first step in the file, from 1. Stage 0 starts the operator. */
   readonly step: number;
@@ -14,7 +17,7 @@ export interface Stage {
   readonly steps: readonly Step[];
 }
 
-/** An object as it was created. Parts that it lacks are empty. */
+/** Identifies an object by its metadata at creation. Absent fields are empty strings. */
 export interface ObjectIdentity {
   /** `secrets`, `deployments.apps` */
   readonly resource: string;
@@ -27,7 +30,7 @@ export interface ObjectIdentity {
 export type ChangeType = 'ADDED' | 'MODIFIED' | 'DELETED';
 
 export type RunEvent =
-  /** A change in the store, by anybody. */
+  /** A change to a stored object, made by any client. */
   | {
       readonly is: 'change';
       readonly type: ChangeType;
@@ -66,7 +69,7 @@ export interface Trigger {
   readonly occurrence: number;
 }
 
-/** From the simplest fault to the most involved. */
+/** The fault kinds, ordered from the simplest to the most involved. */
 export const planKinds = ['restart', 'kill', 'lose', 'fail', 'down', 'miss', 'lag', 'stale'] as const;
 export type PlanKind = (typeof planKinds)[number];
 
@@ -97,7 +100,10 @@ export interface Difference {
   readonly text: string;
 }
 
-/** A run ends with the first stage that differs. */
+/**
+ * The record of one run of the operator. A run stops after the first stage that differs from the fault-free
+ * runs.
+ */
 export interface Run {
   readonly entries: readonly Entry[];
   readonly lastStep: number;
@@ -119,16 +125,19 @@ export const outcomes = ['passed', 'differs', 'notFired', 'inconclusive', 'notRu
 export type Outcome = (typeof outcomes)[number];
 
 export interface PlanResult {
-  /** As `--plan` takes it. */
+  /** The plan in the syntax of `--plan`. */
   readonly plan: string;
   readonly kind: PlanKind;
   readonly outcome: Outcome;
-  /** Includes repetitions. */
+  /** The time spent on this plan, including repeated runs. */
   readonly seconds: number;
   readonly reason: string;
 }
 
-/** The plans that seem to have one cause. The other fields describe the shortest of them. */
+/**
+ * One suspected bug, with all `plans` that appear to trigger it. The other fields describe the plan with the
+ * shortest run.
+ */
 export interface Finding {
   /** Null if the operator never settles, even without faults. */
   readonly plan: string | null;
@@ -138,7 +147,7 @@ export interface Finding {
   /** The timeline of the run, as lines of text. */
   readonly story: readonly string[];
   readonly output: readonly string[];
-  /** For a POSIX shell. */
+  /** The POSIX shell command that reproduces the finding. */
   readonly command: string;
 }
 

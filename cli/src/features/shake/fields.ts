@@ -1,3 +1,5 @@
+// Flattens Kubernetes objects to paths and values, so that `kubelab shake` can compare them field by field.
+
 import { isObject } from '@kubelab/api';
 
 export type Leaf = readonly [path: string, value: unknown];

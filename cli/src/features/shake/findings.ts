@@ -1,7 +1,13 @@
+// Groups the failed runs of `kubelab shake` by their likely cause, and renders their timelines for the
+// report.
+
 import { type Difference, type Entry, type Plan, planKinds, type Run } from './contract.js';
 import { keyOf } from './names.js';
 
-/** A run that differs, with its plan and the stages that it went through. */
+/**
+ * A run whose result differs from the fault-free runs, with its fault plan and the stages that it went
+ * through.
+ */
 export interface Failure {
   readonly plan: Plan;
   readonly run: Run;
@@ -19,8 +25,9 @@ const bySeverity: readonly Difference['in'][] = [
 ];
 
 /**
- * Runs with the same symptom are taken to have one cause. Only the most severe sort of difference counts,
- * because less severe ones tend to follow from it: a missing object also changes its owner's status.
+ * Returns a key that summarizes the differences. Runs with the same key are assumed to have the same cause.
+ * Only the most severe sort of difference counts, because less severe ones tend to follow from it: a missing
+ * object also changes its owner's status.
  */
 export function symptomOf(differences: readonly Difference[]): string {
   const category = bySeverity.find((name) => differences.some((difference) => difference.in === name));
@@ -33,7 +40,8 @@ export function symptomOf(differences: readonly Difference[]): string {
 
 /**
  * Joins groups of failures that damage the same object or field, or whose faults hit the same write. One bug
- * often has several symptoms: of three objects, one or two are missing, depending on when the operator died.
+ * often has several symptoms: for example, different objects are missing depending on when the operator was
+ * killed.
  */
 export function groupByCause(groups: readonly (readonly Failure[])[]): Failure[][] {
   const causeKeysOf = ({ plan, run }: Failure) => [
@@ -67,7 +75,10 @@ export function byLength(a: Failure, b: Failure): number {
 /** Maximum number of lines between two steps or faults. Beyond it, lines in the middle are omitted. */
 const sectionLinesMax = 12;
 
-/** Returns the steps, and from the stage of the fault on also the operator's writes. */
+/**
+ * Renders a run as lines of text: all scenario steps, plus the operator's writes from the fault's stage
+ * onwards.
+ */
 export function timelineOf({ entries, lastStep }: Run): string[] {
   const firstStep = entries.find((entry) => entry.is === 'fault')?.step ?? lastStep;
   const timeline: string[] = [];

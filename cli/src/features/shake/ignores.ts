@@ -1,7 +1,10 @@
 import { isObject, type KubeObject } from '@kubelab/api';
 import type { ObjectIdentity } from './contract.js';
 
-/** Objects, or a field of them with all below it, that count neither as a difference nor as activity. */
+/**
+ * Selects objects, or one field and its subfields, that `kubelab shake` ignores both when it compares runs
+ * and when it waits for the operator to become idle.
+ */
 export interface IgnoreRule {
   readonly resource: RegExp;
   readonly name: RegExp;
@@ -27,8 +30,8 @@ export function parseIgnore(text: string): IgnoreRule | undefined {
 }
 
 /**
- * Bookkeeping, and values that the cluster picks, which would look constant if the baseline runs agreed by
- * chance.
+ * Always ignored: bookkeeping data, and arbitrary values assigned by the cluster. If such a value happened to
+ * be equal in all fault-free runs, it would cause false differences.
  */
 export const builtInIgnores: readonly IgnoreRule[] = [
   'events',

@@ -7,7 +7,10 @@ import { actionOf, type Recorder } from './recorder.js';
 
 /** The entry of `awaited` that matches any request. */
 export const anyRequest = '*';
-/** A lagging watch waits until the fault is healed. A fixed lag would not affect a slow operator. */
+/**
+ * A watch delay so long that it lasts until the fault is healed. A short lag would not affect a slow
+ * operator.
+ */
 const untilHealedMs = 600_000;
 
 export interface InjectorDependencies {
@@ -21,8 +24,8 @@ export interface InjectorDependencies {
 }
 
 /**
- * Executes one plan with the apiserver's faults, and by killing the operator. run.ts restarts the
- * operator.
+ * Injects the fault of one `kubelab shake` plan, by adding API faults to the apiserver or by killing the
+ * operator. run.ts restarts the operator.
  */
 export class Injector {
   readonly plan: Plan;
@@ -47,7 +50,7 @@ export class Injector {
     return this.isActive && this.plan.kind === 'down';
   }
 
-  /** The fault continues in a later stage, so the operator cannot finish this one. */
+  /** The fault continues in a later stage, so the operator cannot finish the current stage. */
   get outlastsStage(): boolean {
     return this.isActive && this.plan.kind === 'miss' && this.#dependencies.recorder.step < this.plan.until;
   }
@@ -65,7 +68,7 @@ export class Injector {
     }
   }
 
-  /** Returns whether it has started a fault. */
+  /** Starts a `restart` or `stale` fault if one is due. Returns whether a fault was started. */
   async afterStage(): Promise<boolean> {
     const { plan } = this;
     const { operator, recorder } = this.#dependencies;

@@ -9,9 +9,10 @@ export interface Paths {
 }
 
 /**
- * Finds the webhooks in the folders that kubebuilder scaffolds: `config/crd` brings the patches that turn on
- * conversion, and `config/webhook` next to it. `config/crd/bases` brings only itself, unless the user also
- * names `config/webhook`. Returns all paths of manifests, and the patches. Rejects with UserFileError.
+ * Finds the webhook configuration in a kubebuilder project. Passing `config/crd` also includes its conversion
+ * webhook patches and the sibling folder `config/webhook`. Passing `config/crd/bases` includes only the CRDs,
+ * unless the user also passes `config/webhook`. Returns all paths of manifests, and the patches. Rejects with
+ * UserFileError.
  */
 export async function findScaffold(disk: Disk, paths: Paths) {
   const manifests = new Set<string>();
@@ -25,7 +26,7 @@ export async function findScaffold(disk: Disk, paths: Paths) {
     const webhooks = join(folder, '../webhook/manifests.yaml');
     if (!(await isKustomizationWith(disk, folder, 'bases')) || (folder !== path && !manifests.has(webhooks)))
       continue;
-    // With conversion alone, the file is missing or empty.
+    // If the project has only conversion webhooks, the file is missing or empty.
     if ((await disk.exists(webhooks)) && (await readDocuments(disk, webhooks)).some(isObject))
       manifests.add(webhooks);
     patches.push(...(await readCrdPatches(disk, folder)));
@@ -38,7 +39,7 @@ async function isKustomizationWith(disk: Disk, folder: string, name: string): Pr
     const names = await disk.list(folder);
     return names.includes('kustomization.yaml') && names.includes(name);
   } catch (error) {
-    // The path is a file, or its reader reports it.
+    // The path is a file or is unreadable. Any error is reported later, when the manifests are read.
     if (!(error instanceof DiskError)) throw error;
     return false;
   }
@@ -48,7 +49,10 @@ async function readDocuments(disk: Disk, file: string): Promise<readonly unknown
   return parseUserFile(file, await readUserBytes(disk, file), (text) => parseDocuments(text));
 }
 
-/** Only the kustomization shows which patches count: older projects have one for each kind, commented out. */
+/**
+ * Reads only the patches that kustomization.yaml lists. Older projects have a patch file for every kind, but
+ * its entry is commented out unless it is used.
+ */
 async function readCrdPatches(disk: Disk, folder: string): Promise<KubeObject[]> {
   const [kustomization] = await readDocuments(disk, join(folder, 'kustomization.yaml'));
   const listed: unknown[] = isObject(kustomization)

@@ -1,6 +1,6 @@
 import type { Entry, ObjectIdentity } from './contract.js';
 
-/** `secrets/default/a-ca`, or `nodes/node-1` without a namespace. */
+/** Returns an object's key, such as `secrets/default/a-ca`, or `nodes/node-1` without a namespace. */
 export function keyOf({ resource, namespace, name }: Omit<ObjectIdentity, 'generateName'>): string {
   return [resource, namespace, name].filter((part) => part !== '').join('/');
 }
@@ -25,12 +25,15 @@ function withoutSuffix(target: ObjectIdentity): string {
   return keyOf(target.generateName === '' ? target : { ...target, name: `${target.generateName}*` });
 }
 
-/** Gives objects labels that are the same in every run, although their names are generated or random. */
+/**
+ * Gives each object an identifier (a "label", unrelated to Kubernetes labels) that is the same in every run
+ * of `kubelab shake`, even if object names are generated or random.
+ */
 export class StableNames {
   readonly #stable: ReadonlySet<string>;
   readonly #prefixes: readonly string[];
 
-  /** Learns from two runs without faults. */
+  /** Compares two fault-free runs to find out which names are random. */
   constructor(first: readonly Entry[] = [], second: readonly Entry[] = first) {
     const keysOf = (entries: readonly Entry[]) =>
       new Set(entries.flatMap((entry) => (entry.is === 'change' ? [withoutSuffix(entry.target)] : [])));

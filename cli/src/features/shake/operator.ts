@@ -16,11 +16,11 @@ export interface OperatorEnvironment {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Earlier lines, and the rest of a longer line, are dropped. */
+/** Only the most recent output lines are stored, and long lines are truncated. */
 const outputLinesMax = 30;
 const lineLengthMax = 500;
 
-/** The processes of the operator in one cluster, through all its restarts. */
+/** Starts and kills the operator that `kubelab shake` tests, and collects its output across restarts. */
 export class Operator {
   readonly output: string[] = [];
   /** Set when the command has exited on its own, until the next start or kill. */

@@ -1,3 +1,6 @@
+// Formats and parses the plans of `kubelab shake`. A plan describes one fault to inject into a run of an
+// operator.
+
 import type { Plan, Trigger } from './contract.js';
 
 const writeWords = { kill: 'kill after', lose: 'lose answer to', fail: 'fail' } as const;
@@ -51,7 +54,7 @@ export function parsePlan(text: string): Plan | undefined {
   return kind === undefined || until !== step ? undefined : { step, kind, trigger };
 }
 
-/** The stages without which the plan has no meaning. */
+/** The steps that the plan refers to. They must be kept when the scenario is shortened. */
 export function stepsOfPlan(plan: Plan): number[] {
   if (plan.kind === 'miss') return [plan.step, plan.until];
   return plan.kind === 'stale' ? [plan.from, plan.step] : [plan.step];

@@ -3,7 +3,10 @@ import { type Entry, type Plan, planKinds, type Trigger } from './contract.js';
 import type { StableNames } from './names.js';
 import { planText } from './plan-text.js';
 
-/** Derives the plans from the runs without faults. The result interleaves fault kinds and steps. */
+/**
+ * Derives the fault plans that `kubelab shake` tries, from the operator's writes and watch events in the
+ * fault-free runs. The result interleaves fault kinds and steps.
+ */
 export function derivePlans(baseline: Baseline): Plan[] {
   const all = baseline.runs.flatMap(({ entries }) =>
     baseline.stages.flatMap(({ step }) => plansOfStage(baseline, entries, step)),
@@ -26,7 +29,10 @@ function interleave(queues: readonly (readonly Plan[])[]): Plan[] {
   return Array.from({ length }, (_, turn) => queues.flatMap((queue) => queue[turn] ?? [])).flat();
 }
 
-/** Numbers the effective writes, or the events, of one stage. */
+/**
+ * Returns a trigger for each effective write, or each watch event, of one stage. Repeats of the same action
+ * on the same object are numbered.
+ */
 export function triggersOf(
   entries: readonly Entry[],
   step: number,
@@ -91,8 +97,8 @@ function plansForUndoneChanges(
           (isDeleted || baseline.isRestored(label, { step, until: later.step })),
       )?.step;
       if (trigger === undefined || until === undefined) return [];
-      // No watch is held across a stage that deletes: the operator would not remove its finalizer, so the
-      // next step would still find the old object.
+      // Never withhold watch events across a stage that deletes an object, because the operator would not
+      // remove its finalizer, so the next step would still find the old object.
       const between = baseline.stages.filter((stage) => stage.step > step && stage.step < until);
       const canBeHeld = between.every(({ steps }) => steps[0]?.do !== 'delete');
       if (!isDeleted || trigger.action === 'DELETED')

@@ -13,7 +13,7 @@ const entriesMax = 50_000;
  * changed object.
  */
 const repeats = { max: 200, perObject: 10 } as const;
-/** A no-op write that repeats within this time is a busy loop. A slower one is a periodic resync. */
+/** A no-op write that repeats within this time is a busy loop. A slower repeat is a periodic resync. */
 const busyLoopMs = 50;
 
 export function actionOf({ verb, subresource }: ObservedRequest): string {
@@ -24,19 +24,23 @@ function isWrite({ verb, dryRun }: ObservedRequest): boolean {
   return !dryRun && !['get', 'list', 'watch'].includes(verb);
 }
 
-/** Writes the entries of a run, and separates activity from heartbeats, polling and ignored fields. */
+/**
+ * Records the object changes, operator requests and watch events of one `kubelab shake` run. It also counts
+ * real activity, so that the run can detect an idle operator. Heartbeats, polling and changes to ignored
+ * fields are not activity.
+ */
 export class Recorder {
   readonly entries: Entry[] = [];
   /** The Leases of leader elections that the operator has written, by key. */
   readonly leases = new Map<string, ObjectIdentity>();
   step = -1;
-  /** Grows with each activity. */
+  /** Incremented for every entry or request that counts as activity. */
   activity = 0;
   /** The number of changes in this stage. */
   changes = 0;
   readonly #ignores: readonly IgnoreRule[];
   readonly #nowMs: () => number;
-  /** The last version of each object, also of deleted ones, by key. */
+  /** The last version of each object, including deleted objects, by key. */
   readonly #objects = new Map<string, KubeObject>();
   readonly #identitiesByUid = new Map<string, ObjectIdentity>();
   /** The last time of each distinct request since the last change. */
@@ -88,7 +92,7 @@ export class Recorder {
     );
   }
 
-  /** Returns the request's object, or undefined if that is ignored. */
+  /** Returns the request's object, or undefined if the object is ignored. */
   request(request: ObservedRequest): ObjectIdentity | undefined {
     this.#revisionsBefore.set(request, this.#revision);
     const target = this.#targetOf(request, undefined);

@@ -1,3 +1,5 @@
+// Constants and helpers for printing the report of `kubelab shake`.
+
 import type { Outcome, Report } from './contract.js';
 
 export const outcomeWords: Readonly<Record<Outcome, string>> = {
@@ -14,7 +16,10 @@ export const outputCharactersMax = 150;
 export const stackLine = /^\s|^[\w.-]+\/\S+\.\S+$/;
 export const leadingTime = /^\d{4}[-/]\d\d[-/]\d\d[T ][\d:.]+(Z|[+-][\d:]+)?\s+/;
 
-/** 1 for a finding. 3 if no plan has passed, because then the search has shown nothing. */
+/**
+ * Returns 1 if a bug was found, 130 after Ctrl-C, and 3 if no fault plan passed, which makes the search
+ * inconclusive.
+ */
 export function exitCodeOf({ interrupted, findings, plans }: Report): number {
   if (interrupted) return 130;
   if (findings.length > 0) return 1;

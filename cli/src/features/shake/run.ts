@@ -1,3 +1,6 @@
+// Performs one run of `kubelab shake`: starts a new cluster and the operator, runs the scenario with at most
+// one fault, and compares each stage's result with the fault-free baseline.
+
 import { ApiError, leaseKind } from '@kubelab/api';
 import { type ClientObserver, createInProcessTransport } from '@kubelab/apiserver';
 import { formatDuration } from '@kubelab/chaos';
@@ -228,9 +231,9 @@ class ScenarioRun {
   }
 
   /**
-   * Repeats a request of the scenario that a webhook fails, as a user would: the operator that serves it may
-   * be down, or deny it because its cache is behind. The failure counts once the operator is running and
-   * idle.
+   * Retries a scenario request that failed because of a webhook, as a user would. The operator that serves
+   * the webhook may be down, or may deny the request because its cache is stale. The error is final once the
+   * operator is running and idle.
    */
   async #retryOnWebhookFailure<T>(request: () => Promise<T>): Promise<T> {
     const startMs = this.#nowMs();
@@ -279,7 +282,7 @@ class ScenarioRun {
     return new Differs([...(kind === 'expect' ? this.#differences() : []), failure]);
   }
 
-  /** Waits until the cluster settles. Throws Differs if its state is then not the expected one. */
+  /** Waits until the cluster settles. Throws `Differs` if its state is then not the expected one. */
   async #settle(): Promise<void> {
     const startMs = this.#nowMs();
     let comparedAt: number | undefined;
@@ -299,7 +302,10 @@ class ScenarioRun {
     if (differences.length > 0) throw new Differs(differences);
   }
 
-  /** The stage of the fault gets the most time to show a late effect. */
+  /**
+   * How long the operator must be idle before the state is compared. The wait is longer in the fault's stage,
+   * to catch delayed effects.
+   */
   #quietMs(): number {
     const { quietMs } = this.#settings;
     const { step } = this.#recorder;
@@ -336,7 +342,10 @@ class ScenarioRun {
       throw new Differs([this.#recorder.unrest(this.#baseline.names)]);
   }
 
-  /** All waiting goes through here. */
+  /**
+   * Sleeps for one tick, restarts the operator if needed, and updates the idle time. Every wait loop in this
+   * class calls this method.
+   */
   async #tick(): Promise<void> {
     await this.#settings.world.timers.sleep(tickMs);
     this.#settings.signal.throwIfAborted();
@@ -358,7 +367,7 @@ class ScenarioRun {
     this.#seen = { activity, changes };
   }
 
-  /** A lasting fault ends when the operator has done all that it can do, or keeps trying for too long. */
+  /** Heals a lasting fault once the operator has become idle, or has kept retrying for too long. */
   #releaseFault(): void {
     const injector = this.#injector;
     if (!injector?.isActive || injector.outlastsStage || this.#startingSinceMs !== undefined) return;
@@ -377,7 +386,8 @@ class ScenarioRun {
     if (exitCode !== undefined) {
       this.#recorder.add({ is: 'note', text: `the operator exits with ${exitCode}` });
       this.#exits += 1;
-      // Exiting is a fair reaction to stale data, so the fault ends before the exits become a finding.
+      // An operator may legitimately exit on stale data, so heal the fault before the exits are reported as a
+      // bug.
       if (this.#exits >= exitsMax / 2 && this.#injector?.isActive) this.#injector.release();
       if (!this.#hasEverConnected)
         await this.#giveUp(`exited with ${exitCode} before its first request for objects`);

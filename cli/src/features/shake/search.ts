@@ -1,3 +1,6 @@
+// The main loop of `kubelab shake`: records fault-free baseline runs, runs each fault plan, confirms the
+// failures, and shrinks them to the fewest steps.
+
 import { UsageError } from '@kubelab/terminal';
 import { counted } from '../../host/words.js';
 import { Baseline } from './baseline.js';
@@ -15,7 +18,10 @@ import { planText, stepsOfPlan } from './plan-text.js';
 import { derivePlans } from './plans.js';
 import { outcomeWords, withOutput } from './report.js';
 
-/** A run of the baseline's stages in a new cluster. Without a plan, the baseline has the runs so far. */
+/**
+ * A run of the baseline's stages in a new cluster. Without a `plan`, this is a fault-free run, and `baseline`
+ * holds the fault-free runs recorded so far.
+ */
 export interface RunRequest {
   readonly baseline: Baseline;
   readonly plan?: Plan;
@@ -36,7 +42,9 @@ export interface SearchOptions {
 }
 
 export interface SearchTools {
-  /** Leaves nothing behind. Rejects once `signal` has aborted. */
+  /**
+   * Performs one run, and removes its cluster and processes afterwards. Rejects once `signal` has aborted.
+   */
   run(request: RunRequest): Promise<Run>;
   readonly signal: AbortSignal;
   nowMs(): number;
@@ -44,9 +52,12 @@ export interface SearchTools {
   commandFor(plan: Plan | undefined, steps: readonly number[]): string;
 }
 
-/** The repetition of a run that differed waits this much longer, for an operator that retries late. */
+/**
+ * A failed run is repeated with its idle timeout multiplied by this factor, in case the operator only retries
+ * late.
+ */
 const confirmationFactor = 4;
-/** This part of the budget is kept for shrinking, once there is something to shrink. */
+/** The fraction of the time budget that is reserved for shrinking, once a failure has been found. */
 const shrinkingShare = 0.15;
 
 /** Rejects with UsageError if the operator or the scenario fails without faults. */
@@ -59,7 +70,7 @@ class Search {
   readonly #tools: SearchTools;
   readonly #startMs: number;
   readonly #results = new Map<Plan, PlanResult>();
-  /** By symptom. The first failure of each has been repeated. */
+  /** Failures by symptom. The first failure of each symptom was confirmed by a second run. */
   readonly #failures = new Map<string, Failure[]>();
   #plans: readonly Plan[] = [];
   #baseline: Baseline;
@@ -130,7 +141,7 @@ class Search {
     this.#plans = plans ?? derivePlans(this.#baseline).filter(({ kind }) => kinds.includes(kind));
     this.#tools.progress(`Running ${counted(this.#plans.length, 'plan')}, each in a new cluster`);
     const queue = [...this.#plans];
-    // All jobs end before an error is passed on, so that none leaves its cluster behind.
+    // Wait for all workers before rethrowing an error, so that none leaves its cluster behind.
     const results = await Promise.allSettled(Array.from({ length: jobs }, () => this.#runWorker(queue)));
     for (const result of results) if (result.status === 'rejected') throw result.reason;
     if (shrinks) for (const group of groupByCause([...this.#failures.values()])) await this.#shrink(group);
@@ -197,7 +208,10 @@ class Search {
     return ['differs', run.differences[0]?.text ?? ''];
   }
 
-  /** Leaves out one stage after the other, last first. Each shorter scenario needs its own baseline. */
+  /**
+   * Looks for a shorter reproduction by omitting one stage at a time, starting with the last. Each shorter
+   * scenario needs its own baseline.
+   */
   async #shrink(group: readonly Failure[]): Promise<void> {
     const [shortest] = group.toSorted(byLength);
     if (shortest === undefined) return;

@@ -7,7 +7,10 @@ export function changesObjects(step: Step): boolean {
   return step.do === 'apply' || step.do === 'patch' || step.do === 'delete';
 }
 
-/** Groups the steps of a scenario. Throws UserFileError for a step that needs a full cluster. */
+/**
+ * Groups a scenario's steps into the stages of `kubelab shake`. A stage is one step that changes objects,
+ * plus the waits that follow it. Throws UserFileError for a step that needs a full cluster.
+ */
 export function stagesOf(file: string, steps: readonly Step[]): Stage[] {
   const stages: (Stage & { steps: Step[] })[] = [{ step: 0, text: 'start the operator', steps: [] }];
   for (const [index, step] of steps.entries()) {
@@ -23,7 +26,7 @@ export function stagesOf(file: string, steps: readonly Step[]): Stage[] {
   return stages;
 }
 
-/** Returns stage 0 and the stages of these steps. */
+/** Returns stage 0, which starts the operator, and the stages that begin with the given step numbers. */
 export function selectStages(stages: readonly Stage[], steps: readonly number[]): Stage[] {
   const known = stages.map(({ step }) => step);
   const unknown = steps.find((step) => !known.includes(step));

@@ -6,6 +6,7 @@ import { escapeRegExp, type IgnoreRule, ignoredFieldsOf } from './ignores.js';
 import { keyOf, type StableNames } from './names.js';
 
 export interface Counts {
+  /** How many objects of the group currently exist. */
   existence: number;
   creations: number;
   deletions: number;
@@ -25,9 +26,10 @@ const tokenVolume = /kube-api-access-[a-z0-9]{5}/g;
 const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)$/;
 
 /**
- * The objects at the end of a stage, in a form that can be compared between runs. Objects with the same label
- * (see names.ts; not a Kubernetes label) form a group. Uids, generated names and addresses are replaced by
- * the object that they stand for, so a reference to the wrong object, or to a deleted one, still differs.
+ * The cluster's objects at the end of a `kubelab shake` stage, in a form that can be compared between runs.
+ * Objects with the same label (see names.ts; not a Kubernetes label) form a group. Uids, generated names and
+ * addresses are replaced by placeholders that name the object they refer to, so a reference to the wrong
+ * object, or to a deleted one, still differs.
  */
 export class State {
   /** Labels of the groups that have changed after the cluster's start. Only those need to be compared. */
@@ -54,7 +56,7 @@ export class State {
     return this.#groups.get(label) ?? { existence: 0, creations: 0, deletions: 0 };
   }
 
-  /** Returns for each path the sorted values of all members. */
+  /** Maps each field path to its sorted values across all objects of the group. */
   fields(label: string): ReadonlyMap<string, string> {
     const group = this.#groups.get(label);
     if (group === undefined) return new Map();

@@ -1,3 +1,5 @@
+// Executes scenario steps against the cluster of a `kubelab shake` run.
+
 import { findKind, isKindNamed, type KindInfo, type KubeObject, statusErrors } from '@kubelab/api';
 import {
   type ConditionResult,
@@ -13,8 +15,8 @@ import type { ObjectIdentity } from './contract.js';
 import { resourceOf } from './store-changes.js';
 
 /**
- * Returns a function for each object that the step applies, patches or deletes. It returns that object, or
- * rejects with ApiError or ManifestError.
+ * Returns a function for each object that the step applies, patches or deletes. Each function performs its
+ * request and returns the object's identity, or rejects with ApiError or ManifestError.
  */
 export function stepOperations(tools: ApplyTools, step: Step): (() => Promise<ObjectIdentity>)[] {
   const { client } = tools;
@@ -33,7 +35,7 @@ export function stepOperations(tools: ApplyTools, step: Step): (() => Promise<Ob
   });
 }
 
-/** Rejects with ApiError. */
+/** Evaluates the condition of a `wait` or `expect` step once. Rejects with ApiError. */
 export async function check(client: Client, { condition }: Expectation): Promise<ConditionResult> {
   if (condition.is === 'pods') return checkPods(condition, client);
   if (condition.is !== 'object') throw new Error(`stagesOf() must refuse the condition '${condition.is}'`);

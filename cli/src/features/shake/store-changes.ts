@@ -25,8 +25,9 @@ export function resourceOf({
 }
 
 /**
- * Reports all objects before it resolves, and then each change until the signal aborts. Unlike the API, the
- * store has one order over all kinds, including those that the operator defines later.
+ * Calls `changed` for every existing object before resolving, and then for each change until the signal
+ * aborts. `kubelab shake` watches the store directly because, unlike the API, the store orders changes across
+ * all kinds, including CRDs that the operator creates later.
  */
 export async function followStore(
   store: Store,

@@ -1,5 +1,5 @@
 /**
- * Routes the webhooks that the operator serves to its process, as envtest does
+ * For `kubelab shake`: points the operator's webhook configurations at its local process, as envtest does
  * (docs/tasks/operator-bugs.md#webhooks).
  */
 import { dirname, join } from 'node:path';
@@ -19,8 +19,8 @@ const host = '127.0.0.1';
 export const defaultPort = 9443;
 const certificateFolder = 'k8s-webhook-server/serving-certs';
 /**
- * These are above Linux's ephemeral range, so no outgoing connection takes the port while the operator is
- * down.
+ * These ports are above Linux's ephemeral range, so no outgoing connection takes the port while the operator
+ * is down.
  */
 const webhookPorts = { first: 61_000, count: 4_000 };
 
@@ -34,7 +34,7 @@ const fieldAt = (value: unknown, ...path: readonly string[]): unknown =>
 
 const isAdmission = ({ kind }: KubeObject) => /^(Mutating|Validating)WebhookConfiguration$/.test(kind);
 
-/** Returns the webhooks of an object that name a Service, and for which the user has made no certificate. */
+/** Returns the webhooks of an object that name a Service, and have no certificate in their `caBundle`. */
 function operatorWebhooks(object: KubeObject): object[] {
   const all: unknown[] = isCrd(object)
     ? [fieldAt(object, 'spec', 'conversion', 'webhook')]
@@ -61,14 +61,17 @@ export async function readWithWebhooks(
     const conversion = fieldAt(patch, 'spec', 'conversion');
     if (isObject(spec) && conversion !== undefined) Object.assign(spec, { conversion });
   }
-  // Admission comes last, because the operator does not run while the other objects are applied.
+  // Admission webhook configurations are applied last, because the operator does not run while the other
+  // objects are applied.
   const manifests = (await readManifests(disk, scaffold.manifests, warn))
     .map(({ object }) => object)
     .sort((a, b) => Number(isAdmission(a)) - Number(isAdmission(b)));
   return [...crds, ...manifests].flatMap(operatorWebhooks).length > 0 ? { crds, manifests } : undefined;
 }
 
-/** Returns a function that starts a cluster. With `picksPorts`, each cluster's webhooks have another port. */
+/**
+ * Returns a function that starts a cluster. With `picksPorts`, each cluster's webhooks use a different port.
+ */
 export async function createWebhookClusterStarter(
   { disk, clock, random }: World,
   { options, objects, picksPorts }: { options: StartOptions; objects: InitialObjects; picksPorts: boolean },

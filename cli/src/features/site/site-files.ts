@@ -1,3 +1,5 @@
+// Collects the content of `kubelab site`, a static website that runs a simulated cluster in a browser tab.
+
 import { dirname, join, posix } from 'node:path';
 import { listExercises, readExerciseFile, readScenarioFile } from '@kubelab/chaos-engine';
 import { UsageError } from '@kubelab/terminal';
@@ -16,7 +18,7 @@ export interface CustomFolders {
 type SiteFile = readonly [path: string, text: string];
 
 interface Format {
-  /** For messages. */
+  /** Describes the expected files in error messages. */
   readonly pattern: string;
   /** Returns the main file for an entry of the folder. */
   mainFile(entry: string): string | undefined;
@@ -43,8 +45,9 @@ const exercise: Format = {
 };
 
 /**
- * Returns the labs, exercises and manifests of a site, by their paths in the tab. Of a user's folder it takes
- * only the scenarios and the files that they apply. Rejects if one of them is invalid.
+ * Returns the labs, exercises and manifests of a site, by their paths in the browser's virtual file system.
+ * From a user's folder, it takes only the scenarios and the files that they apply. Rejects if one of them is
+ * invalid.
  */
 export async function readSiteFiles(disk: Disk, root: string, custom: CustomFolders): Promise<SiteFile[]> {
   const { invalid } = await listExercises(disk, custom.exercises === undefined ? [] : [custom.exercises]);

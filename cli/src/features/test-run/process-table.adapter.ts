@@ -2,13 +2,16 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { codeOf } from '@kubelab/world/helpers';
 
-/** The traits by which the processes of a command are recognised. */
+/** Criteria that identify all processes that a spawned command has started. */
 export interface TreeTraits {
   /** Processes that are known to belong to the command. */
   readonly pids: readonly number[];
   /** The process group, if the command has its own. */
   readonly group: number | undefined;
-  /** The name of a variable that only the command's processes have. Finds daemons, on Linux only. */
+  /**
+   * An environment variable that only the command's processes have. It identifies daemonized processes, on
+   * Linux only.
+   */
   readonly variable: string;
 }
 
@@ -20,7 +23,7 @@ interface ProcessRow {
   readonly startTicks: number;
 }
 
-/** Returns the living processes that have one of the traits, and their descendants. Not for Windows. */
+/** Returns the running processes that match any of the criteria, and their descendants. Not for Windows. */
 export function findTree({ pids, group, variable }: TreeTraits): ProcessRow[] {
   const isLinux = process.platform === 'linux';
   const rows = isLinux ? listFromProc() : listFromPs();
@@ -32,7 +35,10 @@ export function findTree({ pids, group, variable }: TreeTraits): ProcessRow[] {
   return [...tree];
 }
 
-/** A command's orphans started after this process, and were adopted by this process or an ancestor. */
+/**
+ * Returns the processes that could be orphans of the command: those that started after this process, and were
+ * adopted by this process or an ancestor.
+ */
 function possibleOrphans(rows: readonly ProcessRow[]): ProcessRow[] {
   const byPid = new Map(rows.map((row) => [row.pid, row]));
   const adopters = new Set([1, process.pid]);

@@ -7,17 +7,22 @@ import { UsageError } from '@kubelab/terminal';
 import { findTree, isProcessInaccessible } from './process-table.adapter.js';
 
 export interface ProcessTreeOptions {
-  /** The program and its arguments. No shell reads them. */
+  /** The program and its arguments. They are not interpreted by a shell. */
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly directory?: string | undefined;
-  /** Receives the output; the command then has no input. By default it uses the streams of this process. */
+  /**
+   * Receives the command's output. If set, the command has no stdin. By default, the command inherits this
+   * process's stdio.
+   */
   readonly onOutput?: ((bytes: Uint8Array, stream: 'stdout' | 'stderr') => void) | undefined;
   /** Leaves the command in this process's group: it can use the terminal, and gets Ctrl-C from there. */
   readonly sharesTerminal?: boolean | undefined;
 }
 
-/** A command and all processes that it starts. They are killed if this process exits before end(). */
+/**
+ * A command and all processes that it starts. They are killed if this process exits before `end` is called.
+ */
 export interface ProcessTree {
   /** The process of the command itself. */
   readonly pid: number | undefined;
@@ -27,7 +32,7 @@ export interface ProcessTree {
   signal(signal: NodeJS.Signals): void;
   /**
    * Sends SIGTERM, and SIGKILL after `graceMs`; with 0 only SIGKILL. Resolves when the processes are gone and
-   * their output is delivered. Call it also after the command has exited. Idempotent.
+   * their output is delivered. Must be called even if the command has already exited. Idempotent.
    */
   end(graceMs: number): Promise<void>;
 }
@@ -131,7 +136,10 @@ class SpawnedTree implements ProcessTree {
     this.#child.stderr?.destroy();
   }
 
-  /** `known` were found a moment ago. They still count if they have lost their parent meanwhile. */
+  /**
+   * `known` holds the pids from the previous poll, so that those processes are still found if they have been
+   * orphaned since.
+   */
   #runningPids(known: readonly number[]): number[] {
     const { pid, exitCode, signalCode } = this.#child;
     const root = pid !== undefined && exitCode === null && signalCode === null ? [pid] : [];

@@ -27,6 +27,7 @@ export interface ClusterFlags {
   readonly readyTimeout?: number;
 }
 
+/** Converts command-line flags to the options of `startCluster()`. Throws UsageError. */
 export function startOptionsOf(flags: ClusterFlags, resolvePath: (path: string) => string): StartOptions {
   if (flags.podRules !== undefined && !flags.simulatedNodes)
     throw new UsageError('--pod-rules needs --simulated-nodes', 2);

@@ -1,3 +1,6 @@
+// Applies manifests as part of one trace, and waits until the objects are ready and their Services respond.
+// Used by `kubelab trace`.
+
 import {
   ApiError,
   type Endpoints,
@@ -102,7 +105,10 @@ export async function waitUntilServing(context: ApplyContext, targets: readonly 
   }
 }
 
-/** Returns where this command reaches a Service. A ClusterIP only exists in the network of the nodes. */
+/**
+ * Returns an address at which the CLI can reach a Service, if there is one. A ClusterIP is reachable only
+ * from the nodes' network.
+ */
 function addressOfService(
   { host, cluster }: ApplyContext,
   ip: string,
@@ -130,7 +136,7 @@ async function isServed(
     const address = addressOfService(context, ip, port);
     if (address !== undefined)
       return receivesFirstByte(address, isLastTarget ? firstByteMs : firstByteMs / 2);
-    // Only the nodes reach the Service's own address, so a ready endpoint counts instead.
+    // The CLI cannot connect to the Service, so check for a ready endpoint instead.
     const { subsets = [] } = await client.for<Endpoints>(endpointsKind).get(namespace, object.metadata.name);
     return subsets.some(({ addresses = [] }) => addresses.length > 0);
   } catch (error) {

@@ -5,7 +5,10 @@ import { isRecord } from '@kubelab/world/helpers';
 import { withQueries } from '../../cluster/component-queries.js';
 import type { CommandHost } from '../../host/command-host.js';
 
-/** An apply cannot be repeated, so a complete trace is worth a longer wait. */
+/**
+ * Longer timeouts for collecting the trace of an apply. The user cannot simply rerun the apply if spans are
+ * missing.
+ */
 const applyTimeouts: QueryOptions = { timeoutMs: 5_000, connectedTimeoutMs: 10_000 };
 
 export interface CollectedSpans {

@@ -10,7 +10,7 @@ export interface FeedOptions {
   readonly method: string;
   /** Skips older records. Milliseconds since the epoch. */
   readonly sinceMs: number;
-  /** Requests the contents of messages. It names all components that are followed. */
+  /** If set, the records include message bodies. The list names all components that are being followed. */
   readonly contentsOf?: readonly string[] | undefined;
   readonly signal: AbortSignal;
   /**
@@ -21,7 +21,8 @@ export interface FeedOptions {
 }
 
 /**
- * Reads the records of a component. Reconnects when the component is available again after an interruption.
+ * Streams a component's message or span records for `kubelab trace`, until the signal aborts. Reconnects when
+ * the component is available again after an interruption.
  */
 export async function readFeed(timers: Timers, client: WireClient, options: FeedOptions): Promise<void> {
   const { method, signal, take, contentsOf } = options;
@@ -35,14 +36,14 @@ export async function readFeed(timers: Timers, client: WireClient, options: Feed
     try {
       for await (const message of stream) since = Math.max(since, take(message.head));
     } catch (error) {
-      if (!(error instanceof WireError)) throw error; // The component went away. The loop reconnects.
+      if (!(error instanceof WireError)) throw error; // The connection was lost. The loop reconnects.
     }
     if (signal.aborted) return;
     await pause(timers, reconnectMs, signal);
   }
 }
 
-/** Waits for the time or until the signal is aborted. */
+/** Sleeps for `ms`, or until the signal is aborted. */
 export async function pause(timers: Timers, ms: number, signal: AbortSignal): Promise<void> {
   try {
     await timers.sleep(ms, signal);

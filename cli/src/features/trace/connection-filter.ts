@@ -1,3 +1,5 @@
+// Decides which proxied connections `kubelab trace` shows.
+
 import { isNamed, isOfKind, type MessageRecord } from '@kubelab/telemetry';
 import {
   type Connection,
@@ -25,7 +27,7 @@ export function isConnection(record: MessageRecord): record is ConnectionRecord 
 export function connectionMatches({ connection, kind }: ConnectionRecord, filter: TraceFilter): boolean {
   const { hops, service, outcome, isUpdate } = connection;
   if (isUpdate && outcome === 'open' && lastHop(connection).stall === undefined) return false;
-  // The DNS server's own message has the query.
+  // Hide successful connections to DNS, because the DNS server records each query separately.
   if (service === systemServices.dns && !hasFailed(connection) && hidesDns(filter)) return false;
   const [client = '', ...later] = routeNamesOf(connection);
   const proxies = hops.map(({ by }) => by);
@@ -39,7 +41,10 @@ export function connectionMatches({ connection, kind }: ConnectionRecord, filter
   );
 }
 
-/** A pod's successful DNS queries would drown its other traffic. */
+/**
+ * `--about` normally shows routine traffic. For a pod, the text output still hides successful DNS
+ * connections, because they would crowd out the other traffic.
+ */
 function hidesDns(filter: TraceFilter): boolean {
   const isPodText = filter.about?.kind.kind === 'Pod' && filter.output === 'text' && filter.to === undefined;
   return hidesRoutine(isPodText ? { ...filter, about: undefined } : filter);

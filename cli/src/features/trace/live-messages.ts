@@ -1,16 +1,23 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import { MessageCounts } from './merge-logs.js';
 
-/** Covers the messages that a dying component has sent, but has not reported. */
+/**
+ * How many receiver-side records to retain per sender. This must cover the messages that a component sent but
+ * did not report before it crashed.
+ */
 const receivedMax = 1_000;
 
 /**
- * Selects one record for each message while a trace is followed. This is the sender's record while the sender
- * reports. When it stops reporting, its last messages come from the receivers' records.
+ * Deduplicates the messages of a live `kubelab trace`, where both sender and receiver report each message.
+ * Normally the sender's record is shown. If the sender stops reporting, its last messages are taken from the
+ * receivers' records.
  */
 export class LiveMessages {
   readonly #senders = new Map<string, { lastBatch: readonly MessageRecord[]; received: MessageRecord[] }>();
-  /** The records that lost() has returned. A sender that was only paused reports them again. */
+  /**
+   * The records that `lost` has returned. If the sender was only paused, it reports the same messages later,
+   * and those duplicates are dropped.
+   */
   readonly #substitutes = new Map<string, MessageCounts>();
 
   constructor(components: readonly string[]) {

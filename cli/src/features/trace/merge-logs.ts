@@ -1,8 +1,8 @@
 import type { MessageLog, MessageRecord } from '@kubelab/telemetry';
 
 /**
- * Merges the components' logs and history-0's stored records into one list, oldest first. Each message
- * appears once: as its sender recorded it, or else as its receiver did.
+ * For `kubelab trace`: merges the components' message logs and history-0's stored records into one list,
+ * oldest first. Each message appears once: as its sender recorded it, or else as its receiver did.
  */
 export function mergeLogs(
   logs: ReadonlyMap<string, MessageLog>,
@@ -36,8 +36,9 @@ function inCausalOrder(records: MessageRecord[]): MessageRecord[] {
 }
 
 /**
- * A request and its reply often fall into one millisecond. There, each component's records keep their order,
- * and a message is received after it is sent. Together, these rules put a reply after its request.
+ * Orders records that have the same timestamp, as a request and its reply often do. Each component's records
+ * keep their order, and a message is received after it is sent. Together, these rules put a reply after its
+ * request.
  */
 function orderWithinMillisecond(records: readonly MessageRecord[]): MessageRecord[] {
   const unsent = new MessageCounts();
@@ -48,7 +49,7 @@ function orderWithinMillisecond(records: readonly MessageRecord[]): MessageRecor
   const stacks = groupBy(records, reporterOf).map((log) => log.reverse());
   const ordered: MessageRecord[] = [];
   for (;;) {
-    // Identical messages can form a cycle, in which any order is right.
+    // If no record can be next, identical messages have formed a cycle, and any order is valid.
     const stack = stacks.find((log) => canBeNext(log.at(-1))) ?? stacks.find((log) => log.length > 0);
     const record = stack?.pop();
     if (record === undefined) return ordered;
@@ -93,7 +94,10 @@ export class MessageCounts {
   }
 }
 
-/** A client and a server may label a request differently, so its number replaces the label. */
+/**
+ * Uses the request id if there is one, because client and server may record a different `kind` and `key` for
+ * the same request.
+ */
 function identityOf({ from, to, bytes, kind, key, requestId, answerTo }: MessageRecord): string {
   const number = requestId ?? answerTo;
   return `${from} ${to} ${bytes} ${number ?? `${kind} ${key}`}`;

@@ -3,12 +3,13 @@ import { subjectOf } from '@kubelab/telemetry/contents';
 import { UsageError } from '@kubelab/terminal';
 import type { NamedObject } from '../../cluster/named-object.js';
 
+/** The options of `kubelab trace` that select which messages between components are shown. */
 export interface TraceFilter {
   /** The name of a component or of its kind: `etcd-raft-0`, `etcd-raft`. */
   readonly from?: string | undefined;
   readonly to?: string | undefined;
   readonly kind?: string | undefined;
-  /** Only messages that name this object in a request, a key of the store or a watch event. */
+  /** Only messages that name this object in a request, an etcd key or a watch event. */
   readonly about?: NamedObject | undefined;
   /** Includes routine messages (routine-messages.ts). They are also included if `kind` or `about` is set. */
   readonly all: boolean;
@@ -17,11 +18,13 @@ export interface TraceFilter {
   /** Prints each message with its content and its response. It needs `follow`. */
   readonly bodies?: boolean | undefined;
   readonly output: 'text' | 'json';
-  /** With `follow`, stops after this number of messages. Otherwise, prints this number of the latest ones. */
+  /**
+   * With `follow`, stops after this number of messages. Otherwise, prints this many of the latest messages.
+   */
   readonly limit?: number | undefined;
 }
 
-/** Compares everything except `all`. */
+/** Whether a message passes the filter. Routine messages are filtered separately (see `hidesRoutine`). */
 export function matches(
   record: MessageRecord,
   { from, to, kind, about }: Pick<TraceFilter, 'from' | 'to' | 'kind' | 'about'>,
@@ -38,7 +41,7 @@ export function matches(
 function isAbout(record: MessageRecord, { kind, name, namespace, key: storeKey }: NamedObject): boolean {
   const key = subjectOf(record);
   if (key === storeKey || key === `${kind.kind}/${name}`) return true;
-  // The changes of a Service's rules in nftables.
+  // Matches records about changes to a Service's nftables rules.
   if (kind.kind === 'Service' && key.split(':')[0] === `${namespace}/${name}`) return true;
   const group = kind.group === '' ? '/api/' : `/apis/${kind.group}/`;
   const path = `${namespace === '' ? '' : `/namespaces/${namespace}`}/${kind.resource}/${name}`;

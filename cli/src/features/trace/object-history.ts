@@ -1,3 +1,6 @@
+// For `kubelab trace`: describes each revision of an object, with who wrote it, why, and which fields
+// changed.
+
 import type { KubeObject, ManagedFieldsEntry } from '@kubelab/api';
 import type { Change } from '@kubelab/history/changes';
 import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
@@ -13,24 +16,32 @@ export interface ObjectRevision {
   readonly revision: number;
   readonly version: number | null;
   readonly type: Change['type'];
-  /** Milliseconds since the epoch. If only the store knows the write, it may be whole seconds, or null. */
+  /**
+   * Milliseconds since the epoch. If the write was read from etcd rather than history-0, the time may have
+   * only second precision, or be null.
+   */
   readonly timeMs: number | null;
   /** The field manager of the write. Empty if it is unknown. */
   readonly managers: readonly string[];
   /** The authenticated user, if it is known. */
   readonly user: string | undefined;
   readonly changes: readonly string[];
-  /** Why the writer wrote, if the trace is known: `scheduler-1: bind, after pods default/web-0 changed`. */
+  /**
+   * The reason for the write, if the trace is known: `scheduler-1: bind, after pods default/web-0 changed`.
+   */
   readonly because: string | undefined;
-  /** The decision of a component with which the trace began: `controller-manager-0: node lost node-1`. */
+  /** The component decision that started the trace: `controller-manager-0: node lost node-1`. */
   readonly firstCause: string | undefined;
   readonly traceId: string | undefined;
   readonly sampled: boolean;
-  /** Writes before this one are missing. `changes` includes theirs. */
+  /** Some writes just before this revision are missing. Their changes are included in `changes`. */
   readonly followsGap: boolean;
 }
 
-/** Converts the states, which must be in order, to revisions. Earlier states may have existed. */
+/**
+ * Converts the states, which must be in order, to revisions. The first state is not necessarily the object's
+ * creation.
+ */
 export function historyOf(
   states: readonly StoredState[],
   spans: readonly SpanRecord[],
@@ -63,14 +74,15 @@ export function historyOf(
 }
 
 /**
- * Returns the span of the store transaction. A state from the store has that span's own context; a change
- * from the history has the context of its parent, the request.
+ * Returns the span of the store transaction. For a state read from etcd, `trace` identifies that span itself.
+ * For a change from history-0, it identifies the span's parent, the API request.
  */
 export function writeSpanOf(
   { revision, trace }: StoredState,
   spans: readonly SpanRecord[],
 ): SpanRecord | undefined {
   if (!isSampled(trace)) return undefined;
+  // The span id within a W3C traceparent.
   const id = trace.slice(36, 52);
   const writes = spans.filter(
     ({ name, spanId, parentSpanId }) => name === 'store txn' && (spanId === id || parentSpanId === id),
@@ -113,7 +125,7 @@ function managerText({ manager, subresource }: Pick<ManagedFieldsEntry, 'manager
   return `${manager || '?'}${subresource ? ` (${subresource})` : ''}`;
 }
 
-/** Returns the parent of the span, its parent, and so on. */
+/** Returns the span's ancestors, nearest first. */
 function causesOf(write: SpanRecord, byId: ReadonlyMap<string, SpanRecord>): SpanRecord[] {
   const causes: SpanRecord[] = [];
   for (let at = byId.get(write.parentSpanId); at !== undefined && !causes.includes(at); ) {
@@ -132,7 +144,7 @@ function reasonOf(causes: readonly SpanRecord[]): string | undefined {
   const [request] = causes;
   if (request === undefined) return undefined;
   const actor = causes.find((span) => !isRequest(span));
-  // The client reports no spans. The apiserver's span has enough information.
+  // If the client reports no spans, describe the write from the apiserver's request span.
   if (actor === undefined || isContinued(request))
     return `${request.instance}: ${request.name} by ${String(request.attributes['enduser.id'])}`;
   const event = causes.slice(causes.indexOf(actor)).find(({ name }) => name.startsWith('watch '));

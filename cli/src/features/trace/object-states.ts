@@ -1,3 +1,6 @@
+// Reconstructs the past states of an object for `kubelab trace`, from history-0's records and from etcd's old
+// revisions.
+
 import { isObject, type KubeObject } from '@kubelab/api';
 import type { Change, ChangeRecord, ObjectRevisions } from '@kubelab/history/changes';
 import { type KeyValue, type Store, StoreError } from '@kubelab/store';
@@ -18,13 +21,13 @@ export interface StoredState {
   readonly object: Partial<KubeObject>;
   /** The trace of the write that created this state. */
   readonly trace: Traceparent | undefined;
-  /** The apiserver's report. Absent if only the store knows the state. */
+  /** The change as an apiserver reported it to history-0. Absent if the state was read from etcd. */
   readonly change?: Change | undefined;
   /** Writes between the previous state and this one are missing. */
   readonly followsGap?: boolean | undefined;
 }
 
-/** The states of one key that the store retains. */
+/** Reads current and past revisions of one key from etcd. */
 export class KeyRevisionReader {
   /** Why the last read has returned nothing. */
   problem: string | undefined;
@@ -66,10 +69,10 @@ export class KeyRevisionReader {
   }
 }
 
-/** A write, or a run of heartbeats. */
+/** One link in the chain of an object's revisions: a single write, or a series of heartbeat writes. */
 interface RevisionLink {
   readonly revision: number;
-  /** The revision that it replaced; 0 for a creation. */
+  /** The revision that this write replaced; 0 for a creation. */
   readonly previous: number | 'unknown' | 'renewal';
   version: number | null;
   readonly record?: ChangeRecord;
@@ -92,7 +95,7 @@ export interface ObjectStates {
   readonly after: string | undefined;
 }
 
-/** Returns the states that history-0 has kept, and from the store those that it lacks. */
+/** Returns the states that history-0 has recorded, and fills the gaps from etcd. */
 export async function statesOf(sources: Sources): Promise<ObjectStates> {
   const links = await linksOf(sources);
   countVersions(links);
@@ -115,7 +118,7 @@ export async function statesOf(sources: Sources): Promise<ObjectStates> {
   };
 }
 
-/** Reports whether the history has the latest write that the store knows. */
+/** Reports whether history-0 has recorded the object's latest write in etcd. */
 export function isUpToDate({ records }: ObjectRevisions, current: Sources['current']): boolean {
   const last = records.at(-1);
   if (current === undefined) return true;
@@ -138,7 +141,10 @@ async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[
   // The store is not read for Leases, because their many renewals would bury the real changes.
   if (store === undefined || current === undefined || kept.records[0]?.resource === 'leases') return links;
   let remainingReads = storedMax;
-  /** Inserts the state and those before it, back to one that is known. */
+  /**
+   * Inserts the revision `first` and its predecessors from etcd, until it reaches a revision that is already
+   * in `links`.
+   */
   const insert = async (first: KeyValue | null | undefined, at: number) => {
     for (let kv = first; kv && remainingReads > 0; remainingReads -= 1) {
       const { modRevision: revision, version } = kv;

@@ -21,9 +21,12 @@ import {
 
 /** The maximum number of revisions to request from history-0. */
 const revisionsMax = 100;
-/** Limit of traces that are collected from the components, and of those whose spans are printed. */
+/** The maximum number of traces to collect from the components, and to print spans for. */
 export const tracesMax = 5;
-/** Apiservers report their writes within 200 ms. */
+/**
+ * How long to wait if history-0 lacks the latest write. Apiservers report their writes to history-0 within
+ * 200 ms.
+ */
 const reportDelayMs = 500;
 
 export interface TraceObjectOptions {
@@ -38,7 +41,7 @@ interface TimelineRequest {
   readonly host: CommandHost;
   readonly cluster: KnownCluster;
   readonly options: TraceObjectOptions;
-  /** Absent: history-0 is down. */
+  /** Undefined if history-0 is down. */
   readonly history: HistoryClient | undefined;
 }
 
@@ -47,6 +50,7 @@ interface Timeline extends ObjectStates {
   readonly spans: readonly SpanRecord[];
 }
 
+/** Reads the revisions of one object, and the spans that caused them, for `kubelab trace`. */
 export async function readTimeline(request: TimelineRequest): Promise<Timeline> {
   const { host } = request;
   const { place, singular } = await withWaitNotice(host, 'the kind of the object', resolveObject(request));
@@ -66,7 +70,10 @@ export async function readTimeline(request: TimelineRequest): Promise<Timeline> 
   };
 }
 
-/** The history can resolve a custom kind even while the API is down, or after its CRD was deleted. */
+/**
+ * Resolves KIND/NAME. Custom kinds are first looked up in history-0, which works even while the API is down,
+ * or after its CRD was deleted.
+ */
 async function resolveObject({ host, cluster, options, history }: TimelineRequest) {
   const { word, name } = parseObjectName(options.object);
   const recorded = findResourceByName(word)

@@ -4,7 +4,9 @@ import { isOfKind, type MessageRecord } from '@kubelab/telemetry';
 const routesMax = 1_000;
 const shownMax = 6;
 
-/** Remembers who sends which kinds of messages, to give a hint when the user's filter matches nothing. */
+/**
+ * Remembers who sends which kinds of messages, to give a hint when a `kubelab trace` filter matches nothing.
+ */
 export class SeenMessageKinds {
   readonly #kinds = new Map<string, Set<string>>();
   #size = 0;

@@ -18,7 +18,10 @@ export interface PastMessages {
 
 const decoder = new TextDecoder();
 
-/** Reads the messages that the components and history-0 have retained. */
+/**
+ * Reads the past messages between components for `kubelab trace`, from each component's message log and from
+ * history-0.
+ */
 export async function pastMessages(
   queries: ComponentQueries,
   specs: readonly ComponentSpec[],
@@ -44,7 +47,8 @@ export async function pastMessages(
 function readLog(kind: string | undefined): QueryWork<MessageLog> {
   const head = { follow: false, asLog: true, kind: kind ?? null };
   return async (client, call) => {
-    // Components of kubelab 0.14 ignore `asLog`, and send batches in the heads.
+    // Components of kubelab 0.14 ignore `asLog`, and send batches of records in `message.head` instead of one
+    // log in the payload.
     const batches: MessageRecord[][] = [];
     for await (const message of client.openStream('debug.messages', { head, payload: noBytes }, call)) {
       if (message.payload.length > 0) return JSON.parse(decoder.decode(message.payload));
@@ -92,13 +96,16 @@ export function describeGaps(past: PastMessages, filter: TraceFilter, shownSince
   return notes;
 }
 
-/** An election is lost if its members exit before history-0 has read it. That leaves a gap in the terms. */
+/**
+ * Reports Raft terms for which no vote requests were recorded. That happens if etcd members exit before
+ * history-0 has collected their election messages.
+ */
 function describeMissingTerms(
   past: PastMessages,
   { from, to, kind }: TraceFilter,
   sinceMs: number,
 ): string[] {
-  // Other selections skip terms anyway.
+  // With any other filter, gaps between terms are normal.
   if (from !== undefined || to !== undefined || kind?.toLowerCase() !== 'requestvote') return [];
   const votes = past.records.filter((record) => record.kind === 'RequestVote' && record.timeMs >= sinceMs);
   const terms = votes.map(({ key }) => Number(/^term (\d+)/.exec(key)?.[1])).sort((a, b) => a - b);

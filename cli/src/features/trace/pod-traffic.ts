@@ -23,6 +23,7 @@ export type TrafficRecord = MessageRecord & { readonly traffic: TrafficState };
 interface TrafficEvidence {
   readonly timeMs: number;
   readonly pods: readonly ObservedPod[];
+  /** The active faults that block pod traffic. */
   readonly cuts: readonly PodCut[];
 }
 
@@ -30,7 +31,7 @@ export function isTraffic(record: MessageRecord): record is TrafficRecord {
   return 'traffic' in record;
 }
 
-/** Reports how the sockets of one pod, and the faults that cut it off, change over time. */
+/** Reports how the sockets of one pod, and the faults that block its traffic, change over time. */
 export class PodTraffic {
   readonly #key: string;
   readonly #printed = new Map<string, { readonly fact: TrafficState; readonly timeMs: number }>();

@@ -29,13 +29,13 @@ interface PodTrafficOptions {
   readonly signal: AbortSignal;
   /** Receives each record. */
   readonly take: (record: TrafficRecord) => void;
-  /** Called once for each kind of evidence that is missing. */
+  /** Called once for each data source (sockets, faults) that cannot be read. */
   readonly warn: (text: string) => void;
 }
 
 /**
- * Reports a pod's current flows, and the faults that cut it off. With `forever`, it then reports changes
- * until `signal` aborts.
+ * For `kubelab trace --about pod/NAME`: reports the pod's open connections, and the faults that block its
+ * traffic. With `forever`, it then reports changes until `signal` aborts.
  */
 export async function readPodTraffic(options: PodTrafficOptions): Promise<void> {
   const { pod, forever, signal, take, warn } = options;
@@ -89,7 +89,7 @@ async function readCuts(options: PodTrafficOptions): Promise<PodCut[]> {
   const response = await request(options, 'chaos', chaosMethods.list);
   const { faults } = propertiesOf(response?.head);
   const records: readonly FaultRecord[] = Array.isArray(faults) ? faults : [];
-  // Most faults concern no pods, and need no list of them.
+  // Skip listing pods if no active fault blocks pod traffic, which is the common case.
   if (activePodCuts(records, [], labelMatcher).length === 0) return [];
   const listed = await withApiClient(context, known, (client) =>
     withQueryTimeout(context.world, (signal) => client.for<Pod>(podKind).list({}, { signal })),

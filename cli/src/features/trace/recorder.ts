@@ -17,14 +17,17 @@ import { withShortDeadline } from '../incidents/short-deadline.js';
 import { pause, readFeed } from './component-feed.js';
 import { parseMessageRecords } from './message-records.js';
 
-/** How long records wait, so that those of several components can be sorted by time. */
+/** How long records are buffered, so that records from different components can be sorted by time. */
 const settleMs = 300;
 const pendingMax = 100_000;
 /** The interval at which components and etcd members are polled for their status. */
 const statusPollMs = 500;
 const flushMs = 1_000;
 
-/** Incidents are added at the end, when they are complete. Readers sort the entries of a recording. */
+/**
+ * Returns the incidents to append when the recording stops. They may be appended out of order, because
+ * readers sort a recording's entries by time.
+ */
 export async function incidentsSince(
   host: CommandHost,
   dataDirectory: string,
@@ -64,7 +67,10 @@ interface RecorderOptions {
   readonly stop: AbortController;
 }
 
-/** Collects the records of all components, sorts them by time and writes them. */
+/**
+ * Records a running cluster: collects messages, spans, faults and statuses from all components, and writes
+ * them to a recording file in time order. An entry's `t` is its offset from the start in milliseconds.
+ */
 export class Recorder {
   readonly #options: RecorderOptions;
   readonly #names: ReadonlySet<string>;

@@ -5,7 +5,7 @@ import type { Disk, DiskFile } from '@kubelab/world';
 
 const chunkBytes = 2 ** 20;
 /**
- * After this flush, the data so far can be decompressed even if the file has no end
+ * After this flush, the data so far can be decompressed even if the gzip stream is never finished
  * (https://zlib.net/manual.html).
  */
 const syncFlush = constants.Z_SYNC_FLUSH;

@@ -5,7 +5,10 @@ import { hidesRoutine, type TraceFilter } from './message-filter.js';
 /** Names the hidden routine messages in help texts and messages. */
 export const routineName = "leases, heartbeats, health checks and kubelab's own requests";
 
-/** kubelab's commands (`kubelab`, `kubelab-trace`) and history-0 only watch the cluster's work. */
+/**
+ * kubelab's commands (`kubelab`, `kubelab-trace`) and history-0 only observe the cluster, so their messages
+ * are hidden by default.
+ */
 const observers = /^(kubelab(-|$)|history-\d+$)/;
 const changingRequests = /^(POST|PUT|PATCH|DELETE)\b/;
 const readRequests = /^(GET|store\.range)\b/;
@@ -13,15 +16,16 @@ const readRequests = /^(GET|store\.range)\b/;
 const storeReads = /^(store\.range|ReadIndex)/;
 const writes = ['store.txn', 'store.txn ok'];
 const replication = /^(AppendEntries|AppendEntriesReply|Commit)$/;
-/** Replication at most this long before or after a write belongs to it. */
+/** A Raft replication message within this time of a write is attributed to that write. */
 const nearMs = 100;
 /** Limit of remembered time buckets. With a write in each of them, this is a quarter of an hour. */
 const bucketsMax = 10_000;
 
 /**
- * Recognizes messages that an idle cluster sends all the time. Raft messages do not show what they replicate,
- * so they count as routine if there was a routine write at about the same time, and no other. In the same
- * way, reads of the store are attributed to kubelab's own requests.
+ * Recognizes the messages that even an idle cluster sends constantly, which `kubelab trace` hides by default.
+ * Raft messages do not show what they replicate, so they count as routine if there was a routine write at
+ * about the same time, and no non-routine write. In the same way, reads of the store are attributed to
+ * kubelab's own requests.
  */
 export class RoutineMessages {
   readonly #routineWrites = new TimeBuckets();
@@ -29,7 +33,7 @@ export class RoutineMessages {
   readonly #observerReads = new TimeBuckets();
   readonly #otherReads = new TimeBuckets();
 
-  /** Must be called for every message before hides() is called for one of the same time. */
+  /** Must be called for every message before hides() is called for any message from about the same time. */
   observe(record: MessageRecord): void {
     if (readRequests.test(record.kind)) {
       if (isObservation(record)) this.#observerReads.add(record.timeMs);

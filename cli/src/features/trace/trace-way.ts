@@ -1,6 +1,9 @@
+// Extracts the causal path through a trace's spans, and attributes the time along it to components, for
+// `kubelab trace`.
+
 import type { SpanRecord } from '@kubelab/telemetry';
 
-/** The smallest share of the total time at which an activity within a step becomes a step of its own. */
+/** A child span becomes a separate step if it takes at least this fraction of the total time. */
 const stepShareMin = 0.02;
 export const barWidth = 10;
 
@@ -14,8 +17,8 @@ export interface PathStep {
 }
 
 /**
- * Returns the span that an apply waits for: the latest of the Services' `first proxied byte` spans. If there
- * is none, the last write of an object.
+ * Returns the span that marks the end of a traced apply: the latest of the Services' `first proxied byte`
+ * spans. If there is none, the last write of an object.
  */
 export function lastEffect(spans: readonly SpanRecord[]): SpanRecord | undefined {
   const bytes = spans.filter(({ name }) => name === 'first proxied byte');
@@ -32,9 +35,9 @@ function isWrite({ name, attributes }: SpanRecord): boolean {
 }
 
 /**
- * Returns the path from the first known cause to `effect`. Each step's parent is the step before it. If a
- * step did something else long before the next step began, such as starting a container before reporting its
- * status, that becomes a step between them.
+ * Returns the path from the first known cause to `effect`. Each step's parent is the step before it. Slow
+ * work that a step did before the next step began, such as starting a container before reporting its status,
+ * is inserted as an extra step.
  */
 export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): PathStep[] {
   const byId = new Map(spans.map((span) => [span.spanId, span]));
@@ -58,12 +61,15 @@ export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): 
   });
 }
 
-/** Reports whether the apiserver has added the request to this trace, because it came without a context. */
+/**
+ * Reports whether the apiserver has added the request to this trace, because the request had no trace
+ * context.
+ */
 export function isContinued({ attributes }: SpanRecord): boolean {
   return attributes['kubelab.trace.continued'] === true;
 }
 
-/** Stands for the time of a client that reports no spans, such as a user's scheduler. */
+/** A synthetic span for the time spent in a client that reports no spans, such as a user's scheduler. */
 function untracedClientStep(cause: SpanRecord, request: SpanRecord): SpanRecord {
   const user = String(request.attributes['enduser.id']);
   const startMs = Math.min(cause.endMs, request.startMs);
@@ -74,8 +80,8 @@ function untracedClientStep(cause: SpanRecord, request: SpanRecord): SpanRecord 
 const isOffPath = ({ name }: SpanRecord) => name.startsWith('raft ') || /^(POST|PATCH) events$/.test(name);
 
 /**
- * Returns what `cause` did in sequence before `next` began. Searches from the end, so
- * that the spans do not overlap.
+ * Returns the child spans of `cause` that ran one after another before `next` began. Searches from the end,
+ * so that the spans do not overlap.
  */
 function stepsBetween(
   spans: readonly SpanRecord[],

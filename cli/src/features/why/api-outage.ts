@@ -1,3 +1,5 @@
+// Lets `kubelab why` work during an API outage: finds an apiserver to read from, and explains the outage.
+
 import { type Lease, leaseKind, objectPath } from '@kubelab/api';
 import { toApiError } from '@kubelab/client';
 import type { ComponentSpec } from '@kubelab/supervisor/cluster';
@@ -16,9 +18,15 @@ import type { World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { ComponentQueries } from '../../cluster/component-queries.js';
 
-/** A read that completes within this time makes the other checks unnecessary. */
+/**
+ * If a consistent read completes within this time, the API works, and etcd and the watch caches are not
+ * checked.
+ */
 const headStartMs = 100;
-/** Leaders renew their Leases more often than this, so an older cache has lost contact with etcd. */
+/**
+ * Leaders renew their Leases more often than this, so an apiserver whose cache has no newer renewal has lost
+ * contact with etcd.
+ */
 const cacheAgeMaxMs = 7_000;
 
 export interface ApiState {
@@ -83,7 +91,10 @@ export async function probeApi(
   ]);
 }
 
-/** An apiserver that started during the outage accepts connections, but would wait for its cache to load. */
+/**
+ * Reads how current each apiserver's watch cache is. The timeout is short, because an apiserver that started
+ * during the outage accepts connections, but would wait for its cache to load.
+ */
 async function readCaches(
   queries: ComponentQueries,
   apiservers: readonly ComponentSpec[],
@@ -111,7 +122,10 @@ function lastRenewal(query: Readonly<Record<string, string>>): QueryWork<number>
 const raftRole: QueryWork<unknown> = async (client, call) =>
   propertiesOf((await client.request('debug.status', { head: {}, payload: noBytes }, call)).head).role;
 
-/** Returns undefined unless the members show that etcd cannot serve reads. A busy member proves nothing. */
+/**
+ * Returns undefined unless the members show that etcd cannot serve reads. A member that is merely slow to
+ * respond is assumed to be healthy.
+ */
 export function etcdProblem({ values, missing }: PartialResult<unknown>): string | undefined {
   const responding = values.filter(({ value }) => value !== 'learner').length;
   const voters = responding + missing.length;

@@ -1,3 +1,6 @@
+// Fetches scheduling decisions for `kubelab why`: past decisions for existing pods, and what-if decisions for
+// manifests.
+
 import { isObject, type KubeObject, objectPath, podKind } from '@kubelab/api';
 import type { DecisionRecord, DecisionsResponse } from '@kubelab/scheduler';
 import { type Terminal, UsageError } from '@kubelab/terminal';
@@ -8,7 +11,10 @@ import type { WhySession } from './read-evidence.js';
 /** Admission webhooks may take this long. */
 const admissionDeadlineMs = 30_000;
 
-/** Queries history-0 for a decision that another scheduler made, or that the active one has forgotten. */
+/**
+ * Queries history-0 for a decision that another scheduler made, or that the active scheduler no longer has in
+ * memory.
+ */
 export async function recordedDecision(
   terminal: Terminal,
   { history }: WhySession,
@@ -102,7 +108,10 @@ async function dryRun({ client }: WhySession, pod: KubeObject): Promise<unknown>
   throw new UsageError(`the pod would be refused: ${message}`);
 }
 
-/** Returns the response of the active scheduler. Without one, as in an API outage, those of the standbys. */
+/**
+ * Returns the response of the active scheduler. If no scheduler is active, as in an API outage, returns the
+ * responses of the standby schedulers.
+ */
 async function querySchedulers<T>(
   terminal: Terminal,
   { queries, specs }: WhySession,

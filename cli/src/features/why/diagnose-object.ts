@@ -23,13 +23,17 @@ import type { LiveEvidence } from './read-evidence.js';
 
 /** The output of `kubelab why KIND/NAME -o json`. */
 export interface Diagnosis {
-  /** The objects are current, and show no problem. An intended state and a normal start are not problems. */
+  /**
+   * True if the objects were read from a working API and show no problem. A deliberately configured state or
+   * a normal startup is not a problem.
+   */
   readonly works: boolean;
+  /** Set if the API is down, so that the diagnosis uses the last known objects. */
   readonly lastKnown?: LastKnown | undefined;
   readonly findings: readonly Finding[];
-  /** Only if no change is known as a cause: the latest change of the objects in the findings. */
+  /** The latest change to the objects in the findings. Set only if no change was identified as the cause. */
   readonly lastChange?: ObjectChange | undefined;
-  /** Only if no change is known as a cause: the latest changes of the pods' settings. */
+  /** The latest changes to the pods' configuration. Empty if a change was identified as the cause. */
   readonly configurationChanges: readonly ObjectChange[];
   readonly failures?: Traffic['failures'];
   /** Observations that do not decide the result. */
@@ -95,7 +99,10 @@ async function backendPods(evidence: LiveEvidence, target: Target): Promise<Pod[
   ).flat();
 }
 
-/** Adds the causes that no other finding names. A client may tolerate them, so they are only `doubtful`. */
+/**
+ * Adds the failing dependencies that no direct finding already mentions. The application may tolerate such
+ * failures, so they are marked only as `doubtful`.
+ */
 function withDependencies(
   target: Target,
   direct: readonly Finding[],
@@ -121,7 +128,7 @@ function withDependencies(
   return added.length === 0 ? direct : [...direct.filter(({ state }) => state !== 'works'), ...added];
 }
 
-/** Old objects cannot show that something works now. */
+/** Marks a healthy finding as uncertain, because it is based on stale objects from before an API outage. */
 function markUnconfirmed(found: Finding): Finding {
   if (isProblem(found)) return found;
   const links = found.links.map((link, at) =>

@@ -13,7 +13,7 @@ import {
 import { impactOn } from './fault-scope.js';
 import type { LiveEvidence } from './read-evidence.js';
 
-/* Injected faults and failed components. The API shows them late or never. */
+/* Findings of `kubelab why` about injected faults and failed components, which API objects reflect late or not at all. */
 
 export function faultFinding({ id, text }: FaultRecord, state: Finding['state'] = 'broken'): Finding {
   const found = finding(state, { kind: 'Fault', namespace: '', name: id }, `is active: ${text}`);
@@ -67,8 +67,9 @@ export async function nodeDisruption(evidence: LiveEvidence, name: string): Prom
 }
 
 /**
- * `broken` means that the pod serves no clients. Pods outlive their kubelet, so a failed node alone is
- * `doubtful`. With `includesPeers`, faults count that are aimed at other pods or only slow traffic down.
+ * Returns the worst fault or node failure that affects the pod. `broken` means that the pod serves no
+ * clients. Pods outlive their kubelet, so a failed node alone is `doubtful`. With `includesPeers`, the result
+ * also covers faults that target other pods or only slow traffic down.
  */
 export async function podDisruption(
   evidence: LiveEvidence,

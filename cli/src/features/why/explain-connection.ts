@@ -15,7 +15,7 @@ import {
 export interface WhyConnectionOptions {
   /** The pod that opens the connection, or the Ingress whose controller does. See findSource. */
   readonly from: string;
-  /** See parseTarget. An Ingress needs none: the result is about its backends. */
+  /** The destination (see `parseTarget`). For an Ingress, it defaults to the Ingress's backends. */
   readonly to?: string | undefined;
   readonly namespace: string;
   /** The namespace of the target. Default: that of the source. */
@@ -23,7 +23,7 @@ export interface WhyConnectionOptions {
   readonly output: 'text' | 'json';
 }
 
-/** The objects that decide about connections. */
+/** The API objects that determine whether a connection succeeds. */
 export interface ConnectionObjects extends SourceObjects {
   readonly namespaces: readonly Namespace[];
   readonly services: readonly Service[];
@@ -40,12 +40,15 @@ export interface DestinationResult extends Destination {
 export interface ConnectionReport {
   readonly from: string;
   readonly to: string;
-  /** Never true for last known objects. */
+  /**
+   * Whether the connection is possible. Always false if the API is down and only stale objects are available.
+   */
   readonly open: boolean;
   /** `wasOpen` is the result for the last known objects, to which `answers` also refer. */
   readonly lastKnown?: (LastKnown & { readonly wasOpen: boolean }) | undefined;
   /** The reason why there is nothing to connect to. */
   readonly problem: string | undefined;
+  /** One result for each pod or address behind the destination. */
   readonly answers: readonly DestinationResult[];
   /** Nodes that should block the connection, but cannot filter packets between pods. */
   readonly unfiltered: readonly string[];
@@ -53,7 +56,10 @@ export interface ConnectionReport {
   readonly notes?: readonly string[];
 }
 
-/** Pure. Throws UsageError if one of the named objects does not exist. */
+/**
+ * For `kubelab why`: determines from Services, EndpointSlices and NetworkPolicies whether a connection is
+ * possible. Throws UsageError if one of the named objects does not exist.
+ */
 export function explainConnection(
   objects: ConnectionObjects,
   { from, to, namespace, toNamespace }: WhyConnectionOptions,

@@ -20,9 +20,12 @@ import type { LiveEvidence } from './read-evidence.js';
 
 const depthMax = 4;
 const dependenciesMax = 20;
-/** Longer than the longest back-off of a crashing client. An older connection leads only to a note. */
+/**
+ * A dependency counts as in use if a connection was seen within this time, which exceeds the longest
+ * CrashLoopBackOff delay. Older connections produce a note rather than a finding.
+ */
 const inUseMs = 360_000;
-/** Failures of the cluster's own Services are reported as failed components. */
+/** System Services are skipped here, because their failures are reported as failed components. */
 const systemServiceKeys: readonly string[] = Object.values(systemServices);
 
 interface Edge {
@@ -40,7 +43,10 @@ export interface FailingDependencies {
   readonly notes: readonly string[];
 }
 
-/** Follows the pods' connections, breadth first, to the Services and pods that do not work. */
+/**
+ * For `kubelab why`: follows the pods' outgoing connections, breadth first, to the Services and pods that do
+ * not work.
+ */
 export async function failingDependencies(
   evidence: LiveEvidence,
   pods: readonly Pod[],
@@ -120,7 +126,7 @@ async function failureOf(
   { client, server, port }: Edge,
   pods: readonly Pod[],
 ): Promise<Finding | undefined> {
-  // Pods are replaced all the time, and their clients move on.
+  // A deleted server pod is not a failure, because pods are routinely replaced and their clients reconnect.
   if (server.kind === 'Pod' && pods.every(({ metadata }) => metadata.deletionTimestamp)) return undefined;
   const service = server.kind === 'Service' ? await get(evidence, 'Service', server) : undefined;
   const denial = service && (await diagnoseDenial(evidence, client, service));

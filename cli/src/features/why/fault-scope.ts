@@ -1,10 +1,12 @@
+// Determines which pods and pod-to-pod connections an injected fault affects, for `kubelab why`.
+
 import { matchesAll, type Node, type Pod, parseLabelSelector } from '@kubelab/api';
 import type { FaultRecord, PodSet } from '@kubelab/chaos';
 
 /**
  * - `total`: the pod serves no clients
  * - `partial`: the fault is aimed at the pod, but some of its connections may work
- * - `peer`: the pod is only on the other side of a fault
+ * - `peer`: the pod is affected only indirectly, or only by delay or packet loss
  */
 export type FaultImpact = 'total' | 'partial' | 'peer';
 

@@ -13,7 +13,7 @@ import {
 } from '@kubelab/history-service/diagnosis';
 import type { LiveEvidence } from './read-evidence.js';
 
-/* Notes report facts without claiming that they cause anything. They never change the exit code. */
+/* The notes that `kubelab why` prints with its findings. Notes report facts without claiming that they cause anything. They never change the exit code. */
 
 const notesMax = 5;
 const recentRestartMs = 300_000;
@@ -26,7 +26,7 @@ export function limited(notes: readonly string[]): string[] {
 export const ago = (durationMs: number): string =>
   `${formatDuration(Math.max(1, Math.round(durationMs / 1_000)) * 1_000)} ago`;
 
-/** Lists the faults and failed components that no finding names, and the missing evidence. */
+/** Lists the faults and failed components that no finding names, and the data that could not be read. */
 export function clusterNotes(
   { faults, components, gaps }: LiveEvidence,
   findings: readonly Finding[],
@@ -71,7 +71,8 @@ export function trafficNotes(
 ): string[] {
   if (works && failures?.denied) return [`NetworkPolicies denied ${counted(failures.denied, 'connection')}`];
   const isUntested = failedMs > succeededMs && (works || nowMs - failedMs > staleMs);
-  // The kernel refuses connections to a Service without endpoints, so clients may still be trying.
+  // The kernel refuses connections to a Service without endpoints, and such attempts are not recorded, so
+  // clients may still be trying.
   return isUntested
     ? [`The last observed connection failed ${ago(nowMs - failedMs)}; later attempts may not be visible`]
     : [];

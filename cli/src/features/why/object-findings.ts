@@ -27,7 +27,10 @@ interface Scope extends ServiceUse {
   readonly pods: readonly Pod[];
 }
 
-/** Combines what the objects show with active faults and failed components. */
+/**
+ * Returns the findings of `kubelab why` for one object: problems visible in API objects, combined with
+ * disruptions (active faults and failed components).
+ */
 export async function findingsOf(
   evidence: LiveEvidence,
   target: Target,
@@ -93,7 +96,8 @@ async function disruptionsOf(
     const service = await get(evidence, 'Service', target);
     return service ? serviceDisruptions(evidence, service, use) : [];
   }
-  // Only a StatefulSet waits for a terminating pod. Other controllers have replaced it.
+  // Among controllers, only a StatefulSet waits for a terminating pod. Other controllers have already created
+  // a replacement.
   const includesTerminating = target.kind === 'Pod' || target.kind === 'StatefulSet';
   const running = pods.filter(
     (pod) => !isFinished(pod) && (includesTerminating || !pod.metadata.deletionTimestamp),
@@ -131,6 +135,6 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
     const podCauses = causes.filter(({ links }) => links.some(({ kind }) => kind === 'Pod'));
     found.push(...podCauses.map((cause) => because(target, `has a problem with its backend ${name}`, cause)));
   }
-  // One failed pod affects all ports of its Service in the same way.
+  // Remove duplicates, because one failed pod affects all ports of its Service in the same way.
   return [...new Map(found.map((item) => [JSON.stringify(item.links), item])).values()];
 }

@@ -17,7 +17,10 @@ import type { ApiState } from './api-outage.js';
 
 const deadlineMs = 10_000;
 
-/** In JSON output, this field marks a result that is not based on current objects. */
+/**
+ * Describes the stale objects that `kubelab why` falls back to while the API is down. It appears as
+ * `lastKnown` in JSON output.
+ */
 export interface LastKnown {
   /** Why the API is unavailable. */
   readonly reason: string;
@@ -38,7 +41,7 @@ interface Sources {
   readonly context: WireContext;
   readonly queries: ComponentQueries;
   readonly history: HistoryClient;
-  /** Receives a sentence for each list that may be incomplete. */
+  /** Collects a warning for each object list that may be incomplete. */
   readonly gaps: string[];
 }
 
@@ -67,7 +70,8 @@ export async function openObjectSource(sources: Sources, state: ApiState): Promi
     );
     return {
       transport: unaryTransport((request) => readHistory(sources, request)),
-      // An apiserver can stay in contact with history-0 long after it has lost etcd.
+      // If etcd is down, date the objects by the last write, because an apiserver can stay in contact with
+      // history-0 long after it has lost etcd.
       lastKnown: lastKnown('history-0', state.isEtcdUnavailable ? lastWriteMs : asOfMs),
     };
   } catch (error) {
@@ -77,7 +81,7 @@ export async function openObjectSource(sources: Sources, state: ApiState): Promi
   }
 }
 
-/** The command's ComponentQueries close the connections. */
+/** A transport without streams. `close` does nothing, because `ComponentQueries` owns the connections. */
 function unaryTransport(request: ApiTransport['request']): ApiTransport {
   return { request, stream: () => Promise.reject(new Error('why opens no streams')), close: async () => {} };
 }

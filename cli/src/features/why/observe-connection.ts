@@ -17,7 +17,7 @@ import { clusterNotes, historyNotes } from './notes.js';
 import type { LiveEvidence } from './read-evidence.js';
 import { dnsDisruption } from './service-disruptions.js';
 
-/** A failed attempt counts as the present state for this long. */
+/** A failed connection attempt is used as evidence only if it is more recent than this. */
 const recentMs = 10_000;
 
 interface Path {
@@ -27,7 +27,10 @@ interface Path {
   readonly service: string | undefined;
 }
 
-/** Adds faults and observed traffic to a report that was deduced from objects. */
+/**
+ * Refines the connection report of `kubelab why --to`, which is derived from API objects alone, with active
+ * faults and observed traffic.
+ */
 export async function observeConnection(
   evidence: LiveEvidence,
   report: ConnectionReport,
@@ -110,7 +113,8 @@ async function findConnectionProblem(
   if (fault !== undefined) return `blocked by fault ${fault.id}: ${fault.text}${suffix}`;
   if (to === undefined || flows.some(({ receivedBytes }) => receivedBytes > 0)) return undefined;
   const listening = await listeningOn(evidence, to, result);
-  // A pod without any socket may be starting, or reopen its socket for each client.
+  // A pod with no listening socket at all is not reported, because it may be starting, or reopen its socket
+  // for each client.
   if (listening.state === 'wrongAddress' || listening.state === 'wrongPort')
     return `the pod ${listening.text}`;
   const failed = (await evidence.failedConnections()).find(

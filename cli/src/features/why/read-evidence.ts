@@ -26,11 +26,14 @@ import { type LastKnown, openObjectSource } from './object-source.js';
 const historyDeadlineMs = 15_000;
 const logLinesMax = 20;
 
-/** Adds the state of the cluster itself, which history-0 reports in incidents of their own. */
+/**
+ * All data that `kubelab why` bases its diagnosis on. Extends `Evidence` with the live state of the cluster's
+ * components and injected faults.
+ */
 export interface LiveEvidence extends Evidence, Reachability {
-  /** Only those that are active. */
+  /** The currently active faults. */
   readonly faults: readonly FaultRecord[];
-  /** Sentences about sources that could not be read. The list grows while evidence is fetched. */
+  /** Warnings about data sources that could not be read. The list grows while evidence is fetched. */
   readonly gaps: readonly string[];
   /** Why history-0 is unavailable, if it is. */
   readonly withoutHistory?: string | undefined;
@@ -53,7 +56,10 @@ export interface WhySession {
   readonly specs: readonly ComponentSpec[];
 }
 
-/** Works without the API, history-0 or chaos-0, with older or less evidence. */
+/**
+ * Opens a session and runs `work`. If the API, history-0 or chaos-0 is down, the session still opens, with
+ * stale or partial evidence.
+ */
 export async function withSession<T>(
   host: CommandHost,
   dataDirectory: string,
@@ -81,7 +87,8 @@ export async function withSession<T>(
         await requireRunning(host.world, known);
       const { transport, lastKnown } = await openObjectSource({ context, queries, history, gaps }, api);
       const client = new Client(transport);
-      // The old value of a Secret could not mask its new value in a log line.
+      // Secrets are read in order to redact log lines. Do not rely on stale Secrets, because their current
+      // values would go unredacted.
       const readsSecrets = lastKnown === undefined;
       const evidence = {
         ...gatherEvidence(client, historyReaders(tryQuery), host.world.clock.nowMs(), { readsSecrets }),
@@ -97,7 +104,9 @@ export async function withSession<T>(
   });
 }
 
-/** After one failure of history-0, no further request waits for it. */
+/**
+ * Runs `work` even if history-0 is down. Once history-0 is found unreachable, later queries fail immediately.
+ */
 async function withOptionalHistory<T>(
   host: CommandHost,
   dataDirectory: string,

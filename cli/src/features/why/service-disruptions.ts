@@ -21,7 +21,7 @@ import { fallbackPortOffset } from '@kubelab/world/helpers';
 import { componentFailure, faultFinding, instancesOf, kindFailure, podDisruption } from './disruptions.js';
 import type { LiveEvidence } from './read-evidence.js';
 
-/** Only connections within this time show how a Service does under a fault. */
+/** Only connections more recent than this count as evidence of a Service's current health. */
 const recentMs = 5_000;
 
 /** Limits a diagnosis to what matters for one client. */
@@ -31,7 +31,10 @@ export interface ServiceUse {
   readonly isInternal?: boolean;
 }
 
-/** Returns the pods behind a Service, also if it has no selector, and those among them that get traffic. */
+/**
+ * Returns the pods behind a Service, even if the Service has no selector. `ready` is the subset that receives
+ * traffic.
+ */
 export async function podsBehind(
   evidence: LiveEvidence,
   service: Service,
@@ -98,7 +101,7 @@ export async function serviceDisruptions(
   const suffix = stalled > 0 ? ` (${counted(stalled, 'stalled connection')})` : '';
   const failedCount = causes.filter(({ state }) => state === 'broken').length;
   if (cause !== undefined && failedCount > 0) {
-    // A frozen pod's kernel still accepts connections, so only data from the pod would refute this.
+    // A frozen pod's kernel still accepts connections, so only response data proves that a pod is serving.
     const isTotal = failedCount === ready.length && !responding.includes(true);
     const text = isTotal
       ? 'does not respond'
@@ -119,7 +122,7 @@ export async function serviceDisruptions(
   return [...found, ...pathFindings, ...(lostClientsFinding ? [lostClientsFinding] : [])];
 }
 
-/** Counts at the clients, because a dead server reports nothing. */
+/** Counts stalled connections on the client side, because a dead server reports nothing. */
 async function stalledConnections(
   evidence: LiveEvidence,
   service: Service,
@@ -150,7 +153,7 @@ function pathDisruptions(
   const found: Finding[] = [];
   if (clusterIP !== 'None' && !evidence.isProxyInKernel) {
     const total = kindFailure(evidence, 'kube-proxy');
-    // A dead node has no clients that could miss its kube-proxy.
+    // Ignore the kube-proxy of a failed node, because no clients are running there.
     const [partial] = instancesOf(evidence, 'kube-proxy')
       .filter((name) => !componentFailure(evidence, name.replace('kube-proxy', 'node')))
       .flatMap((name) => componentFailure(evidence, name) ?? []);

@@ -4,15 +4,18 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import type { WhySession } from './read-evidence.js';
 
-/** The sources that show how a pod got its node. */
+/** The data from which `kubelab why` determines who bound a pod to its node. */
 export interface BindingEvidence {
   readonly pod: Pod;
   readonly events: readonly Event[];
-  /** The writes under the pod's name, or the reason why history-0 gave none. */
+  /** The recorded writes to pods of this name, or an error message if history-0 could not be queried. */
   readonly changes: readonly Change[] | string;
 }
 
-/** Reads a pod, given as NAMESPACE/NAME, with its Events and its history. Undefined: there is no such pod. */
+/**
+ * Reads a pod, given as NAMESPACE/NAME, with its Events and its history. Returns undefined if the pod does
+ * not exist.
+ */
 export async function readBindingEvidence(
   { client, history }: WhySession,
   key: string,
@@ -37,8 +40,8 @@ export async function readBindingEvidence(
 }
 
 /**
- * Describes how a pod got its node. The history is queried first, because it has the authenticated user.
- * Clients choose the names in managedFields and Events themselves.
+ * Describes how a pod got its node. The history is queried first, because it has the authenticated user. The
+ * names in managedFields and Events are self-reported by clients, and so less reliable.
  */
 export function describeBinding({ pod, events, changes }: BindingEvidence): string {
   const { uid, namespace, name, managedFields = [] } = pod.metadata;

@@ -12,15 +12,15 @@ import { ingressControllerAt, type PolicyIndex } from '@kubelab/network-policy';
 import { UsageError } from '@kubelab/terminal';
 import type { Target } from './why-target.js';
 
-/** The side that opens the connection. */
+/** The client side of the connection that `kubelab why SOURCE --to TARGET` checks. */
 export interface Source {
   /** The name in messages: `prod/web-0`. */
   readonly name: string;
   readonly pod: Pod;
   readonly namespace: string;
-  /** The reason why it opens no connections. Undefined: there is none. */
+  /** Why the source cannot open connections, or undefined if it can. */
   readonly problem: string | undefined;
-  /** The targets if the user names none, with a name for all of them. */
+  /** The targets to check if `--to` is omitted, and a display name for them. */
   readonly usual?: { readonly name: string; readonly targets: readonly Target[] };
 }
 
@@ -56,7 +56,7 @@ export function findSource(
     const ingress = findNamed(objects.ingresses, { what: 'ingress', name, namespace });
     return {
       name: 'the ingress controller',
-      // The pod stands for the controller, also while it does not run.
+      // If no ingress controller is running, a placeholder pod represents it.
       pod: index.ingressServers[0]?.pod ?? ingressControllerAt(''),
       namespace,
       problem: classProblem(ingress, objects),

@@ -13,11 +13,11 @@ import { serviceOf } from '@kubelab/history-service/diagnosis';
 import type { PolicyIndex, Protocol } from '@kubelab/network-policy';
 import { UsageError } from '@kubelab/terminal';
 
-/** The target of a query: `pod/NAME:PORT`, `service/NAME:PORT` or `ADDRESS:PORT`. */
+/** The value of `kubelab why --to`: `pod/NAME:PORT`, `service/NAME:PORT` or `ADDRESS:PORT`. */
 export interface Target {
   readonly kind: 'pod' | 'service' | 'address';
   readonly name: string;
-  /** A number or a name. Undefined: the only port of a Service. */
+  /** A number or a name. May be omitted for a Service with only one port. */
   readonly port: string | undefined;
   readonly protocol: Protocol;
 }
@@ -43,14 +43,14 @@ export function parseTarget(text: string): Target {
   return { kind, name, port, protocol };
 }
 
-/** A possible end of the connection. */
+/** A pod or address that the target resolves to. */
 export interface Destination {
   /** The name in messages: `prod/db-0`, or an address. */
   readonly name: string;
   readonly address: string;
   readonly port: number;
   readonly protocol: Protocol;
-  /** The reason why connections do not reach it, apart from policies. Undefined: there is none. */
+  /** Why connections cannot reach this destination, not counting NetworkPolicies. Undefined if they can. */
   readonly problem: string | undefined;
 }
 
@@ -89,7 +89,7 @@ export function chosenPort(
   );
 }
 
-/** Resolves a Service's port to its endpoints, those that get no connections included. */
+/** Resolves a Service's port to its endpoints, including endpoints that are not ready. */
 export function serviceDestinations(
   { metadata, spec = {} }: Service,
   slices: readonly EndpointSlice[],

@@ -1,3 +1,6 @@
+// RBAC, node authorization and service account tokens. Each scenario runs on Kubernetes and on kubelab, and
+// the responses are compared. script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { idleSpec, script } from './script.js';
 

@@ -1,3 +1,6 @@
+// Admission plugins, policies and webhooks. Each scenario runs on Kubernetes and on kubelab, and the
+// responses are compared. script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { idleSpec, script, workload } from './script.js';
 

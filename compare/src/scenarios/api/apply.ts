@@ -1,3 +1,6 @@
+// Server-side apply and `kubectl apply`. Each scenario runs on Kubernetes and on kubelab, and the responses
+// are compared. script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { script } from './script.js';
 

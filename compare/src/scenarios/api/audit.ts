@@ -1,3 +1,6 @@
+// Compares the audit events that Kubernetes and kubelab write for the same requests. script.ts describes the
+// step notation.
+
 import type { Scenario } from '../../contract.js';
 import { bindings, inNamespace, policies, secretCreationRule } from './admission.js';
 import { idleSpec, script, workload } from './script.js';

@@ -1,3 +1,6 @@
+// Server-side apply of custom resources. Each scenario runs on Kubernetes and on kubelab, and the responses
+// are compared. script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { anySchema, crds, named, things } from './custom.js';
 import { script } from './script.js';
@@ -10,7 +13,7 @@ const ports = (key: string) =>
           object, required: [${key}], properties: {name: {type: string}, port: {type: integer}}}}`;
 const tags = (type: string) =>
   `tags: {type: object, x-kubernetes-map-type: ${type}, additionalProperties: {type: string}}`;
-/** The object's closing brace is left to the caller, which appends more fields. */
+/** Returns the start of an APPLY step. The caller appends more fields and the object's closing brace. */
 const apply = (manager: string, name = 'v1') =>
   `APPLY $NS.io/${name}/things/a?fieldManager=${manager} {apiVersion: $NS.io/${name}, kind: Thing,
           metadata: {name: a}`;

@@ -1,9 +1,14 @@
+// CRDs and custom resources. Each scenario runs on Kubernetes and on kubelab, and the responses are compared.
+// script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { script } from './script.js';
 
 export const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const names = 'names: {plural: things, kind: Thing}';
-/** The spec's closing brace is left to the caller, which appends more fields. */
+/**
+ * The start of a CRD for the test kind Thing. The caller appends the versions and the spec's closing brace.
+ */
 export const named = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${names}`;
 const anyObject = '{type: object, x-kubernetes-preserve-unknown-fields: true}';
 export const anySchema = `schema: {openAPIV3Schema: ${anyObject}}`;

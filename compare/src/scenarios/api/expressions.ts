@@ -1,3 +1,5 @@
+// Compares which CEL expressions Kubernetes and kubelab accept in a ValidatingAdmissionPolicy.
+
 import type { Scenario } from '../../contract.js';
 
 /** Functions of each CEL library, and common mistakes. */

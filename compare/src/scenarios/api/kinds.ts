@@ -10,7 +10,10 @@ const selectManagedFields = ({ code, body }: ApiResult) => ({
 });
 const selectTableCells = (response: ApiResult) => comparableResponse(response).body;
 
-/** Compares the managedFields and the table row of each kind's samples. Some have fixed names and ports. */
+/**
+ * Compares managedFields and table rows between Kubernetes and kubelab, for sample objects of every kind. The
+ * scenario runs by itself, because some samples have fixed names and ports.
+ */
 export const everyKind: Scenario = {
   name: 'api-every-kind',
   alone: true,

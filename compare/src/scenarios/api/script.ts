@@ -1,3 +1,5 @@
+// Interprets the compact step notation in which many comparison scenarios are written.
+
 import { isObject, parseDocuments } from '@kubelab/api';
 import { patchTypes } from '@kubelab/e2e/connection';
 import type { ApiResult, Request, Scenario, Session } from '../../contract.js';
@@ -54,7 +56,7 @@ const actions = new Map<string, (session: Session, words: string[]) => Promise<v
   ['condition', (session, [target = '', name = '']) => condition(session, target, name)],
   ['phase', (session, [target = '', phase = '']) => untilPhase(session, target, phase)],
   ['event', (session, [reason = '']) => untilEvent(session, reason)],
-  // Kubernetes' garbage collector looks for new kinds every 30 s.
+  // The timeout is long, because Kubernetes' garbage collector discovers new kinds only every 30 s.
   ['gone', (session, [target = '']) => untilGone(session, target, 120_000)],
 ]);
 
@@ -105,7 +107,7 @@ function requestOf(step: string, namespace: string): Request {
 
 /**
  * Reduces a Table to its columns and cells, because the descriptions are worded differently in kubelab. In
- * discovery, only the presence of the opaque storageVersionHash counts.
+ * discovery, only the presence of the opaque storageVersionHash is compared.
  */
 export function comparableResponse(response: ApiResult): ApiResult {
   const { body } = response;
@@ -129,7 +131,7 @@ export function comparableResponse(response: ApiResult): ApiResult {
   };
 }
 
-/** The spec of a pod that no scheduler takes, and that admission leaves nearly as it is. */
+/** The spec of a pod that is never scheduled, and that admission plugins barely change. */
 export const idleSpec =
   'schedulerName: none, automountServiceAccountToken: false, containers: [{name: c, image: i}]';
 export const template = `template: {metadata: {labels: {app: a}}, spec: {${idleSpec}}}`;

@@ -16,6 +16,7 @@ Dv8P0mB2Xi1Ak3rF04Zs9sI3cFr1gvK98ei4Ux1cDbVuVyrDZwKGM3EM71jh44ztI+w=`,
 K2VwA0EAbK+Aa30deVWSNDZvUsXjZErQGorzg/kPEH/g77pwCYchSDH4UjoTbGBMQpCcfeR2RyA4mNqBMY+xJgFeXY5XBw==`,
 };
 
+/** Compares how Kubernetes and kubelab verify the signature of a CertificateSigningRequest. */
 export const signatures: Scenario = {
   name: 'api-request-signatures',
   async run(session) {
@@ -28,6 +29,7 @@ export const signatures: Scenario = {
     for (const [algorithm, text] of Object.entries(requests)) {
       const der = Buffer.from(text, 'base64');
       await send(algorithm, der);
+      // Change the subject from CN=a to CN=b, which invalidates the signature.
       der.write('b', der.indexOf('\x01a') + 1);
       await send(`${algorithm} with a changed subject`, der);
     }

@@ -1,3 +1,6 @@
+// Create, update, patch, delete, scale and binding requests. Each scenario runs on Kubernetes and on kubelab,
+// and the results are compared. script.ts describes the step notation.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../../contract.js';
 import { idleSpec, script, template, workload } from './script.js';

@@ -1,3 +1,6 @@
+// Admission and conversion webhooks that send malformed responses or cannot be reached. Each scenario runs on
+// Kubernetes and on kubelab, and the results are compared.
+
 import { createServer, type ServerResponse } from 'node:http';
 import { type Handler, listen, send, serve } from '@kubelab/e2e/https-server';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
@@ -5,7 +8,10 @@ import { anySchema, named } from '../api/custom.js';
 import { script } from '../api/script.js';
 import { certificateFor, createCa } from '../authority.js';
 
-/** Responds to a review. The second argument is the correct response. */
+/**
+ * Sends the webhook's HTTP response. The second argument is a valid response body, which the reply can
+ * corrupt.
+ */
 type Reply = (out: ServerResponse, good: { readonly response: object }) => void;
 
 const replyWith =
@@ -137,7 +143,7 @@ async function startWebhook(replies: Readonly<Record<string, Reply>>) {
   return { url: `https://127.0.0.1:${port}`, caBundle: btoa(authority.certPem) };
 }
 
-/** Each webhook sees the Secrets whose label `hook` has its name. */
+/** Registers webhooks. Each webhook matches only the Secrets that are labelled `hook=<webhook name>`. */
 async function register(
   session: Session,
   type: string,

@@ -1,3 +1,6 @@
+// CertificateSigningRequests and TLS Secrets. Each scenario runs on Kubernetes and on kubelab, and the
+// results are compared. ../api/script.ts describes the step notation.
+
 import { X509Certificate } from 'node:crypto';
 import type { CertificateSigningRequest } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
@@ -13,6 +16,7 @@ export const certificateScenarios: readonly Scenario[] = [
   {
     name: 'certificate-lifetimes',
     async run(session) {
+      // 28,800 s is 8 hours, below which Kubernetes' signer treats a certificate as short-lived.
       for (const seconds of [600, 28_799, 28_800, 36_000]) {
         await script(
           session,

@@ -1,3 +1,6 @@
+// Edge cases of controllers. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
+// ../api/script.ts describes the step notation.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
@@ -12,7 +15,8 @@ const createDaemonSet = (
           {containers: [{name: c, image: ${image}}]}}}}`;
 
 /**
- * A DaemonSet adopts an outdated ready pod `m` and a current unready one, both created in the same second.
+ * A DaemonSet adopts an outdated ready pod `m` and an up-to-date unready pod `name`. Both are created in the
+ * same second, so only their names can order them.
  */
 const surgeTie = (name: string): Scenario => ({
   name: `daemonset-tie-${name}`,
@@ -115,7 +119,7 @@ export const controllerScenarios: readonly Scenario[] = [
       const path = '/api/v1/namespaces/default/services/kubernetes';
       await session.request({ method: 'DELETE', path, select: ({ code }) => code });
       await session.delete('flowschemas/probes');
-      // Kubernetes looks for the Service every ten seconds, and for the others every minute.
+      // Kubernetes recreates the `kubernetes` Service within ten seconds, and the FlowSchema within a minute.
       await sleep(12_000);
       await session.until('the FlowSchema returns', () => session.get('flowschemas/probes'), 90_000);
       await session.request({ path, select: ({ code }) => code });

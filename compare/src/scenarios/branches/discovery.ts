@@ -1,3 +1,6 @@
+// How controllers handle aggregated APIs and discovery failures. Each scenario runs on Kubernetes and on
+// kubelab, and the results are compared. ../api/script.ts describes the step notation.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeObject } from '@kubelab/api';
 import { type Handler, send, serve } from '@kubelab/e2e/https-server';
@@ -14,7 +17,9 @@ const createApiService = (
 const createSecretOwnedBy = (name: string, owner: string) =>
   `POST v1/secrets quiet {metadata: {name: ${name}, ownerReferences: [{${owner}, name: absent, uid: ${name}}]}}`;
 
-/** Serves Widgets, which can be deleted only one by one. Its watches send no events. */
+/**
+ * A minimal aggregated API server for the kind Widget, without deletecollection. Its watches send no events.
+ */
 function widgetServer(apiVersion: string, widgets: Set<KubeObject>): Handler {
   const resources = [
     {
@@ -102,7 +107,7 @@ export const discoveryScenarios: readonly Scenario[] = [
         condition apiservices/v1.$NS.io Passed
         gone secrets/early`,
       );
-      // Kubernetes' quota controller looks for new kinds every 30 s.
+      // Wait for Kubernetes' quota controller, which discovers new kinds every 30 s.
       await sleep(35_000);
       await script(
         session,

@@ -1,3 +1,6 @@
+// Edge cases of dynamic admission control (policies and webhooks). Each scenario runs on Kubernetes and on
+// kubelab, and the results are compared. ../api/script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { bindings, inNamespace, policies, secretCreationRule } from '../api/admission.js';
 import { scripted } from '../api/script.js';
@@ -14,7 +17,7 @@ const policy = (name: string, spec: string) =>
 const binding = (name: string, spec: string) =>
   `{metadata: {name: $NS-${name}}, spec: {policyName: $NS-${name}, validationActions: [Warn], ${spec}}}`;
 
-/** The spec of a policy, and that of its binding, which only warns. */
+/** Each case is [policy spec, binding spec]. All bindings use the action Warn. */
 const cases = Object.entries<readonly [string, string]>({
   'unknown-kind': [`paramKind: {apiVersion: v1, kind: Absent}, ${denyAll}`, ''],
   'ignored-kind': [
@@ -66,7 +69,7 @@ export const dynamicScenarios: readonly Scenario[] = [
     MERGE ${policies}/$NS-a quiet impersonate-user:$NS {spec: {paramKind: {kind: Service}}}
     POST ${bindings} quiet impersonate-user:$NS ${binding('a', param())}`,
   ),
-  // The webhooks return the patch in the object's annotation.
+  // Each webhook responds with the JSON patch that it finds in the object's `patch` annotation.
   withWebhook(
     'webhook-chain',
     ({ object }, session) => {

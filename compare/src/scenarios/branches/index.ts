@@ -9,8 +9,8 @@ import { strategyScenarios } from './strategies.js';
 import { valueScenarios } from './values.js';
 
 /**
- * The rare branches of admission, built-in kinds and controllers. Most come from messages in Kubernetes'
- * programs.
+ * Comparison scenarios for rarely taken code paths in admission, built-in kinds and controllers. Most were
+ * derived from the messages in Kubernetes' binaries.
  */
 export const branchScenarios: readonly Scenario[] = [
   ...pluginScenarios,

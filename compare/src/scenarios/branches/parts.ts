@@ -1,4 +1,4 @@
-/* Steps and paths for scripts. */
+/* Fragments shared by the scenario scripts in this folder. ../api/script.ts describes the step notation. */
 
 export const rbac = '/apis/rbac.authorization.k8s.io/v1';
 export const requests = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
@@ -13,14 +13,14 @@ K2VwA0EAbK+Aa30deVWSNDZvUsXjZErQGorzg/kPEH/g77pwCYchSDH4UjoTbGBMQpCcfeR2RyA4mNqB
 -----END CERTIFICATE REQUEST-----
 `);
 
-/** A pod that no scheduler takes. */
+/** Returns the inline YAML of a pod that is never scheduled. */
 export const pod = (spec = '', container = '', metadata = 'name: a') =>
   `{spec: {${spec && `${spec}, `}containers: [{${container && `${container}, `}name: c, image: i}], schedulerName: none,
         automountServiceAccountToken: false}, metadata: {${metadata}}}`;
 
 export const tryPod = (...parts: Parameters<typeof pod>) => `POST v1/pods?dryRun=All ${pod(...parts)}`;
 
-/** Gives the user all verbs on the resources. */
+/** Returns steps that grant the user all verbs on the resources. */
 export const grant = (user: string, resources: string) =>
   `POST ${rbac}/clusterroles quiet {metadata: {name: $NS}, rules: [{apiGroups: ['*'], verbs: ['*'], resources: [${resources}]}]}
     POST ${rbac}/clusterrolebindings quiet {metadata: {name: $NS}, roleRef: {kind: ClusterRole, name: $NS}, subjects:

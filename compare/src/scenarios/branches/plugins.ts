@@ -1,3 +1,6 @@
+// Edge cases of the built-in admission plugins. Each scenario runs on Kubernetes and on kubelab, and the
+// results are compared. ../api/script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
 import { grant, mirrorAnnotation, pod, pvcSpec, request, requests, tryPod } from './parts.js';

@@ -1,3 +1,6 @@
+// Edge cases of the create, update and delete rules of each kind (registry strategies). Each scenario runs on
+// Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
 import { mirrorAnnotation, pod, rbac, tryPod } from './parts.js';
@@ -26,7 +29,10 @@ const metrics = (
       averageValue: 1}}}]`;
 const hpaFields = 'maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}';
 const alpha = 'autoscaling.alpha.kubernetes.io';
-/** With the short name `hpa`, kubectl ignores the version. */
+/**
+ * The full resource name is needed to select autoscaling/v1: with the short name `hpa`, kubectl ignores the
+ * version.
+ */
 const autoscalerV1 = 'horizontalpodautoscalers.v1.autoscaling';
 
 export const strategyScenarios: readonly Scenario[] = [

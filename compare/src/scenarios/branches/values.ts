@@ -1,12 +1,14 @@
+// Compares how Kubernetes and kubelab parse randomly generated quantities, durations and cron schedules.
+
 import { isObject, parseQuantity } from '@kubelab/api';
 import { createSimulation, type Random } from '@kubelab/world';
 import type { ApiResult, Request, Scenario } from '../../contract.js';
 
-/** The number of texts in each scenario. */
+/** The number of inputs generated for each scenario. */
 const inputCount = Number(process.env.COMPARE_VALUES ?? 400);
 const containers = [{ name: 'c', image: 'i' }];
 
-/** Picks one of the texts between the bars. */
+/** Picks one of the `|`-separated choices. */
 function pick(random: Random, choices: string): string {
   const texts = choices.split('|');
   return texts[random.int(texts.length)] ?? '';
@@ -71,8 +73,8 @@ function cronJob(text: string, namespace: string): Request {
 }
 
 /**
- * Kubernetes returns some spellings as they were sent (docs/reference/differences.md), so those are compared
- * by value.
+ * Kubernetes returns some quantities exactly as they were sent (docs/reference/differences.md), so such
+ * quantities are canonicalized before the comparison.
  */
 function capacity(text: string, namespace: string): Request {
   const stored = (value: unknown) => (value === text.trim() ? parseQuantity(value)?.text : value);

@@ -1,3 +1,6 @@
+// The controllers for tokens, role aggregation and certificates. Each scenario runs on Kubernetes and on
+// kubelab, and the results are compared.
+
 import type { CertificateSigningRequest, Secret } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { manifest, withLabel } from './objects.js';

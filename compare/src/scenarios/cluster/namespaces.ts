@@ -1,3 +1,6 @@
+// Namespace lifecycle and resource quotas. Each scenario runs on Kubernetes and on kubelab, and the results
+// are compared.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Namespace, ResourceQuota } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
@@ -195,7 +198,8 @@ export const namespaceScenarios: readonly Scenario[] = [
           spec: { group, versions, scope: 'Namespaced', names: { kind: 'Bolt', plural: 'bolts' } },
         }),
       );
-      // Waits for Kubernetes' next discovery (every 30 s). A quota created earlier would take five minutes.
+      // Waits for Kubernetes' next discovery (every 30 s). A quota that is created before the new kind is
+      // discovered gets its usage only after five minutes.
       await sleep(35_000);
       const bolt = (name: string) => manifest(`${group}/v1`, 'Bolt', name);
       const quotaKey = `count/bolts.${group}`;

@@ -1,3 +1,6 @@
+// Node lifecycle, pod CIDR allocation and taint-based eviction. Each scenario runs on Kubernetes and on
+// kubelab, and the results are compared.
+
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { appMetadata, manifest, pod, requesting, service } from './objects.js';
@@ -38,7 +41,8 @@ export const nodeScenarios: readonly Scenario[] = [
       await session.settle();
       await session.delete('nodes/b');
       await untilCidr('waiting');
-      // Kubernetes sometimes handles a node twice, and then skips a range until the others are used.
+      // Compare only the set of CIDRs. Kubernetes sometimes processes a node twice, and then skips one CIDR
+      // until all other CIDRs are allocated.
       session.record('ranges', (await session.list<Node>('nodes')).map(({ spec }) => spec?.podCIDRs).sort());
       await session.kubectl(
         'get events -A --field-selector=involvedObject.name=waiting,reason=CIDRNotAvailable -o jsonpath={..type},{..source},{..message}',
@@ -112,7 +116,7 @@ export const nodeScenarios: readonly Scenario[] = [
         async () => (await session.get('pods/orphan'))?.metadata.deletionTimestamp,
         90_000,
       );
-      // Two loops of Kubernetes add the taints, in either order.
+      // In Kubernetes, two independent control loops add the taints, so the order of the taints varies.
       await session.snapshot('unreachable', { random: ['Node.spec.taints'] });
       const taints = (await session.get<Node>('nodes/a'))?.spec?.taints ?? [];
       session.record('taints', Object.fromEntries(taints.map((taint) => [taint.effect, taint])));

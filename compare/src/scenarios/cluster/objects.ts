@@ -1,3 +1,5 @@
+// Manifest builders for comparison scenarios.
+
 export const zoneLabel = 'topology.kubernetes.io/zone';
 export const hostLabel = 'kubernetes.io/hostname';
 
@@ -15,7 +17,7 @@ export function manifest(apiVersion: string, kind: string, identity: NameOrMetad
 
 export const appMetadata = (name: string, app = 'web') => ({ name, labels: { app } });
 
-/** Returns the part of a pod's spec with one container. */
+/** Returns a partial pod spec with a single container. */
 export const container = (fields: object) => ({ containers: [{ name: 'main', image: 'web', ...fields }] });
 
 export const requesting = (requests: object) => container({ resources: { requests } });
@@ -33,7 +35,7 @@ export const mounting = (...claims: string[]) => ({
 export const storageRequest = (storage: string) => ({ resources: { requests: { storage } } });
 
 /**
- * Returns factories for objects that belong to one storage class. The names of volumes begin with its name.
+ * Returns factories for objects that belong to one storage class. PV names are prefixed with the class name.
  */
 export function storageFactories(storageClassName: string) {
   const driver = `${storageClassName}.example.com`;
@@ -60,7 +62,7 @@ export const withLabel = (key: string, ...values: string[]) => ({
 
 export const inZone = (zone: string) => ({ metadata: { labels: { [zoneLabel]: zone } } });
 
-/** Returns the patch of a Node with these resources. */
+/** Returns a Node patch that sets the capacity and the allocatable resources. */
 export const withCapacity = (resources: object) => ({
   status: { capacity: resources, allocatable: resources },
 });

@@ -1,3 +1,6 @@
+// Services, Endpoints and EndpointSlices. Each scenario runs on Kubernetes and on kubelab, and the results
+// are compared.
+
 import type { Scenario } from '../../contract.js';
 import { appMetadata, container, inZone, manifest, pod, service } from './objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone } from './steps.js';
@@ -11,7 +14,10 @@ const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, ima
     }),
   );
 const unready = container({ image: 'unready' });
-/** Kubernetes may write a slice without ports repeatedly, and only the first write has a trigger time. */
+/**
+ * Kubernetes may write an EndpointSlice without ports several times, and only the first write sets the
+ * last-change-trigger-time annotation. The affected fields are not compared.
+ */
 const ignoreTriggerTimes = {
   random: [
     'EndpointSlice.metadata.generation',

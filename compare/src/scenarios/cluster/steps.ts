@@ -1,8 +1,10 @@
+// Steps that many comparison scenarios share.
+
 import type { Event, Pod } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Session } from '../../contract.js';
 
-/** Creates the pods one by one, each after the scheduler has decided about the one before. */
+/** Creates the pods one by one, and waits until each pod has started or is reported as unschedulable. */
 export async function schedule(session: Session, ...pods: { metadata: { name: string } }[]): Promise<void> {
   for (const pod of pods) {
     const { name } = pod.metadata;
@@ -14,7 +16,7 @@ export async function schedule(session: Session, ...pods: { metadata: { name: st
   }
 }
 
-/** Creates objects, and lets the components see them. */
+/** Creates objects, and waits until the controllers have stopped reacting. */
 export async function prepare(session: Session, ...objects: object[]): Promise<void> {
   await session.create(...objects);
   await session.settle();

@@ -1,3 +1,6 @@
+// PV binding, reclaiming, protection, expansion and attachment. Each scenario runs on Kubernetes and on
+// kubelab, and the results are compared.
+
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario } from '../../contract.js';
 import {
@@ -11,7 +14,9 @@ import {
 } from './objects.js';
 import { bind, prepare, remove, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
 
-/** The binder repeats its Events every 15 s, counted from its start. */
+/**
+ * Event counts vary between runs, because the PV controller repeats its Events at each resync (every 15 s).
+ */
 const ignoreEventCounts = { random: ['Event.count'] };
 const dataClaim = 'persistentvolumeclaims/data';
 

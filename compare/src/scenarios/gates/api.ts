@@ -1,3 +1,6 @@
+// API features that need a feature gate in Kubernetes 1.34. Each scenario runs on Kubernetes and on kubelab,
+// and the results are compared.
+
 import type { Sample } from '@kubelab/e2e/samples';
 import { valueAt } from '@kubelab/world/helpers';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
@@ -20,6 +23,7 @@ const projectedVolumePod = (name: string, fields: string, also?: Sample['also'])
   );
 const addresses = ['010.0.0.1', '::ffff:10.0.0.1', '2001:DB8::1'];
 
+/** Valid objects whose fields `sendChanges` alters one at a time, to compare validation. */
 const samples: readonly Sample[] = [
   pod(`${container}, volumes: [{name: v, image: {reference: 'a:1'}}]`, ['spec.volumes.0.image'], {
     'spec.volumes.0.image.reference': ['a', 'a:latest'],

@@ -1,3 +1,6 @@
+// Controller and scheduler features that need a feature gate in Kubernetes 1.34. Each scenario runs on
+// Kubernetes and on kubelab, and the results are compared.
+
 import type { Scenario } from '../../contract.js';
 import { deviceTaintScenario } from '../scheduler/devices.js';
 import { storageScoreScenario } from '../scheduler/volumes.js';

@@ -2,5 +2,8 @@ import type { Scenario } from '../../contract.js';
 import { gatedApiScenarios } from './api.js';
 import { gatedControllerScenarios } from './controllers.js';
 
-/** The scenarios of `--gates`. They avoid what Kubernetes has changed in these features since 1.34. */
+/**
+ * The scenarios that `npm run compare -- --gates` runs against Kubernetes 1.34 with feature gates enabled.
+ * They avoid behaviour that later Kubernetes versions have changed.
+ */
 export const gateScenarios: readonly Scenario[] = [...gatedApiScenarios, ...gatedControllerScenarios];

@@ -1,3 +1,6 @@
+// Validation of CRDs and custom resources. Each scenario runs on Kubernetes and on kubelab, and the results
+// are compared. ../api/script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { anySchema, crds, named, things } from '../api/custom.js';
 import { scripted } from '../api/script.js';
@@ -12,6 +15,7 @@ const setList = 'type: array, x-kubernetes-list-type: set, items';
 const rules = 'x-kubernetes-validations';
 const embedded = `${anyFields}, x-kubernetes-embedded-resource: true`;
 
+/** One test case per line, in inline YAML, as in the lists below. Most cases are invalid on purpose. */
 const fieldSchemas = `
   type: text
   type: 'null'
@@ -93,7 +97,7 @@ const specs = `
   versions: [{${v1}, ${anySchema}}], conversion: {strategy: Webhook}
   versions: [{${v1}, ${anySchema}}], conversion: {strategy: Webhook, webhook: {clientConfig: {}, conversionReviewVersions: [a, a]}}`;
 
-/** Texts around the edges of each format, separated by bars. */
+/** Borderline valid and invalid values for each string format, separated by `|`. */
 const formats = {
   'date-time':
     '2020-02-30T00:00:00Z|2020-01-01t23:59:59,5z|2020-01-01T24:00:00Z|2020-01-01T00:00:00+99:00|2020-01-01',

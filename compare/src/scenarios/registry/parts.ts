@@ -1,3 +1,6 @@
+// Script fragments that create and change the CRD of the test kind Thing. ../api/script.ts describes the step
+// notation.
+
 import { crds, named } from '../api/custom.js';
 
 export const crdPath = `${crds}/things.$NS.io`;
@@ -5,7 +8,7 @@ export const anyFields = 'type: object, x-kubernetes-preserve-unknown-fields: tr
 export const thing = (name: string, version = 'v1') =>
   `apiVersion: $NS.io/${version}, kind: Thing, metadata: {name: ${name}}`;
 
-/** A version whose spec has these properties. v1 is the storage version. */
+/** Returns a CRD version whose spec has these properties. v1 is the storage version. */
 export const version = (name: string, properties: string, more = '') =>
   `{name: ${name}, served: true, storage: ${name === 'v1'}, schema: {openAPIV3Schema: {type: object, properties: ` +
   `{status: {${anyFields}}, spec: {type: object, properties: {${properties}}}}}}, ${more}}`;
@@ -24,7 +27,7 @@ export const patchCrd = (operations: string) => `JSON ${crdPath} quiet [${operat
 export const deleteCrd = `DELETE ${crdPath} quiet\n    gone customresourcedefinitions/things.$NS.io`;
 export const lines = (steps: readonly string[]) => steps.join('\n    ');
 
-/** For a CRD with the versions v2 and v1, in this order. */
+/** Assumes that the CRD lists the versions v2 and v1, in this order. */
 export const setStorageVersion = (name: string) =>
   patchCrd(
     `{op: add, path: /spec/versions/0/storage, value: ${name === 'v2'}}, {op: add, path: /spec/versions/1/storage, value: ${name === 'v1'}}`,

@@ -20,7 +20,10 @@ const stringType = '{type: string}';
 const addRule = (path: string, expression: string) =>
   `{op: add, path: ${specPointer(0)}${path}/x-kubernetes-validations, value: [{rule: '${expression}'}]}`;
 
-/** Scenarios that change a CRD while it has stored custom resources. */
+/**
+ * Scenarios that change a CRD while it has stored custom resources. Each scenario runs on Kubernetes and on
+ * kubelab, and the results are compared. ../api/script.ts describes the step notation.
+ */
 export const storedScenarios: readonly Scenario[] = [
   withWebhook(
     'stored-migration',

@@ -1,3 +1,6 @@
+// Edge cases of API verbs and request options. Each scenario runs on Kubernetes and on kubelab, and the
+// results are compared. ../api/script.ts describes the step notation.
+
 import type { Scenario } from '../../contract.js';
 import { idleSpec, scripted } from '../api/script.js';
 import { head } from '../usage/parts.js';
@@ -8,7 +11,10 @@ const owner = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
 const claim = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';
 const container = (more: string) => `template: {spec: {containers: [{name: c, image: i, ${more}}]}}`;
 
-/** Objects that are stored in another form than they are sent in: apiVersion, kind, resource, fields. */
+/**
+ * Objects that the apiserver normalizes before it stores them. Each row has apiVersion, kind, resource,
+ * fields.
+ */
 const nonCanonicalObjects = [
   ...[
     'resources: {limits: {cpu: 0.5}}',
@@ -53,7 +59,7 @@ const applyAll = (query: string) =>
     'settle',
   ]);
 
-/** The patches of a webhook, by the label `patch` of the object. */
+/** The JSON patches that the mutating webhook returns. The object's `patch` label selects the entry. */
 const mutations: Readonly<Record<string, object>> = {
   status: { op: 'add', path: '/status', value: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } } },
   spec: { op: 'add', path: '/spec/ingressClassName', value: 'other' },

@@ -1,3 +1,6 @@
+// Generates single-field changes of sample objects (subjects), to compare the validation and defaulting of
+// Kubernetes and kubelab.
+
 import { deepEqual, type FieldType, isObject, knowsField, objectType } from '@kubelab/api';
 import type { Subject } from '@kubelab/e2e/samples';
 import { edgeCaseValues, otherValue, undecodableValues } from './values.js';
@@ -7,7 +10,10 @@ export interface Change {
   readonly path: readonly string[];
   /** Undefined removes the field. */
   readonly value: unknown;
-  /** Updates of the spec leave out the `odd` values, because creations run the same checks. */
+  /**
+   * A plausible value is probably valid, an odd value is an edge case of the right type, and an undecodable
+   * value cannot be parsed. Spec updates skip odd values, because create requests run the same checks.
+   */
   readonly sort: 'plausible' | 'odd' | 'undecodable';
 }
 
@@ -15,7 +21,7 @@ interface FieldNode {
   readonly path: readonly string[];
   readonly type: FieldType;
   readonly value: unknown;
-  /** The type and the name of the field, which are the same wherever that type occurs. */
+  /** Identifies the field as `Type.field`, regardless of where the type is nested. */
   readonly key: string;
 }
 
@@ -47,10 +53,13 @@ function allFields({ kind, object }: Subject): FieldNode[] {
   ];
 }
 
-/** All kinds have the same metadata, except for the rules for these fields. */
+/** The only metadata fields whose validation depends on the kind. */
 const kindSpecificMetadata = /^metadata\.(name|generateName|finalizers)$/;
 
-/** The scenario `fields-later` shows that kubelab has these fields, and Kubernetes 1.34 does not. */
+/**
+ * Fields that kubelab supports and Kubernetes 1.34 does not. They are skipped here; see the scenario
+ * `fields-later`.
+ */
 const laterFields =
   /\.(Container\.restartPolicy(Rules)?|hostnameOverride|tolerance|serviceAccountTokenInSecrets|\w+SetStrategy\.maxUnavailable)$/;
 
@@ -69,8 +78,8 @@ function shouldChange(
 }
 
 /**
- * Returns the changes of each subject. A field also gets the values that it has elsewhere in the subjects,
- * which combines members of unions and tries the other values of enums. To keep the number of requests low,
+ * Returns the changes of each subject. A field is also set to the values that it has in other samples. This
+ * tries other enum values, and combinations of mutually exclusive fields. To keep the number of requests low,
  * a subject's absent fields are set only in the first object of each type.
  */
 export function changesOf(subjects: readonly Subject[]): Change[][] {

@@ -1,6 +1,9 @@
 import type { Scenario } from '../../contract.js';
 
-/** The differences that the other scenarios of this folder leave out. */
+/**
+ * Demonstrates the documented differences between kubelab and Kubernetes that the other scenarios in this
+ * folder skip or mask.
+ */
 export const divergenceScenarios: readonly Scenario[] = [
   {
     name: 'fields-later',

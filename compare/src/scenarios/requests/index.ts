@@ -1,3 +1,6 @@
+// Scenarios that change sample objects one field at a time, and compare how Kubernetes and kubelab validate
+// and default them.
+
 import {
   appSamples,
   batchSamples,
@@ -14,7 +17,10 @@ import { divergenceScenarios } from './divergences.js';
 import { sendChanges } from './send-changes.js';
 import { podChanges } from './subresources.js';
 
-/** `--brief` sends about 600 requests. Samples with fixed names or ports would collide. */
+/**
+ * The samples for a `--brief` run. Samples with fixed names or ports are excluded, because they would collide
+ * with other scenarios.
+ */
 const briefSamples = [
   ...containerSamples,
   ...podSamples,
@@ -24,6 +30,7 @@ const briefSamples = [
   ...scalingSamples,
   ...policySamples,
 ];
+/** A `--brief` run sends only every 23rd change, which is about 600 requests. */
 const briefStride = 23;
 
 export const requestsScenarios: readonly Scenario[] = [

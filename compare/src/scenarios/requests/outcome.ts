@@ -1,3 +1,6 @@
+// Normalizes the response to a changed sample object, so that Kubernetes' and kubelab's responses can be
+// compared.
+
 import { deepEqual, isObject } from '@kubelab/api';
 import type { ApiResult } from '../../contract.js';
 
@@ -6,7 +9,7 @@ const ignored = /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFiel
 const allocated = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort)$/;
 
 export interface Context {
-  /** The object that was sent, as JSON. Values from it are not random. */
+  /** The object that was sent, as JSON. IPs and ports that occur in the request are not masked. */
   readonly sent: string;
   /** The fields of the response to the unchanged sample. */
   readonly usual: ReadonlyMap<string, unknown>;
@@ -16,7 +19,7 @@ export interface Context {
   readonly unordered: boolean;
 }
 
-/** Reduces a response to its error, or to the fields that differ from the usual ones. */
+/** Reduces a response to its error, or to the fields that differ from the baseline. */
 export function outcomeOf({ code, warnings, body }: ApiResult, context: Context): unknown {
   const head = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
   if (code >= 300) return { ...head, ...refusalOf(body, context) };
@@ -43,7 +46,10 @@ export function fieldsOf(object: unknown, sent: string): Map<string, unknown> {
   return fields;
 }
 
-/** The times in samples are before 2010. */
+/**
+ * Replaces values that vary between runs. Timestamps in samples are before 2010, so later timestamps come
+ * from the server.
+ */
 function maskRandom(text: string): string {
   return text
     .replace(/[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}/g, 'UID')
@@ -67,12 +73,12 @@ function refusalOf(status: unknown, { unordered }: Context): object {
     message: maskRandom(
       String(message).replace(texts.length > 1 ? `[${texts.join(', ')}]` : texts.join(), 'CAUSES'),
     ),
-    // Kubernetes runs some checks twice. Like its own message and kubectl, this names each cause once.
+    // Kubernetes runs some checks twice. Remove the duplicate causes, as its error message and kubectl do.
     causes: [...new Set(unordered ? lines.sort() : lines)],
   };
 }
 
-/** Leaves out the differences of messages that the scenario `fields-messages` shows. */
+/** Masks the known differences in error wording. The scenario `fields-messages` demonstrates them. */
 function maskKnownDifferences(message: string): string {
   return message.replace(/(: ?)(\[\]|\{\})/g, '$1null').replace(/\d+: (Syntax error): .*/s, '$1');
 }

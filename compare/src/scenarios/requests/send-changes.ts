@@ -14,7 +14,10 @@ interface Verb {
   request(operations: readonly object[]): Request;
 }
 
-/** Sends every `stride`th change of the samples, as creations, updates and updates of the status. */
+/**
+ * Changes the sample objects one field at a time, and sends every `stride`th change as a dry-run create,
+ * update or status update. The session records the responses for comparison.
+ */
 export async function sendChanges(session: Session, samples: readonly Sample[], stride = 1): Promise<void> {
   const subjects = samples.map((sample, at) => subjectOf(sample, session.namespace, at));
   const all = changesOf(subjects);
@@ -26,7 +29,8 @@ export async function sendChanges(session: Session, samples: readonly Sample[], 
     await send(session, subject, changes, creation(subject, collection));
     if (sample.createOnly === true) continue;
     await session.request({ method: 'POST', path: collection, body: object, select: ({ code }) => code });
-    // Waits for the controller to write the status, because some validation rules compare with it.
+    // Waits for the controller to write the status, because some validation rules depend on the stored
+    // status.
     if (kind.group === 'apps' && kind.hasStatus) await session.settle();
     await send(session, subject, changes, update(path));
     if (object.status !== undefined) await send(session, subject, changes, statusUpdate(subject, path));

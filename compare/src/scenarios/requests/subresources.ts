@@ -36,7 +36,10 @@ const ephemeralContainerVariants = [
   { volumeMounts: [{ name: 'v', mountPath: '/v', subPath: 'a' }] },
 ];
 
-/** Changes whose rules depend on an earlier write or on a subresource. */
+/**
+ * Compares how Kubernetes and kubelab validate pod updates through the resize, ephemeralcontainers and status
+ * subresources.
+ */
 export const podChanges: Scenario = {
   name: 'fields-pod-changes',
   async run(session) {

@@ -1,3 +1,5 @@
+// Test values for each field type. changes.ts puts them into sample objects to compare API validation.
+
 import { type FieldType, isIP, isObject, parseCidr } from '@kubelab/api';
 
 const long = 'a'.repeat(300);
@@ -46,8 +48,8 @@ const edgeCaseScalars = {
 };
 
 /**
- * Returns a value that is probably valid, and differs from the present one. An update with it reveals
- * immutable fields.
+ * Returns a value that is probably valid, and differs from `current`. Updating a field to this value shows
+ * whether the field is immutable.
  */
 export function otherValue(type: FieldType, current: unknown): unknown {
   if (type.is === 'list') return [otherValue(type.of, undefined)];

@@ -1,3 +1,6 @@
+// Scheduling with dynamic resource allocation. Each scenario runs on Kubernetes and on kubelab, and the
+// results are compared.
+
 import type { Scenario } from '../../contract.js';
 import { hostLabel, inZone, manifest, pod, withLabel, zoneLabel } from '../cluster/objects.js';
 import { prepare, remove, schedule, untilEvent, untilGone, untilRunning } from '../cluster/steps.js';
@@ -20,7 +23,7 @@ const deviceClass = manifest(version, 'DeviceClass', 'gpu', {
 });
 const ignoreFailedScheduling = { random: ['Event:FailedScheduling'] };
 
-/** Device N has N + 1 GiB, and is on the bus N modulo 2. */
+/** Returns a ResourceSlice of GPUs. Device N has N + 1 GiB of memory, and its `bus` attribute is N % 2. */
 function slice(name: string, count: number, nodeSelection: object = { nodeName: name }) {
   const devices = Array.from({ length: count }, (_, at) => ({
     name: `gpu-${at}`,
@@ -154,7 +157,8 @@ export const deviceTaintScenario: Scenario = {
       const devices = ['gpu-0', 'gpu-1'].map((name) => ({ name, taints: [{ key: 'hot', effect }] }));
       return session.patch('resourceslices/a', { spec: { devices } });
     };
-    // Kubernetes 1.34 loses tolerations in the allocation, so the scenario has none for NoExecute.
+    // Kubernetes 1.34 does not copy tolerations to the allocation result, so the scenario does not test
+    // NoExecute tolerations.
     const tolerations = [{ key: 'hot', operator: 'Exists', effect: 'NoSchedule' }];
     const disruption = '.status.conditions[?(@.type=="DisruptionTarget")]';
     const columns = `A:.metadata.name,B:.spec.nodeName,C:${disruption}.reason,D:${disruption}.message`;

@@ -1,3 +1,5 @@
+// Pod preemption. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
+
 import type { Scenario, Session } from '../../contract.js';
 import { appMetadata, manifest, pod, requesting, withCapacity } from '../cluster/objects.js';
 import { prepare, schedule, untilRunning } from '../cluster/steps.js';

@@ -1,3 +1,6 @@
+// The scheduler's score plugins. Each scenario runs on Kubernetes and on kubelab, and the results are
+// compared.
+
 import type { Scenario } from '../../contract.js';
 import {
   appMetadata,

@@ -1,3 +1,6 @@
+// The scheduler's volume plugins. Each scenario runs on Kubernetes and on kubelab, and the results are
+// compared.
+
 import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import {
@@ -18,7 +21,10 @@ const selectedNode = 'volume.kubernetes.io/selected-node';
 const zoneAffinity = (zone: string) => ({
   nodeAffinity: { required: { nodeSelectorTerms: [withLabel(zoneLabel, zone)] } },
 });
-/** The binder repeats its Events every 15 s, and each of its writes may cause another attempt. */
+/**
+ * These Events vary between runs: the PV controller repeats its Events every 15 s, and each of its writes may
+ * trigger another scheduling attempt.
+ */
 const ignoreRepeatedEvents = {
   random: ['Event.count', 'Event:FailedScheduling', 'Event:WaitForPodScheduled'],
 };

@@ -2,7 +2,10 @@ import type { Scenario } from '../../contract.js';
 import { scripted } from '../api/script.js';
 import { head, list, pods, selector, web } from './parts.js';
 
-/** Templates of charts render unset values as null, as empty collections or as empty strings. */
+/**
+ * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections
+ * or as empty strings.
+ */
 const scaffold = `{${head('apps/v1', 'Deployment', 'web', 'annotations: null, labels: {}')}, spec: {strategy: {},
       ${selector}, ${pods(
         `securityContext: {}, resources: {}, env: [{name: A, value: ''}, {name: B, value: null}, {name: C, valueFrom:
@@ -24,7 +27,10 @@ const applyWeb = 'APPLY apps/v1/deployments/web?fieldManager';
 const duplicateEnv = 'env: [{name: A, value: a}, {name: A, value: b}]';
 const bothProtocols = 'ports: [{name: tcp, port: 53}, {name: udp, port: 53, protocol: UDP}]';
 
-/** The requests of Helm and of GitOps tools, with the kind of manifests that charts render. */
+/**
+ * The requests of Helm and of GitOps tools, with the kind of manifests that charts render. Each scenario runs
+ * on Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
+ */
 export const chartScenarios: readonly Scenario[] = [
   scripted(
     'chart-client-side',

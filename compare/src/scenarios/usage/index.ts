@@ -7,7 +7,10 @@ import { rareScenarios } from './rare.js';
 import { userScenarios } from './users.js';
 import { webhookScenarios } from './webhooks.js';
 
-/** Everyday tasks, each of which involves several parts of the control plane. */
+/**
+ * Scenarios that compare kubelab with Kubernetes in everyday tasks, each of which involves several parts of
+ * the control plane.
+ */
 export const usageScenarios: readonly Scenario[] = [
   ...operatorScenarios,
   ...webhookScenarios,

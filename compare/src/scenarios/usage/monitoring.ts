@@ -1,3 +1,5 @@
+// Compares the types, labels and buckets of the apiserver metrics of Kubernetes and kubelab.
+
 import type { Scenario } from '../../contract.js';
 import { crds, named, things } from '../api/custom.js';
 import { head } from './parts.js';

@@ -24,7 +24,10 @@ const microTime = "'2040-01-01T00:00:00.000000Z'";
 const configMapRef = '{apiVersion: v1, kind: ConfigMap, namespace: $NS, name: a, uid: $UID(configmaps/a)}';
 const acceptMetadata = 'accept:application/json;as=PartialObjectMetadata';
 
-/** The requests that controller-runtime and client-go send for an operator. */
+/**
+ * The requests that controller-runtime and client-go send for an operator. Each scenario runs on Kubernetes
+ * and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
+ */
 export const operatorScenarios: readonly Scenario[] = [
   {
     slow: true,

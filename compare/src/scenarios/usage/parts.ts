@@ -1,4 +1,7 @@
-/** Parts of manifests for scripts. All but `list` are fields without their braces. */
+/**
+ * Inline YAML fragments for scenario scripts (../api/script.ts). Except for `list`, the fragments have no
+ * enclosing braces, so that callers can add fields.
+ */
 
 export const head = (apiVersion: string, kind: string, name: string, metadata = '') =>
   `apiVersion: ${apiVersion}, kind: ${kind}, metadata: {name: ${name}, ${metadata}}`;
@@ -7,7 +10,7 @@ export const list = (...objects: string[]) => `{apiVersion: v1, kind: List, item
 
 export const selector = 'selector: {matchLabels: {app: web}}';
 
-/** The pods stay unready until the step `ready`. */
+/** Returns a pod template. The fake kubelet keeps its pods unready until the script runs a `ready` step. */
 export const pods = (container = '', spec = '') =>
   `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${container}}], ${spec}}}`;
 

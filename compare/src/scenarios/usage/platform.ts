@@ -11,7 +11,10 @@ const exportedMetadata =
   "uid: a, generation: 7, creationTimestamp: '2020-01-01T00:00:00Z', annotations: {deployment.kubernetes.io/revision: '5'}";
 const asOperator = 'impersonate-user:system:serviceaccount:$NS:default';
 
-/** The objects that surround an application: agents, backups, policies, RBAC and routes. */
+/**
+ * Typical tasks of a platform team: node agents, backups, policies, RBAC and Ingresses. Each scenario runs on
+ * Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
+ */
 export const platformScenarios: readonly Scenario[] = [
   scripted(
     'platform-node-agent',

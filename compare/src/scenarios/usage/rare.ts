@@ -20,7 +20,10 @@ const event = `{${head('events.k8s.io/v1', 'Event', 'a')}, eventTime: '2099-01-0
       reportingController: a.io/b, reportingInstance: a, action: A, reason: A, type: Normal,
       regarding: {kind: Pod, name: a, namespace: $NS}}`;
 
-/** Requests that few clients send. */
+/**
+ * Requests that few clients send. Each scenario runs on Kubernetes and on kubelab, and the results are
+ * compared. ../api/script.ts describes the step notation.
+ */
 export const rareScenarios: readonly Scenario[] = [
   scripted(
     'rare-policy-names',

@@ -5,7 +5,10 @@ import { head, list, pods, selector, web } from './parts.js';
 const labelledConfigMap = (name: string) => `{${head('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';
 
-/** Work with kubectl, as tutorials teach it. */
+/**
+ * Typical kubectl sessions from tutorials. Each scenario runs on Kubernetes and on kubelab, and the results
+ * are compared. ../api/script.ts describes the step notation.
+ */
 export const userScenarios: readonly Scenario[] = [
   scripted(
     'user-first-app',

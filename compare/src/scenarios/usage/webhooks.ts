@@ -1,3 +1,6 @@
+// Admission and conversion webhooks. Each scenario runs on Kubernetes and on kubelab, and the results are
+// compared. ../api/script.ts describes the step notation.
+
 import type { KubeObject } from '@kubelab/api';
 import { send, serve } from '@kubelab/e2e/https-server';
 import type { Scenario, Session } from '../../contract.js';
@@ -15,7 +18,10 @@ interface Review {
 
 type Respond = (review: Review, session: Session) => object;
 
-/** Runs a script beside a webhook on the loopback interface. $CLIENT is the webhook's clientConfig. */
+/**
+ * Returns a scenario that starts a webhook server on localhost and then runs a script. In the script, $CLIENT
+ * expands to the webhook's clientConfig.
+ */
 export function withWebhook(name: string, respond: Respond, steps: string): Scenario {
   const run = async (session: Session) => {
     const authority = await createCa('webhooks');

@@ -1,3 +1,6 @@
+// The HorizontalPodAutoscaler controller. Each scenario runs on Kubernetes and on kubelab, and the results
+// are compared.
+
 import type { Event } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { autoscaler, labels, replicaSet, template } from './manifests.js';

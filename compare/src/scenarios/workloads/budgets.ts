@@ -1,3 +1,6 @@
+// PodDisruptionBudgets and evictions. Each scenario runs on Kubernetes and on kubelab, and the results are
+// compared. The fake kubelet keeps a pod unready or pending if its image has that name.
+
 import type { Scenario, Session } from '../../contract.js';
 import { budget, deployment, job, pod, statefulSet, template } from './manifests.js';
 import { condition, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';

@@ -1,3 +1,5 @@
+// The CronJob controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
+
 import type { Job } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { cronJob } from './manifests.js';

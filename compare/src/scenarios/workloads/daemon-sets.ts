@@ -1,3 +1,6 @@
+// The DaemonSet controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
+// The fake kubelet keeps a pod unready or pending if its image has that name.
+
 import type { Scenario, Session } from '../../contract.js';
 import { daemonSet, labels, template } from './manifests.js';
 import { count, exitPod, makeReady, reach, setImage, setSpec } from './steps.js';

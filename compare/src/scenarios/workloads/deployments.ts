@@ -1,3 +1,6 @@
+// The Deployment controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
+// The fake kubelet keeps a pod unready or pending if its image has that name.
+
 import type { Scenario, Session } from '../../contract.js';
 import { deployment, labels, replicaSet, serviceAccount, template } from './manifests.js';
 import { condition, count, makeReady, reach, runningPod, setImage, setSpec } from './steps.js';
@@ -49,7 +52,8 @@ export const deploymentScenarios: readonly Scenario[] = [
     run: async (session) => {
       await start(session, 3);
       await setImage(session, web, 'unready:2');
-      // Under load, Kubernetes sometimes keeps the reason NewReplicaSetCreated until the next progress.
+      // Under load, Kubernetes sometimes keeps the reason NewReplicaSetCreated until the rollout progresses
+      // further.
       await session.snapshot('begun', {
         random: ['Deployment.status.conditions.reason', 'Deployment.status.conditions.message'],
       });
@@ -152,7 +156,8 @@ export const deploymentScenarios: readonly Scenario[] = [
       await session.kubectl('annotate deployment web kubernetes.io/change-cause=second');
       await session.settle();
       await session.kubectl('rollout undo deployment/web');
-      // Until a pod is replaced, the reason of Progressing depends on which write of the status wins.
+      // Replace a pod before the snapshot. Until then, the reason of the Progressing condition depends on a
+      // race between status updates.
       await makeReady(session);
       await session.snapshot('undoing');
       await makeReady(session);

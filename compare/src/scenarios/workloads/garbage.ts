@@ -1,3 +1,6 @@
+// Owner references and cascading deletion. Each scenario runs on Kubernetes and on kubelab, and the results
+// are compared.
+
 import type { Scenario, Session } from '../../contract.js';
 import { configMap, deployment, template } from './manifests.js';
 import { count, makeReady, ownerReferenceTo } from './steps.js';

@@ -1,3 +1,5 @@
+// The Job controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
+
 import type { Scenario, Session } from '../../contract.js';
 import { job, jobTemplate, labels, pod } from './manifests.js';
 import { condition, count, exitPod, reach, runningPod, setSpec } from './steps.js';
@@ -284,7 +286,8 @@ export const jobScenarios: readonly Scenario[] = [
       await session.kubelet.holdTermination(true);
       await session.delete(web, { propagationPolicy: 'Foreground' });
       await reach(session, web, { terminating: 1 });
-      // The pod counts as failed if it is deleted before its finalizer is removed.
+      // Record only the finalizers. The Job status depends on a race: the pod counts as failed only if it is
+      // deleted before its finalizer is removed.
       session.record(
         'finalizers',
         (await session.list('pods')).map(({ metadata }) => metadata.finalizers ?? []),

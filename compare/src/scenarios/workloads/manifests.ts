@@ -28,7 +28,7 @@ export const statefulSet = manifest('apps/v1', 'StatefulSet', { ...replicated, s
 export const daemonSet = manifest('apps/v1', 'DaemonSet', replicated);
 export const job = manifest('batch/v1', 'Job', { template: jobTemplate() });
 export const budget = manifest('policy/v1', 'PodDisruptionBudget', { selector });
-/** It runs once a year, so a scenario decides when a run is due. */
+/** The schedule is yearly, so the CronJob creates a Job only when a scenario backdates its last run. */
 export const cronJob = manifest('batch/v1', 'CronJob', {
   schedule: '0 0 1 1 *',
   jobTemplate: { spec: { backoffLimit: 0, template: jobTemplate() } },

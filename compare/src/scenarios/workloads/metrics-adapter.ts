@@ -1,3 +1,5 @@
+// A fake metrics adapter for the HorizontalPodAutoscaler comparison scenarios.
+
 import { send, serve } from '@kubelab/e2e/https-server';
 import type { Session } from '../../contract.js';
 import { createCa } from '../authority.js';
@@ -9,7 +11,10 @@ const apis = [
   { group: 'external.metrics.k8s.io', version: 'v1beta1', kind: 'ExternalMetricValueList' },
 ];
 
-/** Each metric has a fixed value. The third and further pods of a workload have no metrics. */
+/**
+ * Each metric has a fixed value. Only the first two pods of a workload have metrics, so that scenarios can
+ * test missing metrics.
+ */
 async function respond(session: Session, { pathname, searchParams }: URL): Promise<object | undefined> {
   const [, , group, version, ...rest] = pathname.split('/');
   const kind = apis.find((api) => api.group === group)?.kind;

@@ -1,3 +1,6 @@
+// ReplicaSets and ReplicationControllers. Each scenario runs on Kubernetes and on kubelab, and the results
+// are compared. The fake kubelet keeps a pod unready or pending if its image has that name.
+
 import type { Scenario } from '../../contract.js';
 import { labels, pod, replicaSet, replicationController, template } from './manifests.js';
 import { condition, count, exitPod, reach, runningPod, setSpec } from './steps.js';

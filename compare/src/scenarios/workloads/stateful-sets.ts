@@ -1,10 +1,13 @@
+// The StatefulSet controller. Each scenario runs on Kubernetes and on kubelab, and the results are compared.
+// The fake kubelet keeps a pod unready or pending if its image has that name.
+
 import type { Scenario, Session } from '../../contract.js';
 import { pod, serviceAccount, statefulSet, template } from './manifests.js';
 import { count, makeReady, reach, setImage, setSpec } from './steps.js';
 
 const web = 'statefulsets/web';
 const parallel = { podManagementPolicy: 'Parallel' };
-/** The pods name their node, so that they run although their claims have no volumes. */
+/** The pods set nodeName to bypass the scheduler, so that they run although their PVCs stay unbound. */
 const withClaims = {
   template: template('web:1', { nodeName: 'node-0', volumes: [{ name: 'cache', emptyDir: {} }] }),
   volumeClaimTemplates: [
@@ -18,7 +21,7 @@ const withClaims = {
     },
   ],
 };
-/** This Event is repeated periodically. */
+/** FailedBinding Events are not compared, because they repeat periodically and their count varies. */
 const ignoreFailedBinding = { random: ['Event:FailedBinding'] };
 
 async function start(session: Session, replicas: number, spec: object = {}): Promise<void> {

@@ -1,3 +1,5 @@
+// Steps that the workload comparison scenarios share.
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isObject, type Job, type OwnerReference, type Pod } from '@kubelab/api';
 import type { PodState, Session } from '../../contract.js';
@@ -63,6 +65,7 @@ export async function runningPod(session: Session, selector?: string): Promise<s
   return (await runningPods(session, selector))[0]?.metadata.name ?? 'none';
 }
 
+/** Makes the oldest running pod exit. For an Indexed Job, `index` selects the pod by its completion index. */
 export async function exitPod(session: Session, exitCode: number, index?: number): Promise<void> {
   const selector = index === undefined ? undefined : `batch.kubernetes.io/job-completion-index=${index}`;
   const state: PodState = exitCode === 0 ? 'succeeded' : 'failed';

@@ -17,5 +17,5 @@ export function serve(handle) {
   });
 }
 
-// Without a handler, the first process of a container ignores SIGTERM while it starts.
+// PID 1 ignores SIGTERM unless it has a handler. This handler covers the time until serve() replaces it.
 process.on('SIGTERM', () => process.exit(0));

@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of ServiceAccounts, the RBAC kinds and the certificate kinds.
+
 import type {
   CertificateSigningRequest,
   ClusterRoleBinding,

@@ -1,3 +1,6 @@
+// The API behavior and `kubectl get` columns of admission policies, their bindings and webhook
+// configurations.
+
 import type { KubeObject } from '../contract.js';
 import type {
   MutatingAdmissionPolicy,

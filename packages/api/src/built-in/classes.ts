@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of PriorityClasses and RuntimeClasses.
+
 import type { PriorityClass, RuntimeClass } from '../generated/types.js';
 import { ageColumn, column, integer, nameColumn } from '../printing/column.js';
 import { priorityClassValidator, runtimeClassValidator } from '../validate/cluster/classes.js';

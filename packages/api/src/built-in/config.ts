@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of ConfigMaps and Secrets.
+
 import type { ConfigMap, Secret } from '../generated/types.js';
 import { ageColumn, column, nameColumn } from '../printing/column.js';
 import { configMapValidator, secretValidator } from '../validate/cluster/config.js';

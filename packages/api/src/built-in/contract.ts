@@ -4,8 +4,8 @@ import type { Validator } from '../validate/contract.js';
 import type { Warner } from '../warnings/contract.js';
 
 /**
- * Everything about a kind that Kubernetes' published types do not say. Fields, plural name, scope, verbs
- * and subresources come from those types (`generated/`).
+ * The hand-written part of a built-in kind's definition: the behavior that Kubernetes' published types do not
+ * describe. Fields, plural name, scope, verbs and subresources come from those types (`generated/`).
  *
  * `npm run generate` copies the KindFacts to `generated/kind-facts.ts`, so that programs which only call the
  * API do not load validators and columns.
@@ -16,7 +16,11 @@ export interface BuiltInKind extends KindFacts {
   /** A DELETE returns the removed object. By default it returns a Status. */
   readonly returnsDeleted?: true;
   readonly validator: Validator<KubeObject>;
+  /** Produces the warnings that the API returns for an object, for example about deprecated fields. */
   readonly warner?: Warner<KubeObject>;
-  /** The table of `kubectl get`, from objects of the stored version. Default: name and time of creation. */
+  /**
+   * The columns that `kubectl get` prints. They receive objects in the storage version. Default: name and
+   * time of creation.
+   */
   readonly columns?: readonly Column[];
 }

@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of the Dynamic Resource Allocation kinds.
+
 import type { DeviceTaintRule, ResourceResourceClaim, ResourceSlice } from '../generated/types.js';
 import { isObject } from '../json/json.js';
 import { age, ageColumn, column, nameColumn } from '../printing/column.js';

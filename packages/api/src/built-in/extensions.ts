@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of CRDs, StorageVersionMigrations and APIServices.
+
 import type { APIService, CustomResourceDefinition, StorageVersionMigration } from '../generated/types.js';
 import { qualifiedResource } from '../kinds.js';
 import {

@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of Namespaces, ResourceQuotas and LimitRanges.
+
 import type { Namespace, ResourceQuota } from '../generated/types.js';
 import { ageColumn, column, nameColumn } from '../printing/column.js';
 import { limitRangeValidator } from '../validate/cluster/limit-range.js';

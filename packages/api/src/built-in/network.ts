@@ -1,3 +1,5 @@
+// Defines the kinds of networking.k8s.io: their names, validation and `kubectl get` columns.
+
 import type { Ingress, IngressClass, IPAddress, NetworkPolicy, ServiceCIDR } from '../generated/types.js';
 import { ageColumn, column, nameColumn, none, selectorText } from '../printing/column.js';
 import { ingressClassValidator, ingressValidator } from '../validate/network/ingress.js';

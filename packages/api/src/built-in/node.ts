@@ -1,3 +1,5 @@
+// Defines the Node and Lease kinds: their names, validation and `kubectl get` columns.
+
 import type { Lease, Node } from '../generated/types.js';
 import { ageColumn, column, nameColumn, none, wide } from '../printing/column.js';
 import { leaseValidator, nodeValidator } from '../validate/cluster/node.js';

@@ -1,3 +1,5 @@
+// Defines the Pod and PodTemplate kinds: their names, validation and `kubectl get` columns.
+
 import type { Pod, PodTemplate } from '../generated/types.js';
 import { ageColumn, column, containers, nameColumn, none, selectorText, wide } from '../printing/column.js';
 import { readinessGatesText, readyText, restartsText, statusText } from '../printing/pod-status.js';

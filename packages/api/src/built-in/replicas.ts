@@ -1,3 +1,5 @@
+// Defines the kinds that run replicas of a pod: their names, validation and `kubectl get` columns.
+
 import type { Deployment, ReplicaSet, ReplicationController } from '../generated/types.js';
 import {
   ageColumn,

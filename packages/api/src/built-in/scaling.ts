@@ -1,3 +1,5 @@
+// Defines the HPA and PodDisruptionBudget kinds: their names, validation and `kubectl get` columns.
+
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { HorizontalPodAutoscaler, PodDisruptionBudget } from '../generated/types.js';
 import { isObject } from '../json/json.js';
@@ -6,7 +8,7 @@ import { autoscalerValidator } from '../validate/workloads/autoscaler.js';
 import { budgetValidator } from '../validate/workloads/sets.js';
 import type { BuiltInKind } from './contract.js';
 
-/** Maximum of metrics that are shown for an autoscaler. */
+/** The Targets column shows at most this many metrics. */
 const metricsShown = 2;
 
 /** Formats a metric's value in the form that its target uses. */
@@ -25,7 +27,7 @@ function averageSuffix(type: string, target: unknown): string {
   return averaged && (type === 'External' || type === 'Object') ? ' (avg)' : '';
 }
 
-/** `cpu: <unknown>/80%, memory: 12Mi/50Mi + 1 more...` */
+/** Formats the Targets column, for example `cpu: <unknown>/80%, memory: 12Mi/50Mi + 1 more...` */
 function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
   const all = (spec?.metrics ?? []).map((metric, at) => {
     const field = metric.type.charAt(0).toLowerCase() + metric.type.slice(1);

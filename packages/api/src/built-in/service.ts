@@ -1,3 +1,5 @@
+// Defines Service, Endpoints and EndpointSlice: their names, validation and `kubectl get` columns.
+
 import type { EndpointSlice, Endpoints, Service } from '../generated/types.js';
 import { ageColumn, column, nameColumn, none, selectorText, wide } from '../printing/column.js';
 import { endpointsValidator, sliceValidator } from '../validate/network/endpoints.js';
@@ -43,7 +45,7 @@ export const service: BuiltInKind = {
   ],
 };
 
-/** `a,b,c + 2 more...` */
+/** Lists the first three items and counts the rest: `a,b,c + 2 more...` */
 function firstThree(all: readonly string[]): string {
   const shown = all.slice(0, 3).join(',');
   return all.length > 3 ? `${shown} + ${all.length - 3} more...` : shown;

@@ -1,3 +1,5 @@
+// Defines DaemonSet, StatefulSet and ControllerRevision: their names, validation and `kubectl get` columns.
+
 import type { KubeObject } from '../contract.js';
 import type { DaemonSet, StatefulSet } from '../generated/types.js';
 import {

@@ -1,3 +1,5 @@
+// Defines the kinds for persistent storage: their names, validation and `kubectl get` columns.
+
 import type {
   PersistentVolume,
   PersistentVolumeClaim,

@@ -21,6 +21,7 @@ const typeNames: Readonly<Record<string, Type>> = {
   'google.protobuf.Duration': types.duration,
 };
 
+/** The functions, variables and types that a CEL expression can use. */
 export interface Declarations {
   readonly functions: Functions;
   readonly variables: ReadonlyMap<string, Type>;
@@ -30,7 +31,7 @@ export interface Declarations {
   readonly allowsMixed: boolean;
 }
 
-/** The checker's findings about an expression. */
+/** A type-checked expression, with the type and the overloads of each subexpression. */
 export interface Checked {
   readonly expr: Expr;
   readonly type: Type;
@@ -45,7 +46,7 @@ export interface Checked {
   readonly declared: (variable: string) => Type | undefined;
 }
 
-/** Finds the type of each part of an expression, with the rules of cel-go's checker. Throws CompileError. */
+/** Type-checks a CEL expression, with the rules of cel-go's checker. Throws CompileError. */
 export function check(source: string, expr: Expr, declarations: Declarations): Checked {
   const checker = new Checker(declarations);
   const type = checker.typeOf(expr);
@@ -80,8 +81,8 @@ class Checker {
   }
 
   /**
-   * Checks each part only once. The macro `optMap` uses its target twice, so a chain of `optMap` calls would
-   * otherwise take exponential time.
+   * Checks each subexpression only once. The macro `optMap` uses its target twice, so a chain of `optMap`
+   * calls would otherwise take exponential time.
    */
   typeOf(expr: Expr): Type {
     const known = this.found.get(expr);

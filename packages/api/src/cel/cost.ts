@@ -1,3 +1,5 @@
+// Cost rules for CEL functions. Each rule gives an estimate at compile time and the actual cost at run time.
+
 import { isOptional, type Type } from './types.js';
 import { isList, MapValue, sizeOf, type Value, visit } from './values.js';
 
@@ -30,7 +32,10 @@ export const scaled = ({ min, max }: Range, factor: number): Range => ({
   max: saturate(Math.ceil(max * factor)),
 });
 
-/** An argument of a function when its cost is estimated. The target of a member function is the first one. */
+/**
+ * An argument of a function when its cost is estimated. The receiver of a method call counts as the first
+ * argument.
+ */
 export interface Operand {
   readonly size: Range;
   readonly type: Type;
@@ -39,7 +44,7 @@ export interface Operand {
   readonly literal: Value | undefined;
 }
 
-/** The cost of a function call without that of its arguments. */
+/** The cost of a function call itself, excluding the cost of evaluating its arguments. */
 export interface CostRule {
   readonly actual: (args: readonly Value[], result: Value) => number;
   readonly estimate: (args: readonly Operand[]) => { readonly cost: Range; readonly size?: Range };
@@ -58,8 +63,8 @@ export const constantCost = (units: number): CostRule => ({
 });
 
 /**
- * For functions that read or create a text `times` times. `keepsSize`: the result is about
- * as long as the first argument.
+ * The rule for functions that scan or copy a string. `times` is the number of passes over the string. Set
+ * `keepsSize` if the result is about as long as the first argument.
  */
 export function readingCost(times = 1, keepsSize = false): CostRule {
   return {
@@ -94,7 +99,10 @@ export const containsCost: CostRule = {
 
 const matchCost = (text: number, pattern: number) => readCost(text + 1) * Math.ceil(pattern * perPattern);
 
-/** `patternSize` replaces the size of the second argument, for functions that have a pattern of their own. */
+/**
+ * The rule for regex matching. Normally the second argument is the pattern. A function with a built-in
+ * pattern passes `patternSize`, and its second argument is the string to match.
+ */
 export function patternCost(patternSize?: (args: readonly Value[]) => number): CostRule {
   return {
     actual: (args) =>
@@ -172,7 +180,7 @@ export const listCost: CostRule = {
   },
 };
 
-/** For functions that compare each element of one list with each of another. */
+/** For functions that compare each element of one list with each element of another list. */
 export const setCost = (factor: number): CostRule => ({
   actual: (args) => valueSizeAt(args, 0) * valueSizeAt(args, 1) * factor + 1,
   estimate: (args) => ({
@@ -200,7 +208,10 @@ export const splitCost: CostRule = {
   }),
 };
 
-/** The result is longest if the shortest possible texts are replaced by the longest possible ones. */
+/**
+ * The rule for `replace()`. The result is longest when the search string has its minimum size and the
+ * replacement has its maximum size.
+ */
 export const replaceCost: CostRule = {
   actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * perCharacter),
   estimate: (args) => {
@@ -225,7 +236,7 @@ export const replaceCost: CostRule = {
   },
 };
 
-/** For conversions between texts and bytes. A character has up to four bytes. */
+/** For conversions between strings and bytes. A character has up to four bytes. */
 export const encodingCost = (shrink: number, grow: number): CostRule => ({
   actual: (args) => readCost(valueSizeAt(args, 0)),
   estimate: (args) => {

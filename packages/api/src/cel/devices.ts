@@ -1,3 +1,5 @@
+// Compiles and evaluates the CEL device selectors of Dynamic Resource Allocation (DRA).
+
 import type { Device, DeviceAttribute } from '../generated/types.js';
 import { CelEnvironment, type CelProgram } from './environment.js';
 import { Quantity } from './library/quantity.js';
@@ -21,7 +23,10 @@ export function compileDeviceSelector(source: string): CelProgram {
   return new CelEnvironment({ variables: { device: structOf(typeName, new Map(fields)) } }).compile(source);
 }
 
-/** The sizes of a device's fields are not declared. An estimate that depends on them is huge, and ignored. */
+/**
+ * Whether the selector's estimated cost exceeds the limit. Device fields declare no maximum size, so an
+ * estimate that depends on such a size is unbounded. Unbounded estimates are ignored.
+ */
 export function isTooComplex(selector: CelProgram): boolean {
   const { max } = selector.estimate();
   return max > costMax && max < Number.MAX_SAFE_INTEGER;
@@ -45,7 +50,10 @@ function attributeValue({ int, version, bool, string }: DeviceAttribute): Value 
   return version === undefined ? (bool ?? string ?? null) : new Semver(version);
 }
 
-/** An unknown domain is an empty map, so that a selector can ask any device for an attribute. */
+/**
+ * An unknown domain is an empty map, so that a selector can test for an attribute on any device without an
+ * error.
+ */
 class DomainMap extends EntryMap {
   override get(key: Value): Value {
     return super.get(key) ?? new EntryMap();

@@ -54,7 +54,10 @@ function functionsWithPatches(): Functions {
 export interface EnvironmentOptions {
   /** Variables and their types. A name may contain dots, such as `authorizer.requestResource`. */
   readonly variables: Readonly<Record<string, Type>>;
-  /** Whether expressions can create changes: `Object{...}`, `JSONPatch{...}` and `jsonpatch.escapeKey`. */
+  /**
+   * Whether expressions can build the patches of a MutatingAdmissionPolicy: `Object{...}`, `JSONPatch{...}`
+   * and `jsonpatch.escapeKey`.
+   */
   readonly hasPatches?: boolean;
   /** Whether lists and maps may mix values of different types. Kubernetes does not allow it. */
   readonly allowsMixed?: boolean;
@@ -101,6 +104,7 @@ export class CelEnvironment {
   }
 }
 
+/** A compiled CEL expression, which can be evaluated many times. */
 export class CelProgram {
   readonly #checked: Checked;
   readonly #step: Step;

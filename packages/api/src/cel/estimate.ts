@@ -40,7 +40,9 @@ export function estimateCost(checked: Checked): Range {
 class Estimator {
   readonly #checked: Checked;
   readonly #locals: (readonly [string, Estimate])[] = [];
-  /** Caches the parts that a macro uses several times. The variables in scope are the same each time. */
+  /**
+   * Caches the subexpressions that a macro uses several times. The variables in scope are the same each time.
+   */
   readonly #cache = new Map<Expr, Estimate>();
   readonly #self: Source;
 
@@ -65,10 +67,10 @@ class Estimator {
   }
 
   /**
-   * Follows a step from the value of an expression, such as to an element of its list. Kubernetes looks types
-   * up by the path from the variable `self`, and always skips the first step. So a path that begins at a
-   * computed value, such as an element of `(has(self.a) ? self.a : [])`, leads to the type of `self`. Rules
-   * that are accepted only because of that are in use, for example in Istio's CRDs.
+   * Returns the declared type of a field, key or element of `from`. This reproduces a quirk: Kubernetes looks
+   * up types by path, and assumes that the first path segment is `self`. An element of a computed value, such
+   * as `(has(self.a) ? self.a : [])`, therefore gets the type of `self`. Some real rules, for example in
+   * Istio's CRDs, only stay within the cost limit because of this quirk.
    */
   #step(from: Source | undefined, next: (type: Type) => Type | undefined): Source {
     if (from === undefined) return this.#self;
@@ -132,7 +134,8 @@ class Estimator {
     }
     const variable = this.#checked.nameOf(expr);
     const isVariable = variable !== undefined && this.#checked.variables.has(variable);
-    // The name of a type, as in `type(self) == string`, is a path of one step, so it leads to `self` (#step).
+    // The name of a type, as in `type(self) == string`, is a path with one segment, so Kubernetes gives it
+    // the type of `self`.
     return { cost: accessCost, source: isVariable ? this.#checked.typeOf(expr) : this.#self };
   }
 

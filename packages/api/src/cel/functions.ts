@@ -1,3 +1,5 @@
+// Declares CEL functions and their overloads. The files in library/ are built with `declare`.
+
 import { type CostRule, constantCost } from './cost.js';
 import { parseType, splitTypes, type Type } from './types.js';
 import { type MapValue, Opaque, typeNameOf, type Value } from './values.js';
@@ -44,7 +46,7 @@ export function declare(
   };
 }
 
-/** Functions by name. Libraries are shared, so this is made once for each combination of them. */
+/** Overloads by function name. The map is built once for each combination of libraries. */
 export type Functions = ReadonlyMap<string, readonly Overload[]>;
 
 export function functionsOf(libraries: readonly Library[]): Functions {

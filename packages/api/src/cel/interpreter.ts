@@ -43,9 +43,10 @@ export class Run {
   }
 }
 
+/** Evaluates one subexpression. */
 export type Step = (run: Run) => Value;
 
-/** Costs of cel-go. */
+/** What cel-go charges for creating a list, a map and a struct. */
 const listCost = 10;
 const mapCost = 30;
 const structCost = 40;
@@ -59,7 +60,9 @@ class Planner {
   readonly #checked: Checked;
   /** Variables of comprehensions, in the order of `Run.locals`. */
   readonly #locals: string[] = [];
-  /** Caches the parts that a macro uses several times. The variables in scope are the same each time. */
+  /**
+   * Caches the subexpressions that a macro uses several times. The variables in scope are the same each time.
+   */
   readonly #cache = new Map<Expr, Step>();
 
   constructor(checked: Checked) {
@@ -164,8 +167,8 @@ class Planner {
   }
 
   /**
-   * For `accumulator + [x]`, returns x. Nobody else sees the accumulator before the end,
-   * so the list can grow in place.
+   * For `accumulator + [x]`, returns x. The accumulator is private until the comprehension finishes, so the
+   * list can grow in place.
    */
   #appended([left, right]: readonly Expr[]): Step | undefined {
     if (left?.node !== 'ident' || left.name !== accumulatorName || right?.node !== 'list') return undefined;
@@ -256,7 +259,10 @@ class Planner {
   }
 }
 
-/** The error of an element. A later element may still decide the result of `all` and `exists`. */
+/**
+ * An evaluation error that is held as a value instead of thrown, because a later element may still decide the
+ * result of `all` and `exists`.
+ */
 class Failure extends Opaque {
   override readonly typeName = 'error';
   readonly error: EvaluationError;

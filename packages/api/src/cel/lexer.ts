@@ -3,8 +3,9 @@ import { Uint, type Value } from './values.js';
 
 export interface Token {
   readonly type: 'ident' | 'quoted' | 'literal' | 'symbol' | 'end';
-  /** For symbols and identifiers, as written. */
+  /** The source text of the token. */
   readonly text: string;
+  /** The token's offset in the source. */
   readonly at: number;
   readonly value?: Value;
 }
@@ -114,7 +115,9 @@ const simpleEscapes: Readonly<Record<string, string>> = {
   '?': '?',
 };
 
-/** In bytes, `\xff` and `\377` are bytes. In strings they are code points. */
+/**
+ * Decodes escape sequences. In a bytes literal, `\xff` and `\377` are bytes. In strings they are code points.
+ */
 function textValue(prefix: string, body: string, at: number): Value {
   const isBytes = /b/i.test(prefix);
   if (/r/i.test(prefix)) return isBytes ? new Uint8Array(Buffer.from(body)) : body;

@@ -8,7 +8,10 @@ export const accumulatorName = '@result';
 type MacroCall = Omit<Call, 'node'>;
 type Expand = (call: MacroCall & { readonly target: Expr }) => Expr;
 
-/** Replaces the call of a macro by what it stands for, as cel-go does. Returns undefined for other calls. */
+/**
+ * Expands a CEL macro call, such as `list.all(x, x > 0)`, into its syntax tree, as cel-go does. Returns
+ * undefined for other calls.
+ */
 export function expandMacro(call: MacroCall): Expr | undefined {
   const { name, target, args } = call;
   if (target === undefined) return name === 'has' && args.length === 1 ? expandHas(call) : undefined;
@@ -215,7 +218,7 @@ const optionalMap =
     );
   };
 
-/** By name and number of arguments. */
+/** The macro expanders, keyed by macro name and argument count. */
 const macros: Readonly<Record<string, Expand>> = {
   'all 2': all(false),
   'all 3': all(true),

@@ -21,7 +21,7 @@ const reserved = new Set(
 const relations = new Set(['==', '!=', '<', '<=', '>', '>=', 'in']);
 const expected = `{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}`;
 
-/** Parses an expression and expands its macros. Throws CompileError. */
+/** Parses a CEL expression and expands its macros. Throws CompileError. */
 export function parse(source: string): Expr {
   const fail = (problem: Problem) => new CompileError(source, [problem]);
   const length = [...source].length;
@@ -268,7 +268,10 @@ export function call(at: number, name: string, ...args: Expr[]): Expr {
   return { node: 'call', at, name, target: undefined, args };
 }
 
-/** Returns `a.b.c` for the selection of fields of an identifier. */
+/**
+ * Returns the dotted name, such as `a.b.c`, if the expression is only an identifier followed by field
+ * selections.
+ */
 export function qualifiedName(expr: Expr): string | undefined {
   if (expr.node === 'ident') return expr.name;
   if (expr.node !== 'select' || expr.isTest) return undefined;

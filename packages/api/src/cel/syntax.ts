@@ -1,6 +1,9 @@
 import type { Value } from './values.js';
 
-/** An expression after the expansion of macros. `at` is its offset in the source, to which errors refer. */
+/**
+ * A node of the CEL syntax tree, after macro expansion. `at` is its offset in the source, to which errors
+ * refer.
+ */
 export type Expr =
   | { readonly node: 'const'; readonly at: number; readonly value: Value }
   | { readonly node: 'ident'; readonly at: number; readonly name: string }
@@ -50,15 +53,15 @@ export interface FieldInitializer extends Item {
 }
 
 /**
- * A comprehension: for each element of `range` while `condition` holds, `accumulator` becomes
- * `step`. Its value is `result`.
+ * A comprehension (a loop). For each element of `range`, it evaluates `step` and assigns the value to
+ * `accumulator`. The loop stops early when `condition` is false, and then evaluates to `result`.
  */
 export interface Fold {
   readonly node: 'fold';
   readonly at: number;
   readonly range: Expr;
   readonly variable: string;
-  /** If set, `variable` is the index or key, and this is the element. */
+  /** If set, `variable` is the index or key, and `variable2` is the element. */
   readonly variable2: string | undefined;
   readonly accumulator: string;
   readonly init: Expr;

@@ -13,7 +13,7 @@ import {
 } from './values.js';
 
 /**
- * Converts the result of an expression to JSON. Throws EvaluationError if JSON has no such values,
+ * Converts the result of a CEL expression to JSON. Throws EvaluationError if JSON cannot represent the value,
  * or if the result is too large.
  */
 export function toJson(value: Value): unknown {
@@ -23,7 +23,7 @@ export function toJson(value: Value): unknown {
     return value;
   }
   if (typeof value === 'string') {
-    // Counts each character, because a list can refer to one long string many times.
+    // Each character counts toward the size limit, because a list can refer to one long string many times.
     visit(value.length);
     return value;
   }

@@ -38,7 +38,10 @@ export interface Field {
   readonly type: Type;
   /** The name in JSON. */
   readonly property: string;
-  /** Another spelling of a field, whose size Kubernetes does not know when it estimates costs. */
+  /**
+   * Whether this entry is an alternative name for another field. Kubernetes does not know the size of an
+   * alias when it estimates costs.
+   */
   readonly isAlias?: boolean;
 }
 

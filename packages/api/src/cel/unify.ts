@@ -17,7 +17,9 @@ export class TypeBindings {
     return { kind: 'param', name: `_var${this.#count}`, params: [] };
   }
 
-  /** Whether each given type is assignable to its wanted type. Type parameters are bound only on success. */
+  /**
+   * Whether each actual type is assignable to its expected type. Type parameters are bound only on success.
+   */
   assign(given: readonly Type[], wanted: readonly Type[]): boolean {
     const before = new Map(this.#bindings);
     const isAssignable = this.#areAssignable(given, wanted);
@@ -25,7 +27,7 @@ export class TypeBindings {
     return isAssignable;
   }
 
-  /** Replaces type parameters by their types. Unknown ones become dyn if `toDyn` is set. */
+  /** Replaces type parameters by their types. Unbound parameters become dyn if `toDyn` is set. */
   resolve(type: Type, toDyn = false): Type {
     const known = this.#find(type);
     if (known !== undefined) return this.resolve(known, toDyn);
@@ -61,7 +63,9 @@ export class TypeBindings {
     return given.name === wanted.name && this.#areAssignable(given.params, wanted.params);
   }
 
-  /** Records `type` for the parameter, or its known type if that is more general. */
+  /**
+   * Binds the parameter to `type`. If the parameter is already bound, the more general of the two types wins.
+   */
   #substitute(type: Type, parameter: Type): boolean {
     if (sameType(type, parameter)) return true;
     const known = this.#find(parameter);

@@ -3,7 +3,7 @@ import { jsonText } from '../json/exact-json.js';
 import { getField, isObject } from '../json/json.js';
 import { type Type, types } from './types.js';
 
-/** A value of an expression. `bigint` is CEL's int, and `number` its double. */
+/** A runtime value of a CEL expression. `bigint` is CEL's int, and `number` its double. */
 export type Value =
   | null
   | boolean
@@ -58,7 +58,7 @@ export class TypeValue {
   }
 }
 
-/** A value of a library's own type, such as a quantity. */
+/** A value whose type is defined by a CEL library, such as a quantity. */
 export abstract class Opaque {
   abstract readonly typeName: string;
   abstract equals(other: Opaque): boolean;
@@ -190,10 +190,13 @@ export class LazyMap extends MapValue {
   }
 }
 
-/** Lists of the types set and map, with their keys. */
+/** The lists whose `x-kubernetes-list-type` is `set` or `map`, each with its list map keys. */
 const unorderedLists = new WeakMap<readonly Value[], readonly string[]>();
 
-/** Returns a text that is equal for the same item of a set, or for items of a map list with the same keys. */
+/**
+ * Returns a string that identifies a list item: by its whole value in a set, or by its key fields in a map
+ * list.
+ */
 function identityOf(item: Value, keys: readonly string[]): string {
   visit(1);
   if (isList(item)) return `[${item.map((inner) => identityOf(inner, []))}]`;
@@ -202,7 +205,9 @@ function identityOf(item: Value, keys: readonly string[]): string {
   return `{${[...item.keys()].map((key) => identityOf([key, item.get(key) ?? null], [])).sort()}}`;
 }
 
-/** `a + b`. If `a` is a set or a map list, an item of `b` replaces the one with its identity. */
+/**
+ * `a + b`. If `a` is a set or a map list, an item of `b` replaces the item of `a` that has the same identity.
+ */
 export function joinLists(a: readonly Value[], b: readonly Value[]): Value[] {
   const keys = unorderedLists.get(a);
   if (keys === undefined) return [...a, ...b];
@@ -212,8 +217,8 @@ export function joinLists(a: readonly Value[], b: readonly Value[]): Value[] {
 }
 
 /**
- * Converts a JSON value of a type. Without a type, whole numbers are ints. Values that do not fit
- * their type are converted as dyn.
+ * Converts a JSON value to a CEL value of the given type. Without a type, whole numbers are ints. Values that
+ * do not fit their type are converted as dyn.
  */
 export function fromJson(json: unknown, type: Type = types.dyn): Value {
   if (json === null || json === undefined) return null;
@@ -370,7 +375,7 @@ const longUnits: readonly (readonly [pattern: RegExp, nanos: bigint])[] = [
   [/^(w|wk|week.*)$/, 604_800n * second],
 ];
 
-/** Values of the format duration may also be written like `3 days`. */
+/** Strings with the OpenAPI format `duration` may also be written like `3 days`. */
 function parseLongDuration(text: string): Duration {
   const parts = [...text.matchAll(/(?<!\d)(\d+)\s*([A-Za-z\u00b5]+)/g)].map(([, count = '0', unit = '']) => {
     const found = longUnits.find(([pattern]) => pattern.test(unit.toLowerCase()));

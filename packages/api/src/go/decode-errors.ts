@@ -2,7 +2,7 @@ import { namedGoTypes } from '../generated/go-names.js';
 import { shortType } from '../rules/index.js';
 import type { Field, FieldType, ScalarType } from '../schema.js';
 
-/* The texts with which Go's decoders refuse a value. */
+/* Reproduces the error messages of Go's decoders, so that kubelab rejects malformed values with the same text as Kubernetes. */
 
 const scalarNames: Readonly<Record<ScalarType, string>> = {
   string: 'string',
@@ -30,7 +30,10 @@ export function jsonTypeOf(value: unknown): string {
   return typeof value === 'bigint' ? 'number' : typeof value;
 }
 
-/** A value of the wrong JSON type. The decoder adds the enclosing fields while it unwinds. */
+/**
+ * A value of the wrong JSON type. The decoder builds the field path by calling `addField` at each level as
+ * the error propagates.
+ */
 export class MismatchError extends Error {
   readonly #type: FieldType;
   readonly #given: string;

@@ -13,9 +13,9 @@ interface Span {
 }
 
 /**
- * Returns the unified difference of two values as indented JSON, or '' if there is none. Like Kubernetes, it
- * splits the texts at their longest common block (Ratcliff and Obershelp). Common diff libraries would
- * produce different hunks than Kubernetes.
+ * Returns a unified diff of two values printed as indented JSON, or '' if they are equal. Validation errors
+ * include this diff. Like Kubernetes, it splits the texts at their longest common block (Ratcliff and
+ * Obershelp). Common diff libraries would produce different hunks than Kubernetes.
  */
 export function goDifference(old: unknown, current: unknown): string {
   const [before = [], after = []] = [old, current].map((value) =>

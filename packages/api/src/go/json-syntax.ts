@@ -1,10 +1,13 @@
-/** The token that comes next. A list or an object may also end in place of its first entry. */
+/** The token that the scanner expects next. In the two `first` states, a closing bracket is valid too. */
 type Expected = 'value' | 'first value' | 'key' | 'first key' | 'colon' | 'comma';
 
 /** The end of a token, or the position and the description of its syntax error. */
 type ScanResult = readonly [at: number, context?: string];
 
-/** Returns the message with which Go refuses a text that is not JSON. It quotes one character at most. */
+/**
+ * Returns the error message that Go's encoding/json gives for invalid JSON. The message quotes at most one
+ * character of the input.
+ */
 export function jsonSyntaxError(text: string): string {
   const [at, context] = firstError(text);
   if (at >= text.length) return 'unexpected end of JSON input';

@@ -1,3 +1,5 @@
+// Formats strings and numbers as Go does, so that error messages match those of Kubernetes.
+
 const shortEscapes: Readonly<Record<string, string>> = { '\x07': '\\a', '\v': '\\v' };
 
 /** Quotes a text like Go's `%q`, which makes invisible characters visible. */

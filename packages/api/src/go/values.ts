@@ -19,6 +19,7 @@ const zeroScalars: Partial<Record<ScalarType, unknown>> = {
   quantity: '0',
 };
 
+/** Converts a field's value to the internal form. */
 export function goValue(type: FieldType | undefined, value: unknown): unknown {
   if (type === undefined || type.is === 'scalar') return value ?? null;
   if (type.is === 'object') return isObject(value) ? goStruct(type.name, value) : (value ?? null);
@@ -42,7 +43,10 @@ function zeroOf(type: FieldType | undefined): unknown {
   return type?.is === 'scalar' ? (zeroScalars[type.scalar] ?? null) : null;
 }
 
-/** `layout` names the Go struct, if it has only a part of the type's fields. */
+/**
+ * Converts an object to the internal form. Pass `layout` to print a different Go struct, which has only some
+ * of the type's fields.
+ */
 export function goStruct(typeName: string, object: JsonObject, layout = shortType(typeName)): JsonObject {
   const fields = internalGoFields[layout];
   if (fields === undefined) return object;
@@ -51,6 +55,8 @@ export function goStruct(typeName: string, object: JsonObject, layout = shortTyp
   for (const field of fields.split(' ')) {
     const [name = '', jsonName = name.charAt(0).toLowerCase() + name.slice(1)] = field.slice(1).split('=');
     const type = objectType(typeName).get(jsonName)?.type;
+    // The first character of an entry says how an unset field is printed: `-` omits it, `+` prints the zero
+    // value of its type, and the other marks are in `zeros`.
     const [mark, value] = [field.charAt(0), source[jsonName]];
     if (name === 'ObjectMeta') Object.assign(printed, goValue(type, value));
     else if (value !== undefined) printed[name] = goValue(type, value);

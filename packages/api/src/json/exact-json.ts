@@ -1,7 +1,7 @@
 /**
- * JSON with exact integers. Custom resources may have integers of 64 bits, and a number only holds 53:
- * larger ones are bigints, as Go's decoders make them int64. All others are numbers. Texts without a long
- * run of digits need only JSON.parse.
+ * Parses and prints JSON without losing integer precision. Custom resources can contain 64-bit integers, but
+ * a JavaScript number holds only 53 bits, so larger integers become bigints. JSON without a long run of
+ * digits takes the fast path, plain JSON.parse.
  */
 const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /**

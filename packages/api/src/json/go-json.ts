@@ -1,7 +1,7 @@
 /** Prints JSON values as Go programs do. */
 import { isObject } from './json.js';
 
-/** Like `json.Marshal`: keys are sorted, and the characters of HTML are escaped. */
+/** Like `json.Marshal`: keys are sorted, and `<`, `>` and `&` are escaped. */
 export function goJson(value: unknown, indent = ''): string {
   const serialize = (item: unknown, margin: string): string => {
     const inner = margin + indent;

@@ -1,6 +1,7 @@
 /**
- * Returns the copy of a string that V8 uses as a property name. V8 compares such strings by their address. A
- * name that was cut out of a table or concatenated is compared character by character in every look-up.
+ * Returns the copy of a string that V8 uses as a property name. V8 compares such strings by their address. In
+ * contrast, a string that results from slicing or concatenation is compared character by character in every
+ * look-up.
  */
 export function interned(name: string): string {
   const holder: Record<string, boolean> = Object.create(null);

@@ -6,6 +6,7 @@ export class JsonPathError extends Error {
   override readonly name = 'JsonPathError';
 }
 
+/** One step of a path, such as `.name`, `[0]` or a filter. A `word` is a bare identifier such as `range`. */
 export type Step =
   | { readonly is: 'field' | 'word'; readonly name: string }
   | { readonly is: 'children' | 'descendants' }
@@ -31,7 +32,10 @@ const sticky = (source: string) => new RegExp(source, 'uy');
 const field = (text: string): Step =>
   text === '*' ? { is: 'children' } : { is: 'field', name: text.replaceAll('\\', '') };
 
-/** The first rule that matches counts. It gets the first group of its pattern. */
+/**
+ * The parser applies the first rule whose pattern matches, and passes the first capture group to the rule's
+ * function.
+ */
 const kubernetesRules: readonly Rule[] = [
   [/[ $@]/y, () => []],
   [sticky(String.raw`\[\?\(([^)"'\n]*(?:(?:${quoted})[^)\n]*)?)\)\]`), filter],
@@ -55,7 +59,9 @@ const kubernetesRules: readonly Rule[] = [
   ],
 ];
 
-/** Additions for scenarios: `["a.b"]` is one key, and `[*]` also works on maps. */
+/**
+ * The more lenient syntax of kubelab's scenario files: `["a.b"]` is one key, and `[*]` also works on maps.
+ */
 const forgivingRules: readonly Rule[] = [
   [
     sticky(String.raw`\[('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")\]`),

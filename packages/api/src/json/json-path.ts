@@ -3,7 +3,7 @@ import { goJson, goNumber } from './go-json.js';
 import { isObject } from './json.js';
 import { fail, JsonPathError, type Path, parseTemplate, type Step } from './json-path-syntax.js';
 
-/** Returns all values to which the path leads. */
+/** A compiled JSONPath expression. Returns all values that it selects. */
 export type JsonPath = (value: unknown) => unknown[];
 
 /** Steps such as `..a..a` and `[0,0]` multiply their results. A search fails after this many values. */
@@ -13,7 +13,7 @@ const rangeDepthMax = 100;
 
 /**
  * Parses a template: text with `{PATH}`, `{"literal"}` and `{range PATH}...{end}`. The returned function
- * gives the values of each of these parts. Both throw JsonPathError.
+ * gives the values of each of these parts. Parsing and evaluation can both throw JsonPathError.
  */
 export function parseJsonPathTemplate(text: string): (value: unknown) => unknown[][] {
   const paths = parseTemplate(text, false);
@@ -21,8 +21,9 @@ export function parseJsonPathTemplate(text: string): (value: unknown) => unknown
 }
 
 /**
- * Parses one path without its braces. Returns undefined if it is invalid. The path never throws: in
- * Kubernetes' dialect an error leaves no result, while the forgiving one skips the value that caused it.
+ * Parses one path without its braces. Returns undefined if it is invalid. The returned function never throws.
+ * After an evaluation error, the `kubernetes` dialect returns no values, while the `forgiving` dialect skips
+ * only the value that caused the error.
  */
 export function parseJsonPath(
   text: string,
@@ -165,6 +166,7 @@ class Search {
   }
 }
 
+/** For each comparison operator, the results of `signOf` that satisfy it. */
 const operators = new Map(
   Object.entries({ '<': [-1], '<=': [-1, 0], '==': [0], '!=': [-1, 1], '>=': [0, 1], '>': [1] }),
 );

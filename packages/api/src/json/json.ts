@@ -1,3 +1,5 @@
+// Helpers that parse JSON request bodies, and compare and copy JSON values.
+
 import { isRecord as isObject } from '@kubelab/world/helpers';
 import { decodeText } from '@kubelab/world/user-file';
 import type { KubeObject } from '../contract.js';
@@ -18,7 +20,7 @@ export function isKubeObject(value: unknown): value is KubeObject {
   return isObject(value.metadata);
 }
 
-/** Parses a body. Throws ApiError 400 with the position of an error, or for another encoding than UTF-8. */
+/** Parses a request body. Throws ApiError 400 if the body is not valid JSON or not UTF-8. */
 export function parseJson(bytes: Uint8Array): unknown {
   return parseBodyText(bodyText(bytes));
 }
@@ -31,7 +33,7 @@ export function parseJsonStrictly(bytes: Uint8Array): { value: unknown; duplicat
 /** Like parseJsonStrictly, for a body that is already decoded. */
 export function parseTextStrictly(text: string): { value: unknown; duplicates: string[] } {
   const value = parseBodyText(text);
-  // JSON.parse keeps one of repeated keys, so the value then has fewer keys than the text.
+  // JSON.parse drops duplicate keys, so with duplicates the parsed value has fewer keys than the text.
   return { value, duplicates: countKeys(value) === countKeysInText(text) ? [] : duplicateFields(text) };
 }
 
@@ -199,7 +201,7 @@ export function setField(object: JsonObject, name: string, value: unknown): void
   else Object.defineProperty(object, name, { value, enumerable: true, writable: true, configurable: true });
 }
 
-/** Reads a field whose name a client has chosen. Every object inherits some, such as `constructor`. */
+/** Reads a field whose name a client has chosen. Ignores inherited properties, such as `constructor`. */
 export function getField<T>(object: Readonly<Record<string, T>> | undefined, name: string): T | undefined {
   const value = object?.[name];
   // Fast path for labels: a string is never an inherited property, so it needs no further check.
@@ -207,7 +209,10 @@ export function getField<T>(object: Readonly<Record<string, T>> | undefined, nam
   return Object.hasOwn(object, name) ? value : undefined;
 }
 
-/** Returns a copy without the fields whose value is null, as `kubectl apply` creates objects. */
+/**
+ * Returns a copy without the fields whose value is null, which `kubectl apply` also drops when it creates an
+ * object.
+ */
 export function withoutNullFields<T>(value: T): T;
 export function withoutNullFields(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutNullFields);

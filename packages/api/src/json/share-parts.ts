@@ -3,8 +3,8 @@ import { isObject, type JsonObject } from './json.js';
 
 /**
  * Saves memory in caches: replaces each part of `object` with the equal part at the same path in `similar`.
- * The versions of an object and the replicas of a workload differ in only a few fields, so a pod then needs a
- * fraction of its memory.
+ * The versions of an object and the replicas of a workload differ in only a few fields, so a cached pod then
+ * needs only a fraction of the memory.
  *
  * `object` must be newly decoded, because it is changed in place. Its JSON stays the same, including the
  * order of the keys. Afterwards, neither object may be changed.

@@ -1,11 +1,11 @@
 import { goFields } from '../generated/go-fields.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 
-/** A field of a built-in type, with the properties of its Go struct that show in JSON. */
+/** A field of a built-in type, with the details of how Go serializes it to JSON. */
 export interface GoField extends Field {
-  /** The field has `omitempty` and is no pointer, so '', 0 and false are omitted. */
+  /** The field has `omitempty` and is not a pointer, so '', 0 and false are omitted. */
   readonly omitsZero: boolean;
-  /** Go writes the field even if it is not set. */
+  /** What Go writes when the field is not set: its zero value, null, or nothing (undefined). */
   readonly unset: 'zero' | 'null' | undefined;
   /** The type of the objects that the field contains, directly or in a list or map. */
   readonly inner: string | undefined;
@@ -45,6 +45,8 @@ const nullScalars = ['time', 'microTime', 'any'];
 function goField(field: Field, marked: ReadonlySet<string>): GoField {
   const { name, type } = field;
   const zero = type.is === 'scalar' && nullScalars.includes(type.scalar) ? 'null' : 'zero';
+  // The generated table prefixes field names: `?` means null when unset, `+` means the zero value when unset,
+  // and `-` means that a zero value is omitted.
   const unset = marked.has(`?${name}`) ? 'null' : marked.has(`+${name}`) ? zero : undefined;
   return { omitsZero: marked.has(`-${name}`), unset, inner: innerOf(type), ...field };
 }

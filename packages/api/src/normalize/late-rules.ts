@@ -1,3 +1,6 @@
+// Late rules are the defaults and field drops that depend on the Kubernetes version, or that objects stored
+// by earlier kubelab releases may lack. Unlike normal defaults, they take the stored object into account.
+
 import type { KindInfo, KubeObject } from '../contract.js';
 import { defaultPullPolicy } from '../defaults.js';
 import { type FeatureName, featureOfField, featureWarning, hasFeature, isOn } from '../features.js';
@@ -7,7 +10,10 @@ import { shortType } from '../rules/index.js';
 import { oldestVersion, type Versioned, versionText } from '../version.js';
 import { goType } from './go-type.js';
 
-/** A change that Kubernetes makes to each value of a type, and that earlier kubelab releases did not make. */
+/**
+ * A late rule: a change that Kubernetes makes to each value of a type, such as a default. Objects stored by
+ * earlier kubelab releases may lack the change.
+ */
 interface Rule {
   applies(value: JsonObject): boolean;
   apply?(value: JsonObject): void;
@@ -16,8 +22,9 @@ interface Rule {
 
 interface TypeRule extends Rule {
   readonly type: string;
-  /** The rule holds only while this feature is on, or off. */
+  /** The rule applies only while this feature is enabled. */
   readonly on?: FeatureName;
+  /** The rule applies only while this feature is disabled. */
   readonly off?: FeatureName;
 }
 
@@ -86,9 +93,10 @@ function rulesOfType(cluster: Versioned, typeName: string): Rule[] {
 }
 
 /**
- * Drops disabled fields and adds some defaults, in place. A rule that would also change `old` is left out,
- * because it would start a rollout or change an immutable field. A Deployment's ReplicaSet keeps its spec,
- * because its template must be equal to its owner's. Returns the warnings about fields.
+ * Drops disabled fields and adds some defaults, in place. On an update, a rule that also matches the stored
+ * object `old` is skipped, because applying the rule would start a rollout or change an immutable field. A
+ * Deployment's ReplicaSet keeps its spec, because its template must be equal to its owner's. Returns the
+ * warnings about fields.
  */
 export function applyLateRules(
   kind: KindInfo,
@@ -113,13 +121,13 @@ export function applyLateRules(
   return [...new Set(toApply.flatMap(([rule]) => rule.warning ?? []))];
 }
 
-/** The rules of a type, and its fields that lead to further rules. */
+/** The rules of a type, and the fields whose nested types have rules. */
 interface Plan {
   readonly rules: readonly Rule[];
   readonly fields: { readonly name: string; readonly isMap: boolean; readonly plan: Plan }[];
 }
 
-/** By version, and then by type. */
+/** Cached plans, keyed by Kubernetes version and then by type name. */
 const plans = new Map<string, Map<string, Plan>>();
 
 function planOf(cluster: Versioned, typeName: string): Plan {
@@ -139,7 +147,7 @@ function planOf(cluster: Versioned, typeName: string): Plan {
 
 type Match = readonly [Rule, JsonObject];
 
-/** Adds to `found`, and returns it. */
+/** Appends each rule that applies, paired with the value that it applies to. */
 function collectMatches(plan: Plan, value: unknown, found: Match[]): Match[] {
   if (Array.isArray(value)) for (const item of value) collectMatches(plan, item, found);
   if (!isObject(value)) return found;

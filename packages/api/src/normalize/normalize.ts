@@ -4,9 +4,10 @@ import type { FieldType } from '../schema.js';
 import { type GoField, goType, isRetainedWhenEmpty, isZero } from './go-type.js';
 
 /**
- * Gives a value of a built-in type the form that it has after a round trip through Kubernetes' Go structs,
- * in place: `readyReplicas: 0` and `env: []` are removed, `lastState: {}` and `bootID: ""` are added. Nulls
- * exist only in JSON (nulls.ts). Call this after defaulting, which may tell an empty list from none.
+ * Gives a value of a built-in type the form that it has after a round trip through Kubernetes' Go structs, in
+ * place: `readyReplicas: 0` and `env: []` are removed, `lastState: {}` and `bootID: ""` are added. Go's nulls
+ * are added later, when the object is encoded (nulls.ts). Call this after defaulting, because some defaults
+ * distinguish an empty list from an absent list.
  */
 export function normalize(typeName: string, object: JsonObject): void {
   const { fields, present } = goType(typeName);
@@ -33,7 +34,7 @@ export function normalizeObject(kind: KindInfo, object: KubeObject): void {
 
 const metadataType: FieldType = { is: 'object', name: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' };
 
-/** Whether an apiserver stores two values of a built-in type in the same form. It applies no defaults. */
+/** Whether two values of a built-in type are equal after normalization. Defaults are not applied. */
 export function sameStored(typeName: string, a: unknown, b: unknown): boolean {
   const normalized = (value: unknown) => {
     const copy = isObject(value) ? deepClone(value) : {};

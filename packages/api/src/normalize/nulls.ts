@@ -4,8 +4,8 @@ import { type GoField, goType, isRetainedWhenEmpty } from './go-type.js';
 
 /*
  * Go writes null for some fields that are not set: `lastProbeTime: null`, `endpoints: null`. Our types have
- * no null, so these are added when an object is encoded, and removed when it is decoded. Both functions copy
- * only the parts that change, and leave custom resources as they are.
+ * no null, so the nulls are added when an object is encoded, and removed when it is decoded. Both functions
+ * copy only the parts that change, and leave custom resources as they are.
  */
 
 export function withNulls<T extends JsonObject>(kind: KindInfo, object: T): T;
@@ -20,7 +20,7 @@ export function withoutNulls(kind: KindInfo, object: JsonObject): unknown {
 
 const isBuiltIn = ({ custom }: KindInfo) => custom === undefined;
 
-/** The fields of a type that may be null, and those that lead to further ones. */
+/** The fields of a type that may be null, and the fields whose nested types have nullable fields. */
 interface Plan {
   readonly nullable: readonly GoField[];
   readonly below: readonly { readonly name: string; readonly plan: Plan }[];

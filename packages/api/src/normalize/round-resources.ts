@@ -3,6 +3,7 @@ import { isObject, type JsonObject, setField } from '../json/json.js';
 import { type FieldType, objectType } from '../schema.js';
 import { roundUp } from '../values/quantity.js';
 
+/** The API groups whose ResourceLists are rounded. */
 const roundingGroups = ['', 'apps', 'batch'];
 
 /** A ResourceList entry that is more precise than 1m. */
@@ -15,9 +16,9 @@ interface SubMilliQuantity {
 /**
  * Rounds requests, limits and other ResourceLists up to thousandths, in place.
  *
- * Earlier releases stored finer amounts. An update keeps those that `old` has, because rounding them would
- * start a rollout or change an immutable field. A Deployment's ReplicaSet keeps them too, because its
- * template must be equal to its owner's.
+ * Earlier kubelab releases stored unrounded quantities. An update keeps the quantities that the stored object
+ * `old` already has, because rounding them would start a rollout or change an immutable field. A Deployment's
+ * ReplicaSet is never rounded, because its template must be equal to its owner's.
  */
 export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObject): void {
   if (kind.custom !== undefined || !roundingGroups.includes(kind.group)) return;
@@ -35,12 +36,18 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
   for (const { list, name, text } of found) if (!stored.has(text)) setField(list, name, roundUp(text, '1m'));
 }
 
-/** A list of resources, or the fields that lead to such lists. */
+/**
+ * Where a type contains ResourceLists: 'resources' if the value itself is a ResourceList, or else the fields
+ * to descend into.
+ */
 type Plan = 'resources' | readonly { readonly name: string; readonly plan: Plan }[];
 
 const plans = new Map<string, Plan | undefined>();
 
-/** Returns undefined if the type has no lists of resources. No type of `roundingGroups` contains itself. */
+/**
+ * Returns undefined if the type contains no ResourceList. The recursion terminates, because no type in
+ * `roundingGroups` contains itself.
+ */
 function planOf(type: FieldType): Plan | undefined {
   if (type.is === 'scalar') return undefined;
   if (type.is === 'list') return planOf(type.of);
@@ -56,7 +63,7 @@ function planOf(type: FieldType): Plan | undefined {
   return plans.get(type.name);
 }
 
-/** Adds to `found`, and returns it. */
+/** Appends the quantities that need rounding to `found`, and returns that array. */
 function collectSubMilliQuantities(
   plan: Plan,
   value: unknown,

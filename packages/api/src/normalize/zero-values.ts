@@ -7,8 +7,8 @@ const skippedAtRoot: ReadonlySet<string> = new Set(['metadata', 'status']);
 
 /**
  * Removes values that Kubernetes cannot distinguish from absent ones: an empty string, zero or false in a
- * field whose Go type is not a pointer. For example, charts render `type: ""` for the default. Metadata and
- * status are not changed. Returns the same object if there are no such values.
+ * field whose Go type is not a pointer. For example, Helm charts render `type: ""` to get the default value.
+ * Metadata and status are not changed. Returns the same object if there are no such values.
  */
 export function withoutZeros<T extends JsonObject>(typeName: string, object: T): T {
   return strip(typeName, object, skippedAtRoot) as T;

@@ -3,7 +3,10 @@ import { type Field, type FieldType, objectType } from '../schema.js';
 
 const core = 'io.k8s.api.core.v1';
 const ownerReferenceType = 'io.k8s.apimachinery.pkg.apis.meta.v1.OwnerReference';
-/** Atomic types of items in lists. For single objects, the schema marks the field. */
+/**
+ * Types that server-side apply replaces as a whole when they are list items. Outside lists, the schema
+ * already marks such fields as atomic.
+ */
 const atomicItems: ReadonlySet<string> = new Set([
   `${core}.LocalObjectReference`,
   `${core}.NodeSelectorTerm`,

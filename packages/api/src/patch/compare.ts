@@ -21,7 +21,10 @@ export interface Changes {
   readonly removed: FieldSet;
 }
 
-/** Compares two objects like structured-merge-diff. The order of map lists and sets does not count. */
+/**
+ * Returns the field paths that differ between two objects, as Kubernetes' structured-merge-diff library does.
+ * Callers use the paths to update managedFields. The item order of map lists and sets is ignored.
+ */
 export function compareObjects(typeName: string, before: JsonObject, after: JsonObject): Changes {
   const metadataOf = ({ metadata }: JsonObject) =>
     isObject(metadata) ? without(metadata, untrackedMetadata) : {};

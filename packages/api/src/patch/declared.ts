@@ -1,3 +1,5 @@
+// Checks the intent of a server-side apply (the partial object that the client sends) against the schema.
+
 import type { ApiError, KindInfo, KubeObject } from '../contract.js';
 import { decodeObject } from '../decode.js';
 import { knowsField } from '../features.js';

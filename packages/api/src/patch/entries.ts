@@ -1,10 +1,15 @@
+// Reads and writes the entries of metadata.managedFields, which record the fields that each manager owns.
+
 import type { KindInfo, KubeObject, ManagedFieldsEntry } from '../contract.js';
 import { isObject } from '../json/json.js';
 import { type Field, type FieldType, objectType } from '../schema.js';
 import { emptySet, type FieldSet, isEmpty, isLeaf, union } from './field-set.js';
 import { isKnownVersion } from './field-versions.js';
 
-/** Maximum of entries with the operation Update. The oldest ones are merged into one for each version. */
+/**
+ * The maximum number of Update entries. Beyond it, the oldest entries are merged into one entry per API
+ * version.
+ */
 const updateEntriesMax = 10;
 const ancientManager = 'ancient-changes';
 
@@ -38,7 +43,10 @@ export function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
   return entries.filter(({ apiVersion }) => isKnownVersion(kind, apiVersion));
 }
 
-/** If a CRD update has made a list or map atomic, each owner of a part of it owns the whole. */
+/**
+ * If a CRD update has made a list or map atomic, a manager that owned some of its items now owns the whole
+ * list or map.
+ */
 function inCurrentSchema(kind: KindInfo, apiVersion: string, set: FieldSet): FieldSet {
   const name = kind.custom?.version?.(apiVersion)?.schema;
   return name === undefined ? set : withoutAtomicParts({ is: 'object', name }, undefined, set);

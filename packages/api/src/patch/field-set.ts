@@ -34,8 +34,9 @@ export const untrackedMetadata: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * `all` are the paths that an update adds: also those of objects, maps and lists. `applied` are those that an
- * apply owns: the fields, entries and items in it, and empty maps, because nothing else could own them.
+ * Which paths a field set includes. `all`, used for updates, includes the paths of objects, maps and lists
+ * themselves. `applied`, used for server-side apply, includes only their fields, entries and items, plus
+ * empty maps, which would otherwise have no owner.
  */
 type Members = 'all' | 'applied';
 
@@ -98,7 +99,10 @@ export function isLeaf(type: FieldType, field: Field | undefined, value: unknown
   return !isObject(value) || (field === undefined && isAtomicItem(type));
 }
 
-/** Returns undefined if neither the value nor a part of it is a member, as for an applied `env: []`. */
+/**
+ * Returns the field set of one value, or undefined if the value contributes no path, as for an applied `env:
+ * []`.
+ */
 export function valueSet(
   type: FieldType,
   field: Field | undefined,
@@ -136,7 +140,7 @@ export function elementOf(field: Field, item: unknown): string {
   return field.listType === 'map' && isObject(item) ? itemKey(field, item) : `v:${jsonText(item)}`;
 }
 
-/** The only default for a key of a map list in the built-in kinds. */
+/** In built-in kinds, `protocol` is the only list map key that has a default. */
 const protocolDefault = 'TCP';
 
 /** Returns the default of a key that an item omits. Custom resources have defaults in their schema. */
@@ -258,13 +262,12 @@ export function without(object: JsonObject, names: ReadonlySet<string>): JsonObj
   return rest;
 }
 
-/** The items of lists by their path elements. */
+/** For each list, an index from path element to item. */
 export type KnownItems = Map<readonly unknown[], ReadonlyMap<string, unknown>>;
 
 /**
- * Returns the item of a path element. The elements of all items are computed at the first call
- * for a list, because a search for each element would take quadratic time. So items that are
- * removed later are still returned.
+ * Returns the list item that a path element identifies. The first call for a list indexes all its items, to
+ * avoid quadratic time. The index is not updated, so an item that is removed later is still returned.
  */
 export function itemAt(
   list: readonly unknown[],
@@ -277,12 +280,12 @@ export function itemAt(
   return items.get(element);
 }
 
-/** `field` is that of a map list, and undefined for a set. */
+/** Indexes a list by path element. Pass `field` for a map list, and undefined for a set. */
 function itemsByElement(list: readonly unknown[], field: Field | undefined): ReadonlyMap<string, unknown> {
   const items = new Map<string, unknown>();
   for (const item of list) {
     const element = field === undefined ? `v:${jsonText(item)}` : isObject(item) ? itemKey(field, item) : '';
-    // Of repeated items, the first counts.
+    // If several items have the same key, the first item wins.
     if (!items.has(element)) items.set(element, item);
   }
   return items;

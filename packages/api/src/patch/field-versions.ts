@@ -1,3 +1,5 @@
+// Handles managedFields entries that were written in another API version, where field names may differ.
+
 import type { KindInfo, KubeObject } from '../contract.js';
 import { fromStored, toStored } from '../convert.js';
 import { deepClone } from '../json/json.js';
@@ -9,7 +11,7 @@ import { removePaths } from './remove-paths.js';
 /** Converts objects of a custom kind with a conversion webhook. */
 export type ConvertVersion = (objects: readonly KubeObject[], to: KindInfo) => readonly KubeObject[];
 
-/** Fields with the names of one version. */
+/** A field set, with the API version whose field names it uses. */
 export interface VersionedSet {
   readonly apiVersion: string;
   readonly set: FieldSet;
@@ -40,7 +42,10 @@ export function isKnownVersion(kind: KindInfo, apiVersion: string): boolean {
   return convert === undefined || version === undefined || version(apiVersion) !== undefined;
 }
 
-/** Kubernetes drops the entries that were written in an Event's other group. */
+/**
+ * Whether an entry was written through the kind's API group. Events are served in two groups, and Kubernetes
+ * drops the entries of the other group.
+ */
 export function isOfGroup(kind: KindInfo, { apiVersion }: VersionedSet): boolean {
   return (otherVersion(kind, apiVersion) ?? kind).group === kind.group;
 }
@@ -75,10 +80,10 @@ export function changesIn(
 }
 
 /**
- * Returns the fields of `merged` that an apply leaves without an owner. `last` are the applier's previous
- * fields, and `owners` the fields of all managers, each in its version. `last` is removed from the object in
- * its own version. In each other version, fields that have an owner are kept.
- * (structured-merge-diff, Updater.prune)
+ * Returns the fields of `merged` that an apply leaves without an owner. `last` holds the fields of the
+ * manager's previous apply, and `owners` the fields of all managers. The function removes the previous fields
+ * from the object, then converts the object to each manager's API version and restores the fields that are
+ * still owned. (structured-merge-diff, Updater.prune)
  */
 export function abandonedFields(
   context: ConversionContext,

@@ -12,14 +12,17 @@ import {
 import { apiError, statusErrors } from '../status-errors.js';
 
 const operationsMax = 10_000;
-/** Maximum size of all copies in a patch. Copying a document into itself doubles it each time. */
+/**
+ * Maximum total size of all `copy` operations in a patch. Copying a document into itself doubles it each
+ * time.
+ */
 const copiedBytesMax = bodyBytesMax;
 
 /** An operation that cannot be applied to the document. */
 export interface FailedOperation {
   /** Kubernetes' error message. */
   readonly why: string;
-  /** The operation is a `test` that found another value. */
+  /** The operation is a `test` whose value did not match. */
   readonly isFailedTest: boolean;
 }
 
@@ -155,7 +158,7 @@ function child(parent: unknown, key: string): unknown {
   return isObject(parent) ? getField(parent, key) : undefined;
 }
 
-/** Returns one of `count` positions. */
+/** Parses the key as a list index below `count`. A negative index counts from the end. */
 function positionOf({ key, about }: Location, count: number): number {
   if (!integer.test(key)) throw new NotApplicable(`${about}: strconv.Atoi: parsing "${key}": invalid syntax`);
   const index = Number(key);

@@ -1,3 +1,6 @@
+// Implements server-side apply and tracks field ownership in managedFields. An intent is the partial object
+// that a client applies.
+
 import type { KindInfo, KubeObject, StatusCause } from '../contract.js';
 import { decodeObject } from '../decode.js';
 import { deepClone, deepEqual, isObject, type JsonObject } from '../json/json.js';
@@ -59,7 +62,7 @@ function isWritersEntry(entry: Entry, context: WriteContext, operation: Entry['o
 
 /**
  * Records the changes of a write that is not an apply. The writer becomes the only owner of changed fields,
- * and removed fields have no owner. `after` gets its managedFields.
+ * and removed fields have no owner. The new managedFields are written to `after`.
  */
 export function trackUpdate(context: WriteContext, before: KubeObject | undefined, after: KubeObject): void {
   const { kind } = context;
@@ -116,8 +119,8 @@ function emptyObject(kind: KindInfo): KubeObject {
 }
 
 /**
- * Returns the object whose managedFields count. Clients may write them (`kubectl apply
- * --server-side` does), but only valid ones.
+ * Returns the object from which to read the existing managedFields. A client may overwrite them, as `kubectl
+ * apply --server-side` does, but invalid entries are ignored.
  */
 function managedFieldsSource(
   { subresource }: WriteContext,
@@ -159,7 +162,8 @@ export function applyIntent(
     mergeIntent(kind.schema, deepClone(start), restoreSentValues(intent, sent)),
     intent,
   );
-  // Values are compared as sent: `cpu: 0.5` changes `500m`, and a null changes and clears its field.
+  // Values are compared as sent: `cpu: 0.5` counts as a change from `500m`. A null also counts as a change,
+  // and clears its field.
   const [before, result] =
     sent === undefined ? [start, merged] : [withNulls(kind, start), decodeObject(kind, merged).object];
   const changed =
@@ -256,7 +260,8 @@ function entriesBeforeApply(context: WriteContext, live: KubeObject): Entry[] {
   if (entries.length > 0) return entries.filter((entry) => isOfGroup(context.kind, entry));
   const { kind, subresource } = context;
   const { changed } = compareObjects(kind.schema, emptyObject(kind), live);
-  // The part that this endpoint cannot change gets no owner.
+  // Leaves out what this request cannot change: the spec for the status subresource, and otherwise the
+  // status.
   const { [subresource === 'status' ? 'f:spec' : 'f:status']: _other, ...changeable } = changed;
   const set = kind.hasStatus ? changeable : changed;
   return [
@@ -338,8 +343,8 @@ function groupedText(causes: readonly { message: string; field: string }[]): str
 }
 
 /**
- * Describes the first repeated item of a map list or set. An intent may not have one, because it would be
- * ambiguous which of them the live item is merged with. Returns undefined if all items are unique.
+ * Describes the first repeated item of a map list or set. An intent must not contain duplicates, because it
+ * would be ambiguous which duplicate the live item is merged with. Returns undefined if all items are unique.
  */
 export function repeatedItem(typeName: string, intent: JsonObject): string | undefined {
   return repeatedIn({ is: 'object', name: typeName }, undefined, intent, []);
@@ -387,7 +392,7 @@ export function mergeIntent(typeName: string, live: JsonObject, intent: JsonObje
  */
 function mergeTyped(type: FieldType, field: Field | undefined, live: unknown, intent: unknown): unknown {
   if (field?.listType === 'atomic' || (field === undefined && isAtomicItem(type))) return intent;
-  // A null has no members to merge, so the live ones stay.
+  // Merging null into a non-empty object or list leaves the live value unchanged.
   if (intent === null && !isLeaf(type, field, live) && !isEmptyContainer(live)) return live;
   switch (type.is) {
     case 'scalar':
@@ -416,7 +421,7 @@ function mergeTypedList(of: FieldType, field: Field | undefined, live: unknown, 
   if (field?.listType !== 'map' && field?.listType !== 'set') return intent;
   const keyOf = (item: unknown) => elementOf(field, item);
   const keys = live.map(keyOf);
-  // Of repeated items, the first counts.
+  // If several items have the same key, the first item wins.
   const known = new Map(live.map((item, at) => [keys[at], item] as const).reverse());
   return mergeOrder(keys, intent.map(keyOf)).map(({ key, from, at }) =>
     from === 'live' ? live[at] : mergeTyped(of, undefined, known.get(key), intent[at]),

@@ -1,18 +1,18 @@
 /**
- * An item of a merged list. It comes from the live list only, or from the intent.
- * Items that both contain are merged.
+ * An item of a list after a server-side apply. `from` is 'intent' if the applied object (the intent) contains
+ * the item, and 'live' if only the stored object does.
  */
 export interface MergedItem {
   readonly key: string;
   readonly from: 'live' | 'intent';
-  /** Position in the list from which it comes. */
+  /** The item's index in the list that `from` names. */
   readonly at: number;
 }
 
 /**
- * Determines the order of a list with keys after an apply, like structured-merge-diff since v4.3. Items of
- * the intent have its order. Other items keep their position before the next item that both lists contain.
- * Live [a, b, c], intent [c, x, a] -> [b, c, x, a].
+ * Determines the order of a list with keys after an apply, like structured-merge-diff since v4.3. Items in
+ * the intent appear in the intent's order. Other items keep their position before the next item that both
+ * lists contain. Live [a, b, c], intent [c, x, a] -> [b, c, x, a].
  */
 export function mergeOrder(live: readonly string[], intent: readonly string[]): MergedItem[] {
   const intentKeys = new Set(intent);

@@ -1,8 +1,9 @@
 import { isObject, type JsonObject } from '../json/json.js';
 
 /**
- * Applies a merge patch (RFC 7396): null deletes, objects are merged, other values are
- * replaced. The target is not changed. As in Kubernetes, objects in a new list lose their nulls too.
+ * Applies a merge patch (RFC 7396): null deletes, objects are merged, other values are replaced. The target
+ * is not changed. As in Kubernetes, null fields are also removed from the objects in a list that the patch
+ * supplies.
  */
 export function mergePatch(target: unknown, patch: unknown): unknown {
   if (Array.isArray(patch) && !isObject(target)) return patch.map((item) => mergePatch(undefined, item));

@@ -6,7 +6,10 @@ import { goText } from './go-text.js';
 /** An error names at most this many values. */
 const reportedMax = 100;
 
-/** Describes the values of an apply that have a wrong type, in the words of structured-merge-diff. */
+/**
+ * Returns a message for each value with a wrong type in a server-side apply request. The wording matches
+ * Kubernetes' structured-merge-diff library.
+ */
 export function mistypedValues(typeName: string, intent: unknown): string[] {
   return mistyped({ is: 'object', name: typeName }, undefined, intent, '').slice(0, reportedMax);
 }

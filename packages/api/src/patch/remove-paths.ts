@@ -5,19 +5,22 @@ import { isAtomicItem } from './atomic.js';
 import { type FieldSet, itemAt, type KnownItems, paths, subtree, union } from './field-set.js';
 
 interface RemovalOptions {
+  /** The fields that other managers own. */
   readonly owned: FieldSet;
+  /** The fields that the current apply sets. */
   readonly wanted: FieldSet;
-  /** The part of `owned` that belongs to appliers. Default: all. */
+  /** The subset of `owned` that managers own through an apply, not an update. Defaults to the whole set. */
   readonly applied?: FieldSet;
   /** In a custom resource, an owned field that loses its last member becomes null. */
   readonly isCustom?: boolean;
 }
 
 /**
- * Removes abandoned paths. Outer paths come first, while items still have the keys that identify them. A
- * container is kept if any manager owns it or something in it. An abandoned item of a list is removed even if
- * others own some of its fields. A map entry is removed too, unless another manager applied one of its
- * fields: stored managedFields may list those fields without the entry itself.
+ * For server-side apply: removes the fields that a manager applied earlier and now omits. Shorter paths are
+ * removed first, while items still have the keys that identify them. A container is kept if any manager owns
+ * it or something in it. An abandoned item of a list is removed even if other managers own some of its
+ * fields. A map entry is removed too, unless another manager applied one of its fields: stored managedFields
+ * may list those fields without the entry itself.
  */
 export function removePaths(
   typeName: string,
@@ -37,7 +40,9 @@ export function removePaths(
   }
 }
 
-/** Fields that the schema does not name are entries too. */
+/**
+ * Whether the path ends at a map entry. A field that the schema does not declare also counts as a map entry.
+ */
 function isMapEntry(type: FieldType, [element = '', ...rest]: readonly string[]): boolean {
   const field = type.is === 'object' ? objectType(type.name).get(element.slice(2)) : undefined;
   if (rest.length === 0) return field === undefined;
@@ -67,8 +72,9 @@ interface Removal {
 }
 
 /**
- * Removes a path, and containers that become empty by that. A field of the schema on the way, such as a
- * probe, is removed with its defaults if nobody owns anything in it.
+ * Removes a path, and any containers that the removal leaves empty. If the path passes through a struct in
+ * which no manager owns anything, such as a probe, the whole struct is removed, including its defaulted
+ * fields.
  */
 function removePath(removal: Removal, object: JsonObject, path: readonly string[]): void {
   const { typeName, known, sizes, isKept } = removal;

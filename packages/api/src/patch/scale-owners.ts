@@ -2,9 +2,13 @@ import type { KubeObject, ManagedFieldsEntry } from '../contract.js';
 import { isObject } from '../json/json.js';
 import { difference, emptySet, type FieldSet, intersection, isEmpty, union } from './field-set.js';
 
-// The field managers that own an object's replicas also own `.spec.replicas` of its Scale.
+// Translates managedFields between an object and its scale subresource. The field managers that own an
+// object's replicas also own `.spec.replicas` of its Scale.
 
-/** Returns the path of the replicas in a version. Each manager uses the field names of its own version. */
+/**
+ * Returns the path of the replicas field in an API version. Each manager uses the field names of its own
+ * version.
+ */
 type ReplicasPath = (apiVersion: string | undefined) => readonly string[];
 
 const setOf = (path: readonly string[]) =>
@@ -30,7 +34,10 @@ export function managedFieldsOfScale(object: KubeObject, pathIn: ReplicasPath): 
   }));
 }
 
-/** Returns the object's managedFields after a write of its Scale. As in Kubernetes, new ones have no time. */
+/**
+ * Returns the object's managedFields after a write of its Scale. As in Kubernetes, new entries have no
+ * timestamp.
+ */
 export function managedFieldsFromScale(
   object: KubeObject,
   pathIn: ReplicasPath,

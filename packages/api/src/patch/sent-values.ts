@@ -2,8 +2,9 @@ import type { KubeObject } from '../contract.js';
 import { getField, isObject, type JsonObject } from '../json/json.js';
 
 /**
- * Puts back what decoding has changed in an apply, except in the object's metadata: nulls, and the spelling
- * of quantities, times and bytes.
+ * Server-side apply compares values exactly as the client sent them, but decoding drops nulls and normalizes
+ * quantities, times and bytes. Returns the decoded object (`intent`) with the original values from `sent`
+ * restored, except in its metadata.
  */
 export function restoreSentValues(intent: KubeObject, sent: KubeObject | undefined): JsonObject {
   return sent === undefined ? intent : { ...restoreFields(intent, sent), metadata: intent.metadata };

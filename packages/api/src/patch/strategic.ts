@@ -152,8 +152,9 @@ function keyBy(mergeKey: string | undefined): (item: unknown) => unknown {
 }
 
 /**
- * Returns a function for the position of the first item with the same key, or -1. Without a merge key, the
- * item itself is the key. A search for each item would take quadratic time.
+ * Returns a function that finds the index of the first item with the same key, or -1. Without a merge key,
+ * the item itself is the key. The function uses a map, because a linear search for each item would take
+ * quadratic time.
  */
 function positionsIn(list: readonly unknown[], mergeKey: string | undefined): (item: unknown) => number {
   const keyOf = keyBy(mergeKey);
@@ -181,10 +182,10 @@ function assertInOrder(
 }
 
 /**
- * Sorts a merged list. Items in `order` follow it. Other items keep their live order, and are placed before a
- * listed item only if they precede it in the live list. Without `$setElementOrder` the order of the patch
- * counts, so containers that a patch adds come first: live [a, b], patch [x] -> [x, a, b]. (Kubernetes design
- * proposal "preserve order in strategic merge patch")
+ * Sorts a merged list. Items that `order` lists appear in that order. Other items keep their live order, and
+ * are placed before a listed item only if they precede it in the live list. Without `$setElementOrder` the
+ * order of the patch counts, so containers that a patch adds come first: live [a, b], patch [x] -> [x, a, b].
+ * (Kubernetes design proposal "preserve order in strategic merge patch")
  */
 function sortMergedList(
   list: readonly unknown[],
@@ -218,7 +219,10 @@ function removeFromList(result: JsonObject, name: string, values: unknown): void
 
 const hasDirective = (value: unknown) => isObject(value) && value.$patch !== undefined;
 
-/** A field that the target lacks is not merged: items may repeat a key, and objects with `$patch` vanish. */
+/**
+ * Copies a patch value for a field that the target lacks. Nothing is merged, so list items may repeat a key.
+ * Objects with a `$patch` directive are dropped.
+ */
 function asNewValue(value: unknown): unknown {
   if (Array.isArray(value)) return value.filter((item) => !hasDirective(item)).map(asNewValue);
   if (!isObject(value)) return value;

@@ -6,6 +6,7 @@ import { formatAge } from '../values/names.js';
 
 export type Cell = string | number | boolean | null;
 
+/** A column of the table that the API server returns for `kubectl get`. */
 export interface Column {
   readonly name: string;
   readonly type?: 'string' | 'integer' | 'number' | 'boolean' | 'date';
@@ -15,7 +16,7 @@ export interface Column {
   readonly priority?: number;
   /** Rows have the cell, but the table does not define the column, so kubectl does not show it. */
   readonly isUnlisted?: true;
-  /** The table has the column only while this is on. */
+  /** The table has the column only while this feature is enabled. */
   readonly feature?: FeatureName;
   readonly cell: (object: KubeObject, nowMs: number) => Cell;
 }
@@ -46,6 +47,7 @@ export function column<T extends KubeObject>(
 ): Column {
   return { name, ...more, cell: (object, nowMs) => cell(object as T, nowMs) };
 }
+/** Options for a column that is shown only with `-o wide`. */
 export const wide = { priority: 1 } as const;
 export const integer = { type: 'integer' } as const;
 

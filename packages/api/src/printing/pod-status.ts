@@ -1,3 +1,5 @@
+// Computes the Ready, Status and Restarts columns of `kubectl get pods`.
+
 import type { ContainerStatus, Pod } from '../generated/types.js';
 import { age, none } from './column.js';
 
@@ -17,7 +19,8 @@ function awaitedIndex(pod: Pod): number {
 
 /**
  * The containers that count for Ready and Restarts. During initialization these are the init containers up to
- * the awaited one. Afterwards they are the sidecars and the main containers.
+ * and including the first unfinished init container. Afterwards they are the sidecars and the main
+ * containers.
  */
 function countedStatuses(pod: Pod): { init: ContainerStatus[]; main: readonly ContainerStatus[] } {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};

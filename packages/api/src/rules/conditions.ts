@@ -1,8 +1,8 @@
 import { isObject, type JsonObject } from '../json/json.js';
 
 /**
- * Defaults that depend on other fields of the same object, by type. They are applied after
- * those of the tables, in place.
+ * Defaults that depend on other fields of the same object, by type. Each function changes the object in
+ * place, after the constant defaults from the rule tables are applied.
  */
 export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) => void>> = {
   'apps.v1.DaemonSetUpdateStrategy': defaultRollingUpdate,
@@ -14,7 +14,7 @@ export const conditionalDefaults: Readonly<Record<string, (object: JsonObject) =
     const labels = templateLabels(spec);
     if (labels !== undefined && isEmpty(spec.selector)) spec.selector = { ...labels };
   },
-  /** Applies to the claim templates of a StatefulSet too, which are whole objects. */
+  /** Also applies to a StatefulSet's volumeClaimTemplates, which are complete PVC objects. */
   'core.v1.PersistentVolumeClaim': (claim) => {
     claim.apiVersion ??= 'v1';
     claim.kind ??= 'PersistentVolumeClaim';

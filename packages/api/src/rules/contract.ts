@@ -1,9 +1,9 @@
 /**
- * Rules of a type that Kubernetes' published documents do not contain. Types are named by group,
- * version and kind: `batch.v1.JobSpec`.
+ * The defaults and enum values of an API type. They are written by hand, because Kubernetes' OpenAPI
+ * documents lack them. Types are named by group, version and kind: `batch.v1.JobSpec`.
  */
 export interface TypeRules {
-  /** Values for absent fields. The rules of nested types are applied to objects in them. */
+  /** Default values of absent fields. A default that is an object then gets the defaults of its own type. */
   readonly defaults?: Readonly<Record<string, unknown>>;
 
   /** Allowed values of a field or of the items of a list. */

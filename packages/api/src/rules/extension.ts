@@ -19,7 +19,7 @@ const rule = {
 };
 const service = { defaults: { port: 443 } } as const;
 
-/** Rules for admissionregistration, apiextensions, apiregistration and flowcontrol. */
+/** Defaults and enum values for admissionregistration, apiextensions, apiregistration and flowcontrol. */
 export const extensionRules: RuleTable = {
   'admissionregistration.v1.MutatingWebhook': {
     defaults: { ...webhook, reinvocationPolicy: 'Never' },

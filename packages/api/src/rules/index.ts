@@ -15,7 +15,10 @@ const rulesByType = new Map<string, Required<TypeRules>>();
 
 const shortTypes = new Map<string, string>();
 
-/** Shortens a type name to the form of the tables: `io.k8s.api.batch.v1.JobSpec` -> `batch.v1.JobSpec`. */
+/**
+ * Shortens a type name to the form that the rule tables use as keys: `io.k8s.api.batch.v1.JobSpec` ->
+ * `batch.v1.JobSpec`.
+ */
 export function shortType(name: string): string {
   const known = shortTypes.get(name);
   if (known !== undefined) return known;
@@ -28,6 +31,7 @@ export function shortType(name: string): string {
 /** All types with rules. Tests compare them with the schema. */
 export const typesWithRules = Object.keys(tables);
 
+/** Returns the defaults and enum values of an API type. */
 export function rulesOf(typeName: string): Required<TypeRules> {
   const known = rulesByType.get(typeName);
   if (known !== undefined) return known;

@@ -26,7 +26,7 @@ const certificateUsages = [
   'timestamping',
 ];
 
-/** Rules for networking.k8s.io, certificates.k8s.io and resource.k8s.io. */
+/** Defaults and enum values for networking.k8s.io, certificates.k8s.io and resource.k8s.io. */
 export const networkRules: RuleTable = {
   'networking.v1.HTTPIngressPath': { enums: { pathType: ['Exact', 'ImplementationSpecific', 'Prefix'] } },
   'networking.v1.IngressClassParametersReference': {

@@ -9,7 +9,7 @@ const rbd = {
 };
 const scaleIo = { defaults: { storageMode: 'ThinProvisioned', fsType: 'xfs' } };
 
-/** Rules for storage.k8s.io and for volumes in core. */
+/** Defaults and enum values for storage.k8s.io and for volumes in core. */
 export const storageRules: RuleTable = {
   'core.v1.PersistentVolumeSpec': {
     enums: { accessModes, volumeMode: volumeModes, persistentVolumeReclaimPolicy: reclaimPolicies },

@@ -2,7 +2,9 @@ import type { RuleTable } from './contract.js';
 
 const metricTargetTypes = ['AverageValue', 'Utilization', 'Value'];
 
-/** Rules for apps, batch, autoscaling, policy, scheduling, node, and related types in core. */
+/**
+ * Defaults and enum values for apps, batch, autoscaling, policy, scheduling, node, and related types in core.
+ */
 export const workloadRules: RuleTable = {
   'apps.v1.DaemonSetSpec': {
     defaults: { revisionHistoryLimit: 10, updateStrategy: {} },

@@ -20,10 +20,10 @@ const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 const untyped: FieldType = { is: 'scalar', scalar: 'any' };
 
 /**
- * Adds the types of a schema to the table of types, with names that begin with `name`. Managed
- * fields and server-side apply use them (x-kubernetes-list-type, -list-map-keys, -map-type). A type is made
- * when it is first used, because many large CRDs never get an object. Returns a function that removes
- * the types.
+ * Registers the object types of a CRD schema in the type registry (schema.ts), with names that begin with
+ * `name`. Managed fields and server-side apply use them (x-kubernetes-list-type, -list-map-keys, -map-type).
+ * Each type is built lazily, because many large CRDs are installed but never used. Returns a function that
+ * removes the types.
  */
 export function defineSchemaTypes(name: string, schema: Schema): () => void {
   const defined: string[] = [];

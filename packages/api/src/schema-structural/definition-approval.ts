@@ -6,7 +6,10 @@ const annotation = 'api-approved.kubernetes.io';
 const requirement = `protected groups must have approval annotation "${annotation}"`;
 const reference = 'see https://github.com/kubernetes/enhancements/pull/1111';
 
-/** Groups of the Kubernetes project need an approval. CRDs of other groups have no such condition. */
+/**
+ * A CRD in a k8s.io or kubernetes.io group needs an approval annotation. Returns the status condition that
+ * reports the approval, or undefined for a CRD in any other group.
+ */
 export function approvalCondition({ metadata, spec }: CustomResourceDefinition) {
   if (!/(^|\.)(k8s|kubernetes)\.io$/.test(spec.group)) return undefined;
   const given = metadata.annotations?.[annotation] ?? '';

@@ -7,7 +7,9 @@ import { nameErrors } from '../validate/common.js';
 type Conversion = NonNullable<CustomResourceDefinition['spec']>['conversion'];
 
 const reviewVersions = ['v1', 'v1beta1'];
-/** Kubernetes reports the fields of its internal version, in which the webhook's fields are not nested. */
+/**
+ * Errors use the field paths of Kubernetes' internal CRD type, in which the webhook's fields are not nested.
+ */
 const clientConfigField = 'spec.conversion.webhookClientConfig';
 const versionsField = 'spec.conversion.conversionReviewVersions';
 

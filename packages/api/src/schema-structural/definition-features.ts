@@ -162,7 +162,7 @@ function* absentKeyErrors(items: Schema, path: string, keys: readonly string[]):
   }
 }
 
-/** Checks what can be checked of validation rules without compiling them. */
+/** Checks the fields of each x-kubernetes-validations rule, without compiling its CEL expression. */
 function* ruleErrors(schema: Schema, path: string): Iterable<FieldError> {
   const isBlank = (text: string) => text !== '' && text.trim() === '';
   const hasLines = (text: string) => /[\n\r]/.test(text.trim());

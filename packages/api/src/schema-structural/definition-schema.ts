@@ -33,7 +33,10 @@ const allowedAtRoot =
   'MaxItems MinItems UniqueItems MultipleOf Required Items Properties ExternalDocs Example ' +
   'XPreserveUnknownFields XValidations';
 
-/** A status is validated on its own, so the root cannot restrict it with anyOf and the like. */
+/**
+ * With the status subresource, the status is validated separately, so the root schema must not use keywords
+ * such as anyOf that could constrain the status.
+ */
 function statusRootErrors(schema: Schema, path: string): FieldError[] {
   const where = 'at the root of the schema if the status subresource is enabled';
   if (schema.type && schema.type !== 'object')
@@ -59,7 +62,10 @@ function structureErrors(schema: Schema, path: string): FieldError[] {
   return errors.length > 0 ? errors : defaultErrors(schema, path, false);
 }
 
-/** Kubernetes does not check defaults below additionalProperties, and does not prune those in metadata. */
+/**
+ * Kubernetes does not check defaults below additionalProperties, and allows unknown fields in the defaults of
+ * embedded metadata.
+ */
 function defaultErrors(schema: Schema, path: string, isMetadata: boolean): FieldError[] {
   const items = itemsOf(schema);
   return [

@@ -13,7 +13,10 @@ import {
   type Schema,
 } from './model.js';
 
-/** Checks that a CRD's schema is structural: each field has a type outside of anyOf and the like. */
+/**
+ * Checks that a CRD's schema is structural: each field has a type that is declared outside of anyOf, allOf,
+ * oneOf and not.
+ */
 
 type Level = 'root' | 'item' | 'field';
 

@@ -1,3 +1,5 @@
+// Validates the per-version fields of a CRD: schema, subresources, printer columns and selectable fields.
+
 import type { FieldError } from '../contract.js';
 import type { CustomResourceDefinitionVersion as Version } from '../generated/types.js';
 import { deepEqual } from '../json/json.js';
@@ -26,7 +28,10 @@ export function splitShared(versions: readonly Version[]): { shared: VersionFiel
 
 const schemaPath = (path: string) => `${path}.${path === 'spec' ? 'validation' : 'schema'}.openAPIV3Schema`;
 
-/** Returns the schemas with their paths in errors. One that all versions share is returned once. */
+/**
+ * Returns each version's schema with the field path that its errors use. A schema that all versions share is
+ * returned once.
+ */
 export function versionSchemas(versions: readonly Version[]): { schema: Schema; path: string }[] {
   const { shared, own } = splitShared(versions);
   return [shared, ...own].flatMap((parts, at) => {
@@ -37,7 +42,7 @@ export function versionSchemas(versions: readonly Version[]): { schema: Schema; 
   });
 }
 
-/** `path` is that of a version, or `spec` for the shared parts. */
+/** `path` is `spec.versions[N]`, or `spec` for the fields that all versions share. */
 export function versionFieldErrors(parts: VersionFields, path: string, hasStatus: boolean): FieldError[] {
   const schema = parts.schema?.openAPIV3Schema;
   return [

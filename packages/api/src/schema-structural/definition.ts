@@ -15,7 +15,9 @@ type Spec = CustomResourceDefinition['spec'];
 
 const scopes = ['Cluster', 'Namespaced'];
 
-/** Validates a CRD, with Kubernetes' messages and order. The apiserver compiles its CEL rules. */
+/**
+ * Validates a CRD, with Kubernetes' messages and order. CEL rules are compiled separately, by the apiserver.
+ */
 export function* definitionErrors(
   definition: CustomResourceDefinition,
   old: CustomResourceDefinition | undefined,
@@ -44,7 +46,10 @@ export function* definitionErrors(
   if (spec.preserveUnknownFields) yield fieldErrors.invalid('spec.preserveUnknownFields', true, advice);
 }
 
-/** Warns of each string with a format that is not checked, unless `old` has that format too. */
+/**
+ * Returns a warning for each unrecognized string format in the schemas, unless the old spec already uses that
+ * format.
+ */
 export function formatWarnings(spec: Spec | undefined, old: Spec | undefined): string[] {
   const unknownFormats = (crdSpec: Spec | undefined) =>
     schemasOf(crdSpec).flatMap(({ type, format }) =>

@@ -12,13 +12,13 @@ const typeFields = ['apiVersion', 'kind'];
 
 type Check = (object: JsonObject, path: string) => Iterable<FieldError>;
 
-/** Validates the type and the metadata of embedded objects (x-kubernetes-embedded-resource). */
+/** Validates the apiVersion, kind and metadata of embedded objects (x-kubernetes-embedded-resource). */
 export function embeddedErrors(schema: Schema, value: unknown, path: string): FieldError[] {
   const mistyped = mistypedEmbedded(schema, value, path);
   return mistyped.length > 0 ? mistyped : checkEach(schema, value, path, objectErrors);
 }
 
-/** Finds values of a wrong JSON type in the type and the metadata of embedded objects. */
+/** Finds values of a wrong JSON type in the apiVersion, kind and metadata of embedded objects. */
 export function mistypedEmbedded(schema: Schema, value: unknown, path: string): FieldError[] {
   return checkEach(schema, value, path, typeErrors);
 }
@@ -55,7 +55,9 @@ function* typeErrors(object: JsonObject, path: string): Iterable<FieldError> {
   }
 }
 
-/** An embedded object needs no name. */
+/**
+ * Decodes the metadata. The name of an embedded object is optional, so a placeholder replaces a missing name.
+ */
 function metadataOf({ metadata }: JsonObject): ObjectMeta {
   const { object } = decodeAs(metadataType, metadata ?? {}, '');
   return { ...object, name: String(object.name || 'unnamed') };

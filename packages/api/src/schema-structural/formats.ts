@@ -3,8 +3,8 @@ import { getField } from '../json/json.js';
 import { isIP, parseCidr, standardCidr, standardIp } from '../values/ip.js';
 
 /**
- * Formats that Kubernetes checks (go-openapi's strfmt). Other formats are only documentation.
- * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
+ * The string formats that Kubernetes validates in custom resources (go-openapi's strfmt). Other formats are
+ * only documentation. https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
 const formats: Readonly<Record<string, (text: string) => boolean>> = {
   datetime: (text) =>
@@ -42,7 +42,7 @@ const formats: Readonly<Record<string, (text: string) => boolean>> = {
   ssn: (text) => /^\d{3}[- ]\d{2}[- ]\d{4}$/.test(text),
 };
 
-/** Dashes in a format's name do not count. */
+/** Dashes in a format's name are ignored, so `date-time` equals `datetime`. */
 const checkOf = (format: string) => getField(formats, format.replaceAll('-', ''));
 
 export function isKnownFormat(format: string): boolean {
@@ -86,7 +86,10 @@ function isEmail(text: string): boolean {
   );
 }
 
-/** The last of several labels has only letters. A single label may have a dash only in the second place. */
+/**
+ * As in Kubernetes, the last label of a dotted name must contain only letters. A name without dots may have a
+ * dash only as its second character.
+ */
 function isHostname(text: string): boolean {
   const labels = text.split('.');
   if (Buffer.byteLength(text) > 255 || labels.some((label) => Buffer.byteLength(label) > 63)) return false;
@@ -107,7 +110,9 @@ function isUri(text: string): boolean {
   );
 }
 
-/** Adds up the digits. `at` counts from the last one, and an X is ten. */
+/**
+ * Returns the weighted sum of the digits. Positions count from the right, and the digit X has the value 10.
+ */
 function checksum(digits: string, weigh: (digit: number, at: number) => number): number {
   return [...digits]
     .reverse()

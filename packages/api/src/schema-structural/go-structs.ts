@@ -1,8 +1,9 @@
 import { isObject, type JsonObject } from '../json/json.js';
 
 /**
- * The fields of the Go structs that CRD validation errors print. The first character stands for a field's
- * zero value, and a name after a colon for its struct.
+ * The fields of the Go structs that CRD validation errors print. Each entry starts with a character that
+ * selects its zero value in `zeros`, and may end with the layout of a nested struct. For example,
+ * `*Scale:scale` is the field Scale, which is null when unset and is printed with the layout `scale`.
  */
 const layouts = {
   version:

@@ -3,7 +3,10 @@ import { equalityText, isObject } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
 import { additionalOf, itemsOf, listKeyOf, propertyOf, type Schema } from './model.js';
 
-/** Reports repeated items in lists of type set, and repeated keys in lists of type map. */
+/**
+ * Enforces x-kubernetes-list-type in a custom resource: reports duplicate items in a `set` list, and
+ * duplicate keys in a `map` list.
+ */
 export function listTypeErrors(schema: Schema, value: unknown, path: string): FieldError[] {
   if (Array.isArray(value)) {
     const items = itemsOf(schema);

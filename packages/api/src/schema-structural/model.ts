@@ -3,8 +3,8 @@ import { jsonText } from '../json/exact-json.js';
 import { deepEqual, getField, isObject, type JsonObject } from '../json/json.js';
 
 /**
- * The schema of a CustomResourceDefinition. The decoder has checked it, except for the type of fields that
- * may contain a schema or another value.
+ * The schema of a CustomResourceDefinition. The accessors below narrow the fields that can hold either a
+ * schema or another value, such as `items`.
  */
 export type Schema = JSONSchemaProps;
 
@@ -44,7 +44,7 @@ export function isEmbedded(schema: Schema): boolean {
   return schema['x-kubernetes-embedded-resource'] === true;
 }
 
-/** Returns the keys that identify an item of a map list, with defaults for absent ones. */
+/** Returns the keys that identify an item of a map list, using the schema's default for an absent key. */
 export function listKeyOf(schema: Schema, item: JsonObject): JsonObject {
   const items = itemsOf(schema);
   const keys = schema['x-kubernetes-list-map-keys'] ?? [];
@@ -69,7 +69,7 @@ function keyText(schema: Schema, item: JsonObject): string {
   return jsonText(Object.entries(listKeyOf(schema, item)));
 }
 
-/** Returns the schemas directly below one, each with its relative path. */
+/** Returns the direct subschemas of a schema, each with its relative path. */
 export function childSchemas(schema: Schema): [string, Schema][] {
   const found: [string, Schema][] = [];
   const add = (step: string, inner: Schema | undefined) => inner && found.push([step, inner]);
@@ -91,7 +91,7 @@ export function allSchemas(root: Schema): Schema[] {
 
 /**
  * Whether an update leaves a value as it is, so that its validation errors are ignored (ratcheting,
- * KEP-4008). The order of a map list does not count. An object with a field that the schema does not describe
+ * KEP-4008). The order of a map list is ignored. An object with a field that the schema does not describe
  * always counts as changed.
  */
 export function isUnchangedValue(schema: Schema, value: unknown, old: unknown): boolean {

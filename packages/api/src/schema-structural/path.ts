@@ -2,7 +2,7 @@ import { additionalOf, propertyOf, type Schema } from './model.js';
 
 /**
  * Parses a path of field names without lists: `.spec.replicas`, `.metadata.labels['a.b']`. Returns undefined
- * if it is invalid. Used for the paths of /scale.
+ * if it is invalid. A CRD's scale subresource uses such paths.
  */
 export function parseFieldPath(text: string): string[] | undefined {
   const parts: string[] = [];

@@ -18,8 +18,8 @@ import {
 } from './model.js';
 
 /**
- * Errors, and the number of schemas that matched. Of several alternatives, the one with the most matches has
- * its errors reported.
+ * Errors, and the number of schemas that matched. If all branches of anyOf or oneOf fail, the errors of the
+ * branch with the most matches are reported.
  */
 interface Result {
   readonly errors: FieldError[];
@@ -27,8 +27,8 @@ interface Result {
 }
 
 /**
- * Checks a value against a schema, with the messages and the order of Kubernetes' validator
- * (kube-openapi, pkg/validation/validate). `old` is the value before an update. Errors in unchanged
+ * Checks a custom resource's value against its OpenAPI schema, with the messages and the order of Kubernetes'
+ * validator (kube-openapi, pkg/validation/validate). `old` is the value before an update. Errors in unchanged
  * values are ignored (ratcheting, KEP-4008).
  */
 export function schemaValueErrors(schema: Schema, value: unknown, old?: unknown): FieldError[] {
@@ -74,7 +74,10 @@ function checkType(schema: Schema, value: unknown, path: string, { errors }: Res
   );
 }
 
-/** In a field with a format, the error about a value of these types names formats instead of types. */
+/**
+ * If a field declares a format, Kubernetes' type error names the format of the actual value instead of its
+ * type. This table gives that format for each JSON type.
+ */
 const goFormats: Readonly<Record<string, string>> = {
   integer: 'int64',
   number: 'float64',

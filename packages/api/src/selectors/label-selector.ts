@@ -122,10 +122,11 @@ class Parser {
     if (![')', ',', 'identifier'].includes(first.type))
       throw parseError(`${foundText(first)}, expected: ',', ')' or identifier`);
     const values = new Set<string>();
-    // Empty texts between commas or next to a parenthesis count as values.
+    // Empty strings between commas or next to a parenthesis count as values.
     for (let commas = 0; ; commas += 1) {
       const next = this.peek();
-      // Kubernetes reads commas in pairs, and accepts no parenthesis after a pair.
+      // Kubernetes' parser rejects `)` after an even number of consecutive commas: `(a,)` is valid, but
+      // `(a,,)` is not.
       const mayClose = commas === 0 || commas % 2 === 1;
       if (next.type === 'identifier') commas = 0;
       else if (next.type !== ',' && !(next.type === ')' && mayClose))

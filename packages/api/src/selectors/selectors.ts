@@ -1,3 +1,5 @@
+// Matches label selectors and field selectors against objects.
+
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { KindInfo } from '../contract.js';
 import { getField } from '../json/json.js';
@@ -194,7 +196,8 @@ export function assertSelectable(
 ): void {
   const kindFields = custom?.selectableFields ?? selectable[`${group} ${kind}`] ?? selectable[kind] ?? [];
   for (const { field } of requirements) {
-    // Cluster-scoped kinds with fields of their own do not know the namespace.
+    // A cluster-scoped kind rejects `metadata.namespace` if it is a custom resource or has additional
+    // selectable fields.
     const isKnown =
       field === 'metadata.name' || namespaced !== false || (kindFields.length === 0 && custom === undefined);
     if ((commonFields.includes(field) && isKnown) || kindFields.includes(field)) continue;
@@ -213,7 +216,10 @@ function unsupportedField(kind: string, field: string, hasKindFields: boolean): 
   return `${JSON.stringify(field)} is not a known field selector: only "metadata.name", "metadata.namespace"`;
 }
 
-/** The fields of a custom resource have no aliases and no defaults. */
+/**
+ * Whether an object matches a field selector. Field aliases and defaults for absent fields apply only to
+ * built-in kinds.
+ */
 export function matchesFields(
   requirements: readonly FieldRequirement[],
   object: object,
@@ -231,7 +237,7 @@ function valueAt(object: object, path: string): unknown {
   return value;
 }
 
-/** Selectors whose name differs from that of the field. */
+/** Maps a field selector name to the object's field path, where the two differ. */
 const aliases: Readonly<Record<string, string>> = {
   'spec.host': 'spec.nodeName',
   source: 'source.component',

@@ -1,6 +1,9 @@
 import type { FieldRequirement } from '../selectors/selectors.js';
 
-/** The attributes of a request to authorize: those of a resource, or a path that is not a resource. */
+/**
+ * The attributes of a request to authorize: either a resource request, or a non-resource URL such as
+ * /healthz.
+ */
 export type Attributes = ResourceAttributes | { readonly verb: string; readonly path: string };
 
 export interface ResourceAttributes {

@@ -2,7 +2,7 @@ import { hasFeature } from '../features.js';
 import type { NodeStatus, Pod } from '../generated/types.js';
 import type { Versioned } from '../version.js';
 
-/** A node needs this feature for pods that mayRestartAll(). */
+/** A node must declare this feature to run a pod that has a RestartAllContainers restart rule. */
 export const restartAllFeature = 'RestartAllContainersOnContainerExits';
 
 const kubeletFeatures = [

@@ -10,7 +10,7 @@ export function hasForeignKubelet({ status }: Node): boolean {
 }
 
 /**
- * `kubelab join-command` writes this ConfigMap. Nodes without a pod CIDR get a part of its `podRange`
- * (docs/tasks/upstream-kubelet.md).
+ * `kubelab join-command` writes this ConfigMap. Nodes without a pod CIDR get a subnet of the ConfigMap's
+ * `podRange` (docs/tasks/upstream-kubelet.md).
  */
 export const joinConfig = { namespace: 'kube-system', name: 'kubelab-join' } as const;

@@ -1,6 +1,7 @@
 /**
- * Whether an endpoint is a pod of a hollow node. No network has its address (10.128.0.0 and above), so a
- * connection to it would leave the machine by the default route.
+ * Whether an endpoint is a pod on a hollow node, a simulated node that runs no containers. Such pod IPs
+ * (10.128.0.0 and above) exist on no local network, so a connection would leave the machine through the
+ * default route.
  */
 export function isHollowEndpoint(endpoint: {
   readonly nodeName?: string | undefined;

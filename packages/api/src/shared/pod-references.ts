@@ -27,7 +27,7 @@ export function referencedObjects({ metadata, spec }: Pod): string[] {
   for (const volume of spec.volumes ?? []) {
     add('configmaps', volume.configMap?.name);
     add('persistentvolumeclaims', volume.persistentVolumeClaim?.claimName);
-    // The ephemeral-volume controller names the claim after the pod and the volume.
+    // The ephemeral-volume controller names the PVC after the pod and the volume.
     if (volume.ephemeral !== undefined) add('persistentvolumeclaims', `${metadata.name}-${volume.name}`);
     for (const source of volume.projected?.sources ?? []) {
       add('secrets', source.secret?.name);

@@ -40,6 +40,7 @@ function countName(kind: KindInfo): string {
   return `count/${qualifiedResource(kind)}`;
 }
 
+/** Quotas also count these resources under their plain name, without the `count/` prefix. */
 const countedByPlural = new Set(['configmaps', 'secrets', 'replicationcontrollers', 'resourcequotas']);
 const storageClassSuffix = '.storageclass.storage.k8s.io/';
 const deviceClassSuffix = '.deviceclass.resource.k8s.io/devices';
@@ -108,7 +109,7 @@ function deviceUsage({ spec }: ResourceClaim): Resources {
   return usages.reduce(addResources, {});
 }
 
-/** A pod that has finished or is stuck terminating uses none of these resources, only `count/pods`. */
+/** A pod that has finished or is stuck terminating counts only toward `count/pods`. */
 function podUsage({ metadata, spec, status }: Pod, nowMs: number): Resources {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = metadata;
   if (
@@ -149,9 +150,9 @@ export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resou
 }
 
 /**
- * Returns the resources that a pod's containers need. They run at the same time, and init containers
- * run before them, one after the other. Restartable init containers (sidecars) continue to run
- * alongside the following ones (KEP-753).
+ * Returns the resources that a pod's containers need. App containers run concurrently, so their amounts add
+ * up. Init containers run one at a time before them, so only the peak counts. Sidecars keep running alongside
+ * all later containers (KEP-753).
  */
 export function containerResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
   const resourcesOf = (container: Container): Resources => container.resources?.[which] ?? {};
@@ -194,7 +195,7 @@ function serviceUsage({ spec }: Service): Resources {
 function pvcUsage({ metadata, spec, status }: PersistentVolumeClaim): Resources {
   const requested = spec?.resources?.requests?.storage ?? '0';
   const allocated = status?.allocatedResources?.storage ?? '0';
-  // While a claim is being reduced, it still counts with its allocated size (KEP-1790).
+  // If a PVC's request was lowered, the quota still charges the larger allocated size (KEP-1790).
   const storage = roundUp(compareQuantities(allocated, requested) > 0 ? allocated : requested, '1');
   const className =
     metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName;

@@ -10,9 +10,9 @@ import type {
 export const allocatedClaimFinalizer = 'resource.kubernetes.io/delete-protection';
 
 /**
- * Returns the entry that has the name of a pod's ResourceClaim. If the claim comes from a template, that
- * entry is in the pod's status, and absent until the claim has been made. An entry without a name means that
- * no claim is needed.
+ * Resolves an entry of `spec.resourceClaims` to the name of its ResourceClaim. For a claim from a template,
+ * the name is in the pod's status, and the result is undefined until the claim is created. A result without a
+ * name means that the pod needs no claim.
  */
 export function resourceClaimSource(
   { status }: Pod,
@@ -31,7 +31,9 @@ export function withReservation(claim: ResourceClaim, { metadata: { name, uid = 
   return { ...claim, status: { ...claim.status, reservedFor: [...others, { resource: 'pods', name, uid }] } };
 }
 
-/** A rule without a selector taints no device, and one with an empty selector all of them (KEP-5055). */
+/**
+ * A rule without a selector taints no device. A rule with an empty selector taints every device (KEP-5055).
+ */
 export function taintsDevice({ spec }: DeviceTaintRule, device: Required<DeviceTaintSelector>): boolean {
   const { deviceSelector: selector } = spec;
   const parts = ['driver', 'pool', 'device'] as const;

@@ -1,7 +1,9 @@
 import type { KubeObject } from '../contract.js';
 import type { DaemonSetStatus, Deployment, StatefulSetSpec, StatefulSetStatus } from '../generated/types.js';
 
-/** The first unmet condition of a rollout. */
+/**
+ * What a rollout is still waiting for. `unobserved` means that the controller has not seen the latest spec.
+ */
 export type RolloutStage = 'unobserved' | 'updating' | 'terminating' | 'unavailable' | 'complete';
 
 /** The state of a Deployment, StatefulSet or DaemonSet, whose statuses name the pod counts differently. */
@@ -36,8 +38,8 @@ export function rolloutProgress(workload: KubeObject): RolloutProgress {
 
 /**
  * Returns the rollout stage of a Deployment, StatefulSet or DaemonSet as `kubectl rollout status` does.
- * kubectl has no rule for the strategy OnDelete, which replaces no pods by itself, so then only availability
- * counts.
+ * kubectl does not support the OnDelete strategy. That strategy never replaces pods by itself, so for
+ * OnDelete only availability is checked.
  */
 export function rolloutStage(workload: KubeObject): RolloutStage {
   const { kind, spec, status }: Workload = workload;

@@ -2,8 +2,9 @@ import { DamagedDocumentError, decodeDocument, encodeDocument } from '@kubelab/w
 import { oldestVersion } from '../version.js';
 
 /*
- * The value of the key `/kubelab/format`, which apiservers write and a restore reads. It records the storage
- * format version of all other keys. Format 2 adds the version of Kubernetes, and is written only above 1.34.
+ * Encodes and decodes the value of the etcd key `/kubelab/format`, which apiservers write and a restore
+ * reads. It records the storage format version of all other keys. Format 2 adds the version of Kubernetes,
+ * and is written only above 1.34.
  */
 
 const format = 2;
@@ -15,15 +16,15 @@ export function storeRecord(minor: number): string {
 }
 
 /**
- * Returns the Kubernetes minor version in the record. Throws NewerFormatError, whose message calls the store
- * `name`.
+ * Returns the Kubernetes minor version in the record. Throws NewerFormatError if the record's format is newer
+ * than this release supports. `name` appears in the error message.
  */
 export function minorInRecord(name: string, value: Uint8Array | undefined): number {
   try {
     const minor = value && decodeDocument(name, value, format).kubernetesMinor;
     return typeof minor === 'number' ? minor : oldestVersion.minor;
   } catch (error) {
-    // As with objects, a single damaged value does not prevent the cluster from working.
+    // A corrupt record must not stop the cluster, so the oldest supported version is assumed.
     if (error instanceof DamagedDocumentError) return oldestVersion.minor;
     throw error;
   }

@@ -48,7 +48,10 @@ function urlErrors(text: string, field: string): FieldError[] {
   ];
 }
 
-/** Each error repeats the whole path, so without a limit many empty segments would fill the memory. */
+/**
+ * The maximum number of errors for a service reference. Each error repeats the whole URL path, so without a
+ * limit many empty segments would fill the memory.
+ */
 const errorsMax = 10;
 
 function serviceErrors(service: ClientConfig['service'], field: string): FieldError[] {

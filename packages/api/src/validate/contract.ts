@@ -3,15 +3,16 @@ import type { Cursor } from './cursor.js';
 import type { Format } from './formats.js';
 
 /**
- * The rules of a kind. Objects are decoded, defaulted and normalized. The checks report the same errors as
- * Kubernetes, in the same order and with the same paths, even where those are misspelled.
+ * The validation rules of a built-in kind. They run after the object is decoded, defaulted and normalized.
+ * The checks report the same errors as Kubernetes, in the same order and with the same paths, even where
+ * Kubernetes misspells a path.
  */
 export interface Validator<T extends KubeObject> {
-  /** Default: a DNS subdomain. */
+  /** The format of `metadata.name`. Defaults to a DNS subdomain. */
   readonly name?: Format;
-  /** Replaces `name` if the format depends on the object or the version. */
+  /** Returns the format of `metadata.name`, if the format depends on the object or the Kubernetes version. */
   nameOf?(object: Cursor<T>): Format;
-  /** Finalizers without a domain are refused.  */
+  /** Whether to reject non-standard finalizers that have no domain prefix.  */
   readonly strictFinalizers?: boolean;
   /** Checks a new object, or one that replaces `old`. */
   check?(object: Cursor<T>, old: T | undefined): void;

@@ -19,13 +19,13 @@ const reportedCharacters = new WeakMap<FieldError[], number>();
 const none: readonly never[] = [];
 
 /**
- * A field of an object, with its path and value. Checks move from the root to the fields, and report errors
- * there:
+ * A field of an object, with its path and value. Validators navigate from the root object to each field, and
+ * report errors on that field's cursor:
  *
- *     port.given('name')?.format(dnsLabel);   // only if it is set
- *     port.need('protocol')?.oneOf(protocols); // "Required value" if it is not
+ *     port.ifSet('name')?.checkFormat(dnsLabel);   // only if it is set
+ *     port.requireField('protocol')?.oneOf(protocols); // "Required value" if it is not
  *
- * Paths and types are worked out only for errors, so a valid object costs little.
+ * Paths and types are computed only when an error is reported, so validating a correct object is fast.
  */
 export class Cursor<T> {
   readonly value: T | undefined;
@@ -115,7 +115,10 @@ export class Cursor<T> {
     return value === undefined ? undefined : new Cursor<Present<T, K>>(value ?? undefined, name, this);
   }
 
-  /** Reports a field that is absent, an empty text or an empty list, and returns undefined for it. */
+  /**
+   * Returns the cursor of a required field. If the field is absent, an empty string or an empty list, reports
+   * "Required value" and returns undefined.
+   */
   need<K extends keyof T & string>(name: K, detail = ''): Cursor<Present<T, K>> | undefined {
     const field = this.at(name);
     const { value } = field;
@@ -157,7 +160,7 @@ export class Cursor<T> {
     return other;
   }
 
-  /** Calls `check` with this cursor. It reads well after `given(...)?.`. */
+  /** Calls `check` with this cursor. This lets a check function end an optional chain. */
   check(check: (cursor: Cursor<T>) => void): void {
     check(this);
   }
@@ -177,7 +180,9 @@ export class Cursor<T> {
     this.errors.push(fieldErrors.forbidden(this.path, detail));
   }
 
-  /** The default of `shown` is the value. */
+  /**
+   * Reports "Invalid value". The message prints the field's value, or the second argument if there is one.
+   */
   invalid(detail: string, shown?: unknown): void {
     const characters = reportedCharacters.get(this.errors) ?? 0;
     if (characters > errorCharactersMax) return;
@@ -198,14 +203,17 @@ export class Cursor<T> {
     this.errors.push(fieldErrors.notFound(this.path, this.shown, detail));
   }
 
-  /** Returns whether the value passes, as do oneOf(), unique(), maxItems() and maxBytes(). */
+  /**
+   * Checks the string against a format. Returns whether the value is valid, as do oneOf(), unique(),
+   * maxItems() and maxBytes().
+   */
   format(format: Format): boolean {
     const details = format(this.text);
     for (const detail of details) this.invalid(detail, this.text);
     return details.length === 0;
   }
 
-  /** The default is the field's enum in `rules/`. */
+  /** Checks that the value is in `supported`, which defaults to the field's enum values in `rules/`. */
   oneOf(supported = this.#enum()): boolean {
     if (supported.includes(this.text)) return true;
     this.unsupported(supported);

@@ -67,7 +67,7 @@ export const wildcardDomain = regexFormat(
   253,
 );
 
-/** KEP-4427. */
+/** A DNS search domain, which may contain underscores (KEP-4427). */
 export const searchDomain = regexFormat(
   '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*',
   `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', ${endsText}`,
@@ -138,6 +138,7 @@ export const portName: Format = (name) =>
 export const withoutBacksteps: Format = (path) =>
   /(^|\/)\.\.(\/|$)/.test(path) ? ["must not contain '..'"] : [];
 
+/** A relative path without `..` segments. */
 export const descendingPath: Format = (path) =>
   path.startsWith('/') ? ['must be a relative path', ...withoutBacksteps(path)] : withoutBacksteps(path);
 
@@ -153,7 +154,7 @@ export function asPrefix(format: Format): Format {
   return (text) => format(text.replace(/.-$/s, 'a'));
 }
 
-/** Reports all reasons in one error. */
+/** Wraps a format so that all its messages are joined into one error. */
 export function withJoinedErrors(format: Format, separator = ',', prefix = ''): Format {
   return (text) => {
     const details = format(text);

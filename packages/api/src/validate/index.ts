@@ -37,12 +37,18 @@ export function validate(
   return errors.concat(subresource === 'status' ? found.map(relativeToStatus) : found);
 }
 
-/** Kubernetes checks a status against its own part of the schema, so paths in messages begin below it. */
+/**
+ * Kubernetes validates a status update against the status subschema only, so the paths in its messages lack
+ * the `status.` prefix.
+ */
 function relativeToStatus(error: FieldError): FieldError {
   return { ...error, message: error.message.replace(/: status\.?(\S* in body )/, ': $1') };
 }
 
-/** All errors but those from a custom resource's schema. They name the fields of the stored version. */
+/**
+ * Runs the metadata checks and the kind's built-in validator, but not a custom resource's schema. The errors
+ * use the field names of the stored API version.
+ */
 function builtInErrors(
   cluster: Versioned,
   kind: KindInfo,

@@ -96,7 +96,7 @@ export function checkConditions(conditions: Cursor<Condition[]>): void {
   }
 }
 
-/** The template of a claim has only labels and annotations. */
+/** The metadata of a PVC template or ResourceClaim template may contain only labels and annotations. */
 export function checkTemplateMetadata(metadata: Cursor<ObjectMeta>): void {
   checkLabelsAndAnnotations(metadata);
   for (const name of Object.keys(metadata.fields))

@@ -21,7 +21,10 @@ export function checkDriverName(name: Cursor<string>): void {
   name.format(inAnyCase(dnsSubdomain));
 }
 
-/** `*` stands for all values, so it must be alone. Returns whether the list has it. */
+/**
+ * Reports a list that contains both the wildcard `*` and other items. Returns whether the list contains the
+ * wildcard.
+ */
 export function checkWildcard(list: Cursor<string[]>, others: string): boolean {
   const hasWildcard = list.value?.includes('*') === true;
   if (hasWildcard && list.length > 1) list.invalid(`if '*' is present, must not specify other ${others}`);

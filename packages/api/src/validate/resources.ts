@@ -1,3 +1,5 @@
+// Validates resource names and quantities, such as the requests and limits of containers.
+
 import type { ResourceRequirements } from '../generated/types.js';
 import { getField } from '../json/json.js';
 import { compareQuantities, parseQuantity } from '../values/quantity.js';

@@ -8,7 +8,10 @@ export interface ConditionLike {
   lastTransitionTime?: string;
 }
 
-/** Returns the conditions with one of them set. Its lastTransitionTime changes only if its status changes. */
+/**
+ * Returns a copy of the status conditions with `wanted` added or updated. The condition's lastTransitionTime
+ * changes only if its status changes.
+ */
 export function withCondition<T extends ConditionLike>(
   conditions: readonly T[] | undefined,
   wanted: T,
@@ -27,7 +30,7 @@ export function withCondition<T extends ConditionLike>(
 
 /**
  * Returns the fields of a strategic merge patch that set one condition. `$setElementOrder` puts a new
- * condition last, where the merge would put it first.
+ * condition last; without that directive, the merge would put the condition first.
  */
 export function conditionPatch<T extends ConditionLike>(
   existing: readonly T[] | undefined,

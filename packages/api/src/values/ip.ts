@@ -1,4 +1,6 @@
-/** Addresses and ranges of IPv4 and IPv6. Browsers have no node:net, and the dashboard uses this package. */
+/**
+ * A parsed IPv4 or IPv6 address. This file avoids node:net, because the dashboard also runs it in browsers.
+ */
 export interface IpAddress {
   readonly version: 4 | 6;
   /** The address as a number of 32 or 128 bits. */
@@ -62,7 +64,7 @@ export function formatIp({ version, bits }: IpAddress): string {
   }
   const groups = Array.from({ length: 8 }, (_, at) => (bits >> BigInt(112 - 16 * at)) & 0xffffn);
   const text = groups.map((group) => group.toString(16)).join(':');
-  // The first of the longest runs of zeros is left out.
+  // The longest run of zero groups becomes `::`. In a tie, the first run wins.
   const [run] = [...text.matchAll(/\b0(:0)+\b/g)].sort(([a], [b]) => b.length - a.length);
   if (run === undefined) return text;
   const [before, after] = [text.slice(0, run.index), text.slice(run.index + run[0].length)];
@@ -114,7 +116,8 @@ export function addressInCidr(cidr: Cidr, index: number): string | undefined {
 
 /**
  * Returns the canonical form of an address that the API accepts: `010.1.1.1` and `::ffff:10.1.1.1` both mean
- * `10.1.1.1`. The system would read the first as an octal number. Other texts stay as they are.
+ * `10.1.1.1`. Without this conversion, the operating system would read `010` as octal. A string that is not
+ * an IP address is returned unchanged.
  */
 export function standardIp(text: string): string {
   if (ipv4.test(text)) return text;
@@ -124,7 +127,7 @@ export function standardIp(text: string): string {
   return formatIp(isMapped ? { version: 4, bits: address.bits & 0xffff_ffffn } : address);
 }
 
-/** Like standardIp, for a range. */
+/** Like `standardIp`, for a CIDR. */
 export function standardCidr(text: string): string {
   const [, host, prefix] = /^([^/]+)\/(\d+)$/.exec(text) ?? [];
   if (host === undefined) return text;

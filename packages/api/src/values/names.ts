@@ -1,3 +1,5 @@
+// Generates names and hashes, and formats ages and timestamps, for API objects.
+
 import { equalityText } from '../json/json.js';
 
 /** Characters of generated names. There are no vowels, so that no words appear (apimachinery util/rand). */

@@ -46,7 +46,8 @@ function parseUncached(input: string): Quantity | undefined {
   if (match === null) return undefined;
   const [, sign, digits = '0', suffix = '', exponent] = match;
   const [whole = '0', fraction = ''] = digits.split('.');
-  // `Mi` alone is zero, as from a template without a value. Kubernetes refuses that only for extreme units.
+  // A suffix without digits, such as `Mi`, means zero. Kubernetes rejects this form only for `Pi`, `Ei` and
+  // exponents below -9.
   if (whole + fraction === '' && (input === '' || /^[PE]i$/.test(suffix) || Number(exponent) < -9))
     return undefined;
   const unscaled = BigInt(`${whole === '' ? '0' : whole}${fraction}`);
@@ -91,7 +92,7 @@ function binaryQuantity(exact: bigint): Quantity {
   return { nanos: exact, text: `${value}${at < 0 ? '' : binary[at]}` };
 }
 
-/** Keeps the exponent form with a multiple of three: `12e6`. */
+/** Formats with an exponent that is a multiple of three: `12e6`. */
 function exponentText(nanos: bigint): string {
   if (nanos === 0n) return '0';
   let value = nanos;
@@ -116,7 +117,7 @@ function decimalText(nanos: bigint): string {
 }
 
 /**
- * Adds quantities in the form of the first one, or of the second if the first is zero:
+ * Adds two quantities. The sum uses the notation (binary or decimal) of `a`, or of `b` if `a` is zero:
  * `1Gi` and `1` give `1073741825`.
  */
 export function addQuantities(a: string, b: string): string {

@@ -6,13 +6,13 @@ export interface Pattern {
   test(text: string): boolean;
   /** Returns matches from left to right, without overlaps. A negative `max` returns all of them. */
   all(text: string, max: number): string[];
-  /** Replaces each match. The first of the groups is the whole match, and matches count from 0. */
+  /** Replaces each match. `groups[0]` is the whole match, and `index` numbers the matches from 0. */
   replace(text: string, replacement: (groups: readonly string[], index: number) => string): string;
 }
 
 /**
- * Maximum number of instructions in one program and in all cached ones, of which the oldest are dropped. An
- * instruction takes about 7 µs to compile and 160 bytes. `^[a-z]{1,253}$` has 500 instructions.
+ * Limits on the number of RE2 instructions: for one pattern, and for the whole cache, which evicts its oldest
+ * patterns. An instruction takes about 7 µs to compile and 160 bytes. `^[a-z]{1,253}$` has 500 instructions.
  */
 const programSizeMax = 50_000;
 const cachedSizeMax = 400_000;
@@ -45,7 +45,7 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
       const matcher = pattern.matcher(text);
       let [result, end, index] = ['', 0, 0];
       while (matcher.find()) {
-        // An empty match directly after another one does not count.
+        // As in Go, an empty match directly after the previous match is skipped.
         if (index > 0 && matcher.end() === end) continue;
         const groups = Array.from({ length: matcher.groupCount() + 1 }, (_, at) => matcher.group(at) ?? '');
         result += text.slice(end, matcher.start()) + replacement(groups, index++);
@@ -64,7 +64,7 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
   return compiled;
 }
 
-/** The parts of a pattern that the following estimate distinguishes. */
+/** Splits a pattern into the tokens that `programSize` counts. */
 const tokenPattern = new RegExp(
   [
     /\{(\d{1,9})(,(\d{0,9}))?\}/, // a quantifier
@@ -79,8 +79,8 @@ const tokenPattern = new RegExp(
 );
 
 /**
- * Estimates the number of RE2's instructions. RE2 writes out the repetitions of
- * `{n,m}`, also if they are nested.
+ * Estimates the number of RE2's instructions. RE2 unrolls `{n,m}` repetitions, so nested repetitions multiply
+ * the size.
  */
 export function programSize(source: string): number {
   if (source.length > programSizeMax) return source.length;

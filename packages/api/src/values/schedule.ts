@@ -2,7 +2,7 @@ import { durationNanos } from '@kubelab/world/duration';
 import { goQuoted } from '../go/scalars.js';
 import { timeZoneError } from './time-zone.js';
 
-/** The message is that of Kubernetes' parser. */
+/** Thrown for an invalid CronJob schedule, with the same message as Kubernetes' cron parser. */
 export class ScheduleError extends Error {
   override readonly name = 'ScheduleError';
 }

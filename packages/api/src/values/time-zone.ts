@@ -1,4 +1,4 @@
-/** Words in the names of the IANA database that are not one capital followed by small letters. */
+/** The words in IANA time zone names that do not follow the usual capitalization, as in `Europe/Berlin`. */
 const irregularWords = `
   ACT CET CHAT CST6CDT EET EST EST5EDT GB GMT GMT0 HST IN LHI MET MST MST7MDT NSW NZ PRC PST8PDT ROC ROK SU
   UCT US UTC WET BajaNorte BajaSur ComodRivadavia DeNoronha DumontDUrville EasterIsland McMurdo au es of
@@ -6,7 +6,7 @@ const irregularWords = `
   .trim()
   .split(/\s+/);
 
-/** Returns undefined if `name` is a valid time zone. */
+/** Validates a CronJob's time zone. Returns an error message, or undefined if the name is valid. */
 export function timeZoneError(name: string): string | undefined {
   if (name === '') return 'timeZone must be nil or non-empty string';
   if (name.toLowerCase() === 'local')
@@ -14,7 +14,10 @@ export function timeZoneError(name: string): string | undefined {
   return isTimeZone(name) ? undefined : `unknown time zone ${name}`;
 }
 
-/** Kubernetes opens a file of this name, so the case matters. Intl ignores case, and also accepts offsets. */
+/**
+ * Kubernetes loads a time zone from the zoneinfo file of that name, so names are case-sensitive. Intl ignores
+ * case, and also accepts offsets.
+ */
 function isTimeZone(name: string): boolean {
   if (!/^[A-Z]/.test(name)) return false;
   try {

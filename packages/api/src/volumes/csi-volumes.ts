@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { knownKind } from '../kinds.js';
 
-/* The names on which kubelets, the attach/detach controller and drivers agree. They are Kubernetes' own. */
+/* The CSI volume and attachment names that kubelets, the attach/detach controller and CSI drivers share. The formats match Kubernetes. */
 
 export const volumeAttachmentKind = knownKind('storage.k8s.io', 'v1', 'VolumeAttachment');
 export const csiDriverKind = knownKind('storage.k8s.io', 'v1', 'CSIDriver');
@@ -20,7 +20,7 @@ export function uniqueVolumeName({ driver, volumeHandle }: CsiVolumeId): string 
   return `kubernetes.io/csi/${driver}^${volumeHandle}`;
 }
 
-/** Returns undefined for the volume of another kind of plugin. */
+/** Returns undefined if the name does not belong to a CSI volume. */
 export function parseUniqueVolumeName(name: string): CsiVolumeId | undefined {
   const [, driver, volumeHandle] = /^kubernetes\.io\/csi\/([^^]+)\^(.+)$/s.exec(name) ?? [];
   return driver === undefined || volumeHandle === undefined ? undefined : { driver, volumeHandle };

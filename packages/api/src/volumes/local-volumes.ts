@@ -1,6 +1,6 @@
 import type { PersistentVolume } from '../generated/types.js';
 
-/** For StorageClasses with this provisioner, each claim gets a folder on a node. */
+/** For StorageClasses with this provisioner, each PVC gets a folder on a node. */
 export const localProvisioner = 'kubelab.dev/local';
 export const provisionedByAnnotation = 'pv.kubernetes.io/provisioned-by';
 
@@ -8,13 +8,13 @@ export function isLocallyProvisioned({ metadata }: PersistentVolume): boolean {
   return metadata.annotations?.[provisionedByAnnotation] === localProvisioner;
 }
 
-/** Marks a volume in the provisioner's own folder, as opposed to one in the `path` of its StorageClass. */
+/** Marks a volume that is in the provisioner's default folder, not under the `path` of its StorageClass. */
 export const inOwnFolderAnnotation = 'kubelab.dev/in-local-volume-dir';
 
 /**
  * Returns the folder of a volume of the local provisioner. The path in the spec is immutable and may be
- * outdated: `root`, the provisioner's own folder, moves with the cluster's data directory, and its volumes
- * follow it.
+ * outdated: when the cluster's data directory is moved, the provisioner's default folder (`root`) moves with
+ * it.
  */
 export async function localVolumeFolder(
   { metadata, spec }: PersistentVolume,

@@ -1,15 +1,17 @@
 /*
- * The disks of the cloud provider for one machine (docs/tasks/volumes.md). The driver's controller, in the
- * cloud-controller-manager, and its node plugins, in the kubelets, share one folder:
+ * The folder layout of the disks that kubelab's single-machine cloud provider offers (docs/tasks/volumes.md).
+ * The driver's controller, in the cloud-controller-manager, and its node plugins, in the kubelets, share one
+ * folder:
  *
  *   ID/                                the data of a disk
  *   .state/ID/disk.json                its size and origin
  *   .state/ID/attached/NODE/device     a link to the data; pods of that node reach the data only through it
  *   .state/ID/attached/NODE/guard-*    a named pipe for each pod, which the pod's guard reads
  *
- * A guard kills its pod when it reads the line `end`, and then exits. So a pipe without a reader means
- * that the pod does not run. A node plugin starts the guard and then looks for the device. The controller
- * removes the device and then looks for guards. Therefore no pod keeps a disk that is detached.
+ * A guard is a helper process that kills its pod and exits when it reads the line `end`. A pipe without a
+ * reader therefore means that the pod is not running. A node plugin starts the guard before it checks that
+ * the device exists, and the controller removes the device before it lists the guards. This order ensures
+ * that no pod keeps using a detached disk.
  */
 
 export const diskDriver = 'disk.csi.kubelab.dev';

@@ -1,6 +1,6 @@
 import type { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttachment } from '../generated/types.js';
 
-/** Returns the names of a pod's PVCs, with those of generic ephemeral volumes (KEP-1698). */
+/** Returns the names of a pod's PVCs, including the PVCs of generic ephemeral volumes (KEP-1698). */
 export function claimNamesOf({ metadata, spec }: Pod): string[] {
   return (spec?.volumes ?? []).flatMap(
     ({ name, persistentVolumeClaim, ephemeral }) =>
@@ -8,7 +8,10 @@ export function claimNamesOf({ metadata, spec }: Pod): string[] {
   );
 }
 
-/** Returns the VolumeAttributesClasses that a claim or a volume asks for, has, or is getting. */
+/**
+ * Returns the VolumeAttributesClasses of a PVC or PersistentVolume: the requested class, the current class,
+ * and the target of an ongoing modification.
+ */
 export function attributesClassesOf({ spec, status }: PersistentVolumeClaim): string[] {
   const names = [
     spec?.volumeAttributesClassName,
@@ -30,7 +33,7 @@ export interface ClaimChain {
 export function chainsOf(
   pod: Pod,
   known: {
-    /** The claims in the pod's namespace. */
+    /** The PVCs in the pod's namespace. */
     readonly claims: readonly PersistentVolumeClaim[];
     readonly volumes: readonly PersistentVolume[];
     readonly attachments: readonly VolumeAttachment[];
@@ -47,7 +50,10 @@ export function chainsOf(
   });
 }
 
-/** Describes for users where a claim's data is, and what a pod on `node` still waits for. */
+/**
+ * Describes for users where a PVC's volume is attached. `isAwaited` is true if a pod on `node` still has to
+ * wait for the volume.
+ */
 export function claimState(chain: ClaimChain, node: string): { text: string; isAwaited: boolean } {
   const { claim, volume, attachments } = chain;
   const waiting = (text: string) => ({ text, isAwaited: true });

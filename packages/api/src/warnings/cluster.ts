@@ -1,3 +1,5 @@
+// The API warnings (`Warning` response headers) for Nodes, ServiceAccounts, Secrets and RuntimeClasses.
+
 import type { Node, RuntimeClass, Secret, ServiceAccount } from '../generated/types.js';
 import { pemBlocks } from '../values/pem.js';
 import type { Warner } from './contract.js';

@@ -1,10 +1,13 @@
 import type { KubeObject } from '../contract.js';
 import type { Cursor } from '../validate/cursor.js';
 
-/** Finds questionable parts of a valid object. */
+/**
+ * Produces the `Warning` response headers for a built-in kind, for example about deprecated fields. The
+ * object has already passed validation.
+ */
 export interface Warner<T extends KubeObject> {
-  /** `old` is the object that an update replaces. */
+  /** Returns the warnings for a create or update. `old` is the object that an update replaces. */
   warnings?(object: Cursor<T>, old: T | undefined): Iterable<string>;
-  /** For an update of the subresource `status`. */
+  /** Returns the warnings for an update of the subresource `status`. */
   status?(object: Cursor<T>): Iterable<string>;
 }

@@ -1,3 +1,5 @@
+// The API warnings (`Warning` response headers) for networking kinds, mostly about non-canonical addresses.
+
 import { hasFeature } from '../features.js';
 import type { EndpointSlice, Endpoints, Ingress, NetworkPolicy, Service } from '../generated/types.js';
 import type { Cursor } from '../validate/cursor.js';

@@ -3,14 +3,17 @@ import type { Cursor } from '../validate/cursor.js';
 import { labelValue } from '../validate/formats.js';
 import { betaLabels } from '../values/beta-labels.js';
 
-/** Returns undefined for a label of nodes that is not deprecated. */
+/** Returns the deprecation advice for a node label, or undefined if the label is not deprecated. */
 function deprecationOf(key: string): string | undefined {
   if (key === 'node-role.kubernetes.io/master') return 'use "node-role.kubernetes.io/control-plane" instead';
   const label = betaLabels.get(key);
   return label && `deprecated since ${label.since}; use "${label.stable}" instead`;
 }
 
-/** `subject` precedes the advice, unless the path names the key already. */
+/**
+ * Returns an API warning if the key is a deprecated node label. `subject` is printed before the advice; pass
+ * '' to omit it.
+ */
 export function labelWarnings(key: Cursor<string>, subject = `${key.text} is `): string[] {
   const text = deprecationOf(key.text);
   return text === undefined ? [] : [`${key.path}: ${subject}${text}`];

@@ -9,7 +9,10 @@ interface VolumeFile {
   readonly source?: string;
 }
 
-/** Finds files of a volume that have the same path, or of which one is the folder of another. */
+/**
+ * Returns API warnings for files in a pod volume whose paths overlap: the paths are equal, or one path is a
+ * parent directory of the other.
+ */
 export function overlapWarnings({ name, configMap, secret, downwardAPI, projected }: Volume): string[] {
   const warningsFor = (source: string, files: readonly VolumeFile[] = []) =>
     overlaps(files.slice(0, filesMax)).map(

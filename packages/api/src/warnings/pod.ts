@@ -22,6 +22,7 @@ const obsoleteAnnotations = Object.entries({
 const nullSelectorText = 'labelSelector: a null labelSelector results in matching no pod';
 const seccompText = 'non-functional in v1.27+; use the "seccompProfile" field instead';
 
+/** Yields the API warnings (`Warning` response headers) for a pod or pod template. */
 export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
   const [spec, annotations] = [pod.at('spec'), pod.at('metadata').at('annotations')];
   const { nodeSelector, affinity, topologySpreadConstraints, hostAliases, imagePullSecrets } = spec.fields;
@@ -96,7 +97,8 @@ function* profileWarnings(
     annotations.given(appArmorPrefix + name),
   ];
   if (seccomp && !securityContext?.seccompProfile) yield `${seccomp.path}: ${seccompText}`;
-  // The apiserver copies a new pod's annotation to this field, so the field is checked only in templates.
+  // The apiserver copies a new pod's AppArmor annotation to the container's appArmorProfile, so that field is
+  // checked only in templates.
   const profile =
     (pod.path === '' ? undefined : securityContext?.appArmorProfile) ??
     pod.fields.spec?.securityContext?.appArmorProfile;
@@ -115,7 +117,7 @@ function* variableWarnings(container: Cursor<Container>): Iterable<string> {
   }
 }
 
-/** A port is compared with at most this many earlier ones of the same number. */
+/** A port is compared with at most this many earlier ports that have the same number and protocol. */
 const comparedPortsMax = 16;
 
 function* portWarnings(ports: readonly Cursor<ContainerPort>[]): Iterable<string> {

@@ -1,3 +1,5 @@
+// The API warnings (`Warning` response headers) for volumes, PVCs and StorageClasses.
+
 import type { KubeObject } from '../contract.js';
 import type {
   PersistentVolume,

@@ -1,3 +1,5 @@
+// The API warnings (`Warning` response headers) for pods and for kinds with a pod template.
+
 import type { KubeObject } from '../contract.js';
 import type { CronJob, Pod, PodTemplate, PodTemplateSpec, StatefulSet } from '../generated/types.js';
 import { deepEqual } from '../json/json.js';
@@ -19,7 +21,7 @@ function nameWarnings(object: Cursor<KubeObject>, use = 'Pod names and hostnames
       ];
 }
 
-/** An update gets the warnings again if it changes the spec. */
+/** Returns the warnings for the pod template, on a create or on an update that changes the spec. */
 function workloadWarnings(object: Cursor<Workload>, old: Workload | undefined): Iterable<string> {
   return deepEqual(object.fields.spec, old?.spec) ? [] : podWarnings(object.at('spec').at('template'));
 }
@@ -31,7 +33,10 @@ export const podOwnerWarner: Warner<Workload> = {
   ],
 };
 
-/** Kubernetes warns about the old template of an updated ReplicationController. */
+/**
+ * Reproduces a Kubernetes quirk: on an update, the warnings describe the old pod template, not the new
+ * template.
+ */
 export const replicationControllerWarner: Warner<Workload> = {
   warnings: (object, old) =>
     old === undefined

@@ -9,7 +9,10 @@ interface Mistake {
 const oddSpace = /[\u00a0\u2000-\u200b\u202f\u3000]/;
 const spaceAdvice = 'a no-break space or another special space; replace it with plain spaces';
 
-/** This one is valid YAML: the space becomes a part of the key, and the key moves up a level. */
+/**
+ * This mistake must be detected before parsing, because the YAML is still valid: the special space becomes
+ * part of the key, and the key moves to an outer level.
+ */
 const oddIndentation: Mistake = {
   pattern: new RegExp(String.raw`^[ -]*${oddSpace.source}[\s\u200b]*(-\s|[\w./-]+:(\s|$))`),
   reason: `the line is indented with ${spaceAdvice}`,
@@ -44,7 +47,7 @@ export function parsePasted<T>(given: string, parse: (text: string) => T): T {
   }
 }
 
-/** Skips block scalars, which may hold any text. */
+/** Returns an error for the first line that has a mistake. Skips block scalars, which may hold any text. */
 function firstMistake(text: string, candidates: readonly Mistake[]): UserFileError | undefined {
   let blockIndent = Number.POSITIVE_INFINITY;
   for (const [at, line] of text.split(/\r\n?|\n/).entries()) {

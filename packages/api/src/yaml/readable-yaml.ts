@@ -15,13 +15,15 @@ import { numberPattern } from './yaml-parser.js';
 export interface YamlLayout {
   /** Kubernetes writes a list at the indentation of its key. The default is to indent it further. */
   readonly indentsLists?: boolean;
-  /** Whether to write a list or map in brackets, given its key (empty in a list) and its value. */
+  /**
+   * Whether to write a list or map in flow style (`[a, b]`), given its key (empty in a list) and its value.
+   */
   isOneLine?(key: string, value: object): boolean;
 }
 
 /**
- * Writes a JSON value as YAML for people: keys keep their order, and a text only has quotes if YAML 1.1 or
- * 1.2 needs them. `yamlText` is faster, but sorts and quotes more.
+ * Writes a JSON value as human-readable YAML: keys keep their order, and a string is quoted only if YAML 1.1
+ * or 1.2 requires quotes. `yamlText` is faster, but sorts and quotes more.
  */
 export function readableYaml(value: unknown, { indentsLists = true, isOneLine }: YamlLayout = {}): string {
   return dump(value, {
@@ -47,13 +49,18 @@ const schema = DUMP_SCHEMA.withTags(
     })),
 );
 
-/** Kubernetes takes more texts for numbers than YAML does, such as `09_2026`. */
+/**
+ * Quotes strings that Kubernetes would parse as numbers although standard YAML would not, such as `09_2026`.
+ */
 function quoteNumbers(layout: ScalarLayout): void {
   const { tag, value } = layout.node;
   if (tag === strTag.tagName && numberPattern.test(value)) layout.style = SCALAR_STYLE.DOUBLE_QUOTED;
 }
 
-/** Like kubectl, writes JSON in single quotes, and lines with tabs as a block. */
+/**
+ * Like kubectl, uses single quotes for strings that contain double quotes, such as JSON, and a block scalar
+ * for multi-line strings, even with tabs.
+ */
 function avoidEscapes(layout: ScalarLayout): void {
   const { value } = layout.node;
   // Only double quotes can escape control characters and invisible ones.

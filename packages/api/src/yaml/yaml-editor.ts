@@ -7,9 +7,9 @@ import { firstDocument, parseDocuments } from './yaml-parser.js';
 import { yamlText } from './yaml-text.js';
 
 /**
- * Changes top-level fields of a user's YAML or JSON file in its text, so that the comments and the layout of
- * the rest stay. Each result is parsed again. If it differs from the old content in more than the change,
- * for example because an alias refers to the field, the method throws UserFileError and changes nothing.
+ * Edits top-level fields of a user's YAML or JSON file as text, which preserves comments and formatting.
+ * After each edit the text is parsed again. If any other field has changed, for example because an alias
+ * refers to the edited field, the method throws UserFileError and discards the edit.
  */
 export class YamlEditor {
   #outline: YamlOutline;
@@ -63,7 +63,10 @@ export class YamlEditor {
     }
   }
 
-  /** Undefined for `[]`, and if the items come from an alias or a merge key. */
+  /**
+   * Locates a field's list in the text. Returns undefined if the list is `[]`, or if the items come from an
+   * alias or a merge key.
+   */
   #writtenList(key: string): Collection | undefined {
     const span = this.#outline.value(key);
     const isList =
@@ -115,7 +118,7 @@ function withField(outline: YamlOutline, key: string, value: string | readonly u
   return before.replace(/ $/, '') + withList.slice(span.end);
 }
 
-/** Appends the only item or field of `addition`. */
+/** Appends an entry to a list or map. `addition` is an array with one item, or an object with one field. */
 function withEntry(outline: YamlOutline, { start, isFlow, entries }: Collection, addition: object): string {
   const end = entries.at(-1)?.end ?? start + 1;
   if (!isFlow) return inserted(outline.source, outline.lineEnd(end), linesOf(outline, start, addition));
@@ -136,7 +139,10 @@ function withoutFlowItem({ source, syntax }: YamlOutline, { start, end }: Span):
   return comma === undefined ? text : text.slice(0, comma) + text.slice(comma + 1);
 }
 
-/** Writes a value in the column of `position`. Each line begins with the line break that the file uses. */
+/**
+ * Formats a value as YAML lines, indented to the column of `position`. Each line begins with the line break
+ * that the file uses.
+ */
 function linesOf(outline: YamlOutline, position: number, value: object): string {
   const lineBreak = outline.source.includes('\r\n') ? '\r\n' : '\n';
   const prefix = lineBreak + ' '.repeat(position - outline.lineStart(position));

@@ -1,4 +1,7 @@
-/** Parsers for `parseUserFile`. They throw UserFileError with the line. */
+/**
+ * Parsers for users' YAML configuration files and manifests, to pass to `parseUserFile`. They throw
+ * UserFileError with a line number.
+ */
 
 import { UserFileError } from '@kubelab/world/user-file';
 import type { KubeObject } from '../contract.js';
@@ -13,8 +16,9 @@ export function parseFirstDocument(text: string): unknown {
 }
 
 /**
- * Parses a manifest with one or more documents, like kubectl: lists are replaced by their items, and the last
- * of repeated keys counts. Documents and items that fail `isWanted` are skipped, and need not be objects.
+ * Parses a manifest with one or more documents, like kubectl: lists are replaced by their items, and for
+ * duplicate keys the last value wins. Documents and items that fail `isWanted` are skipped, and need not be
+ * objects.
  */
 export function parseManifests(given: string, isWanted = (_value: unknown) => true): KubeObject[] {
   return parsePasted(given, (text) => manifestsIn(withDocumentMarkers(text), isWanted));
@@ -37,12 +41,18 @@ function manifestsIn(text: string, isWanted: (value: unknown) => boolean): KubeO
   });
 }
 
-/** Makes documents of JSON objects that follow each other, as `jq` prints them. Lines keep their numbers. */
+/**
+ * Inserts `---` between concatenated JSON objects, such as the output of `jq`, so that each object becomes a
+ * YAML document. Line numbers do not change.
+ */
 function withDocumentMarkers(text: string): string {
   return /^\s*\{/.test(text) && !/^---/m.test(text) ? text.replace(/(\}\s*\n)\{/g, '$1--- {') : text;
 }
 
-/** Returns undefined if the document is no list. The API leaves the kind out of the items of a `PodList`. */
+/**
+ * Returns undefined if the document is not a list. The items of a typed list such as `PodList` have no
+ * apiVersion and kind, so those fields are filled in.
+ */
 function itemsOf(document: unknown): unknown[] | undefined {
   if (!isObject(document) || !Array.isArray(document.items)) return undefined;
   const { apiVersion, kind, metadata, items } = document;

@@ -13,7 +13,10 @@ import {
 } from 'js-yaml';
 import { checkedEvents, firstDocument } from './yaml-parser.js';
 
-/** A part of a YAML document, with its line. Aliases and merge keys (`<<`) are resolved. */
+/**
+ * A node of a parsed YAML document, with its line number for error messages. Aliases and merge keys (`<<`)
+ * are resolved.
+ */
 export type YamlNode = YamlScalar | YamlList | YamlMap;
 
 interface YamlScalar {
@@ -36,7 +39,7 @@ interface YamlList {
 export interface YamlMap {
   readonly is: 'map';
   readonly line: number;
-  /** A key such as `on` keeps its spelling. `line` is that of the key. */
+  /** A key such as `on` keeps its spelling. `line` is the line number of the key. */
   readonly fields: ReadonlyMap<string, { readonly line: number; readonly node: YamlNode }>;
 }
 
@@ -47,7 +50,10 @@ export function yamlNodes(text: string, { firstOnly = false } = {}): YamlNode[] 
     .filter((node) => node.is !== 'scalar' || node.value !== null);
 }
 
-/** Returns the line of a field like `spec.containers[0].image`, or of the nearest one around it. */
+/**
+ * Returns the line of a field like `spec.containers[0].image`, or of its nearest ancestor if the field is
+ * absent.
+ */
 export function lineOfField(root: YamlNode, path: string): number {
   let [node, line] = [root, root.line];
   for (const step of path.split(/[.[\]]+/)) {
@@ -123,14 +129,20 @@ class NodeReader {
     return { is: 'scalar', line, value, word: isWord ? spelling : undefined, comment };
   }
 
-  /** Returns the line of a position. Positions ascend; an empty value has -1 and gets the line of its key. */
+  /**
+   * Returns the line of a position. Callers must pass positions in ascending order. An empty value has the
+   * position -1 and gets the line of its key.
+   */
   #advanceTo(position: number): number {
     while (position > (this.#lineEnds[this.#line - 1] ?? Number.POSITIVE_INFINITY)) this.#line += 1;
     return this.#line;
   }
 }
 
-/** `nodes` are keys and values in turn. A map's own keys win over merged ones, and earlier over later. */
+/**
+ * `nodes` alternates between keys and values. Explicit keys override keys from a merge (`<<`), and an earlier
+ * merge source overrides a later source.
+ */
 function fieldsOf(nodes: readonly YamlNode[]): YamlMap['fields'] {
   const fields = new Map<string, { readonly line: number; readonly node: YamlNode }>();
   for (let index = 0; index < nodes.length; index += 2) {

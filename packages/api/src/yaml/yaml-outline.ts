@@ -1,4 +1,7 @@
-/** Finds the fields and list items in a YAML text. The parser's events have no end positions. */
+/**
+ * Finds where fields and list items start and end in YAML text, for YamlEditor. The parser's events are not
+ * enough, because they do not say where a list or map ends.
+ */
 import { EVENT_MAPPING, EVENT_SCALAR } from 'js-yaml';
 import { checkedEvents, firstDocument } from './yaml-parser.js';
 
@@ -10,7 +13,7 @@ export interface Span {
 
 export interface Collection {
   readonly start: number;
-  /** Whether it is written in brackets. */
+  /** Whether the list or map is written in flow style, such as `[a, b]`. */
   readonly isFlow: boolean;
   /** The fields with their keys, or the items with their `-`. */
   readonly entries: readonly Span[];
@@ -85,7 +88,10 @@ export class YamlOutline {
     return entries;
   }
 
-  /** Entries begin in the same column. In a map, a `-` there belongs to the list of the key above. */
+  /**
+   * All entries of a block list or map begin in the same column. In a map, a `-` in that column is not a new
+   * entry: it starts a list item under the previous key.
+   */
   #blockEntries({ start, end }: Span): Span[] {
     const firstSign = this.syntax[start] === '-' ? '-' : '[^\\s-]';
     const beforeEntry = new RegExp(`\\n {${start - this.lineStart(start)}}${firstSign}`, 'g');

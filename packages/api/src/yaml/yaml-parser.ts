@@ -71,7 +71,7 @@ export function parseDocuments(text: string, duplicates?: string[]): unknown[] {
 }
 
 /**
- * Returns the parser's events for a valid text, and the values of its scalars in their order. The keys
+ * Validates the text, and returns the parser's events and the values of its scalars in their order. The keys
  * `y` and `on` do not count as repeated here, although both mean true.
  */
 export function checkedEvents(text: string) {
@@ -86,7 +86,10 @@ export function checkedEvents(text: string) {
   return { source, events, scalarValues: scalarValuesOf({ source, events }) };
 }
 
-/** Resolves each scalar as a document of its own, all in one call: a call costs far more than a scalar. */
+/**
+ * Returns the value of each scalar, by wrapping each scalar in a separate document. All documents go to the
+ * library in one call, because each call has a high fixed cost.
+ */
 function scalarValuesOf({ source, events }: Parsed): unknown[] {
   const schema = new Schema([...scalarTags, seqTag, mapTag, ...unknownTags]);
   const end: Event = { type: EVENT_POP };
@@ -103,7 +106,10 @@ function scalarValuesOf({ source, events }: Parsed): unknown[] {
   }
 }
 
-/** Events refer to positions in `source`, which has the lines of the original text. */
+/**
+ * Events refer to positions in `source`, which may have added indentation, but has the same line numbers as
+ * the original text.
+ */
 interface Parsed {
   readonly source: string;
   readonly events: Event[];
@@ -152,7 +158,7 @@ function withIndentedLine(
   return `${before}${indentation}${rest}`;
 }
 
-/** Returns spaces that reach beyond the start of every key and list item of the text. */
+/** Returns an indentation that is deeper than that of any key or list item in the text. */
 function deepestIndentation(text: string): string {
   let width = 0;
   for (const [prefix] of text.matchAll(/^[ ?:-]+/gm)) width = Math.max(width, prefix.length);
@@ -160,7 +166,8 @@ function deepestIndentation(text: string): string {
 }
 
 function construct({ source, events }: Parsed, scalars: typeof scalarTags, duplicates?: string[]): unknown[] {
-  // The last key that the parser looked up in its map is the repeated one.
+  // The library's duplicate key error does not name the key, so this variable records the last key that was
+  // looked up.
   let key = '';
   const map = defineMappingTag(mapTag.tagName, {
     ...mapTag,
@@ -242,7 +249,7 @@ function withoutAliases(document: unknown): unknown {
  */
 export function firstDocument(text: string): string {
   const marker = /^(---|\.\.\.)(?=\s|$)/gm;
-  // Reads each line once: `\s*` would read all following empty lines again from each of them.
+  // The pattern excludes line breaks, because `\s*` would take quadratic time on a run of empty lines.
   const content = /^[^\S\r\n\u2028\u2029]*[^\s#%]/m;
   let from = 0;
   for (let found = marker.exec(text); found !== null; found = marker.exec(text)) {

@@ -1,16 +1,16 @@
 import { jsonText } from '../json/exact-json.js';
 import { isObject } from '../json/json.js';
 
-/** Unquoted texts that YAML 1.1, which Kubernetes' clients use, reads as boolean, null or number. */
+/** Unquoted strings that YAML 1.1, which Kubernetes' clients use, reads as boolean, null or number. */
 const reservedWords = /^(y|yes|n|no|on|off|true|false|null|~|e[-+]?\d+)$/i;
 /**
- * Texts that need no quotes: they begin with a letter, `_` or `/`, and contain no YAML syntax such as
- * `: `, ` #`, brackets and quotes.
+ * Strings that need no quotes: they begin with a letter, `_` or `/`, and contain no YAML syntax such as `: `,
+ * ` #`, brackets and quotes.
  */
 const plainScalar = /^[A-Za-z_/][\w./@%+=()-]*(?:[:,][\w./@%+=()-]+|[ ]+[\w./@%+=()-]+)*$/;
 /**
- * Printable lines, the first without a leading space, are written as a block. Tabs and
- * other special cases are quoted.
+ * Multi-line strings that can be written as a block scalar: all characters are printable, and the first line
+ * is not indented. Other strings, such as those with tabs, are quoted.
  */
 const blockScalar = /^[^\s][\x20-\x7e\xa0-\ud7ff]*(?:\n+[\x20-\x7e\xa0-\ud7ff]+)+\n?$/;
 const trailingSpace = / (\n|$)/;
@@ -18,9 +18,9 @@ const trailingSpace = / (\n|$)/;
 const invisibleCharacters = /[\u007f-\u009f\u2028\u2029\ufeff]/g;
 
 /**
- * Writes a JSON value as YAML in Kubernetes' style: sorted keys, lists at the indentation of their
- * key, and quotes around ambiguous texts. It is used for responses, because it is faster than the
- * library (docs/design/decisions/0009-yaml.md).
+ * Writes a JSON value as YAML in Kubernetes' style: sorted keys, lists at the indentation of their key, and
+ * quotes around ambiguous strings. API responses use this function, because it is faster than js-yaml
+ * (docs/design/decisions/0009-yaml.md).
  */
 export function yamlText(value: unknown): string {
   const out: string[] = [];

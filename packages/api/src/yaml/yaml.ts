@@ -22,8 +22,8 @@ export function parseYaml(
 }
 
 /**
- * kubectl and client-go send JSON as YAML, and parsing it as JSON is thirty times as fast. Returns undefined
- * if the text needs the YAML parser.
+ * kubectl and client-go often send JSON with a YAML content type, and parsing such a body as JSON is thirty
+ * times as fast. Returns undefined if the text needs the YAML parser.
  */
 function tryParseJson(text: string): unknown {
   if (!/^\s*\{/.test(text)) return undefined;
@@ -49,7 +49,7 @@ function orBadRequest<T>(parse: () => T): T {
     if (!(error instanceof UserFileError)) throw error;
     if (error.reason === tooDeepReason)
       throw statusErrors.badRequest(`error converting YAML to JSON: ${tooDeepReason}`);
-    // go-yaml gives no line for an anchor.
+    // go-yaml reports an unknown anchor without a line number.
     throw yamlError(error.reason.startsWith('unknown anchor') ? error.reason : error.message);
   }
 }

@@ -1,11 +1,13 @@
 import t from 'tap';
 import { applyIntent, configMapKind, defineSchemaTypes } from '../../src/index.js';
 
-t.test('a map that its manager omits stays if another manager has applied fields in it', async (t) => {
+t.test('server-side apply keeps an omitted map only if another manager has applied a field of the map', async (t) => {
   t.teardown(defineSchemaTypes('free', { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }));
   const kind = { ...configMapKind, schema: 'free' };
   const context = { kind, manager: 'a', subresource: '', nowMs: 0, force: false };
   const empty = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } };
+  // Manager a applies the schemaless field `free.a`, and manager b owns `free.b` through the given operation.
+  // Returns what is left of `free` after manager a applies an object without that map.
   const remainingFields = (operation: 'Apply' | 'Update') => {
     const live = applyIntent(context, undefined, { ...empty, free: { a: 1 } });
     const fieldsV1 = { 'f:free': { 'f:b': {} } };

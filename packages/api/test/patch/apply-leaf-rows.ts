@@ -1,7 +1,10 @@
 import { deploymentKind, podKind } from '../../src/index.js';
 import { apply, data, deployment, force, labels, named, pod, type Row, update } from './apply-steps.js';
 
-/** Server-side apply to single fields, maps and sets. */
+/**
+ * Server-side apply test cases for scalar fields, maps and structs, run by apply-table.test.ts. The first
+ * argument of each step is the field manager. The kind is ConfigMap unless a case names another.
+ */
 export const leafRows: readonly Row[] = [
   {
     name: 'the first apply creates the object and owns the fields that it sets',

@@ -4,7 +4,10 @@ import { apply, data, finalizers, named, pod, ports, type Row, template, update 
 const pathA = '.spec.containers[name="a"]';
 const pathB = '.spec.containers[name="b"]';
 
-/** Server-side apply to lists whose items have keys. */
+/**
+ * Server-side apply test cases for lists, run by apply-table.test.ts. The first argument of each step is the
+ * field manager. The kind is ConfigMap unless a case names another.
+ */
 export const listRows: readonly Row[] = [
   {
     name: 'an item belongs to whoever applied it',

@@ -1,6 +1,8 @@
+// Types and builders for the server-side apply test cases that apply-table.test.ts runs.
+
 import type { KindInfo } from '../../src/index.js';
 
-/** One write. With `conflicts`, it must be rejected because of these fields, and change nothing. */
+/** One apply or update. If `conflicts` is set, the write must fail with exactly those conflicts. */
 export interface Step {
   /** The name of the field manager. */
   readonly by: string;
@@ -8,7 +10,7 @@ export interface Step {
   readonly update?: object;
   readonly force?: boolean;
   readonly subresource?: string;
-  /** Each as `MANAGER PATH`. */
+  /** The expected conflicts, each as the owning manager and the field path, such as `a .data.x`. */
   readonly conflicts?: readonly string[];
 }
 
@@ -22,7 +24,7 @@ export interface Row {
   readonly steps: readonly Step[];
   /** The expected top-level fields. */
   readonly becomes?: object;
-  /** All fields that each manager must own at the end. */
+  /** The expected managedFields at the end, such as `{ 'a Apply': '.data.x .data.y' }`. */
   readonly owners?: Readonly<Record<string, string>>;
 }
 

@@ -1,3 +1,5 @@
+// Helpers for the tests of server-side apply and managedFields.
+
 import {
   ApiError,
   applyIntent,
@@ -16,6 +18,7 @@ export function contextOf(kind: KindInfo, manager: string, minutes = 0, subresou
 }
 
 interface ApplyOptions {
+  /** The time of the write, in minutes after `noon`. */
   readonly minutes?: number;
   readonly force?: boolean;
 }
@@ -31,7 +34,7 @@ export function apply(
   return applyIntent({ ...contextOf(kind, manager, minutes), force }, live, object);
 }
 
-/** A write other than apply. */
+/** Simulates a create or update, and returns the object with its new managedFields. */
 export function update(
   kind: KindInfo,
   manager: string,

@@ -1,3 +1,5 @@
+// Runs the table-driven tests of server-side apply. Each case is a series of writes with an expected result.
+
 import { propertiesOf } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
 import {

@@ -12,7 +12,7 @@ import {
   update,
 } from './apply-support.js';
 
-t.test('an entry names the fields that were applied, in the form of FieldsV1', async (t) => {
+t.test('a managedFields entry lists the applied fields in the FieldsV1 format', async (t) => {
   const body = {
     metadata: { name: 'p', labels: { app: 'x' }, finalizers: ['a/b'] },
     spec: {
@@ -122,7 +122,7 @@ const clientSide = (data: Record<string, string>) =>
     config(data, { annotations: { [annotation]: JSON.stringify(config(data)) } }),
   );
 
-t.test('fields of client-side apply do not conflict on the server side', async (t) => {
+t.test('kubectl can switch from client-side to server-side apply without conflicts', async (t) => {
   const applied = apply(configMapKind, 'kubectl', clientSide({ a: '1', b: '1' }), config({ a: '2', b: '1' }));
   t.strictSame(applied.data, { a: '2', b: '1' });
   const written: unknown = JSON.parse(applied.metadata.annotations?.[annotation] ?? '');
@@ -134,7 +134,7 @@ t.test('fields of client-side apply do not conflict on the server side', async (
   );
 });
 
-t.test('a change by others since the last client-side apply is a conflict', async (t) => {
+t.test('a change by another manager since the last client-side apply is a conflict', async (t) => {
   const changed = update(
     configMapKind,
     'kubectl-edit',
@@ -155,7 +155,7 @@ t.test('force takes over fields, and other managers lose them', async (t) => {
   t.strictSame(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
 });
 
-t.test('an update owns the fields that it changes, and disowns those that it removes', async (t) => {
+t.test('an update takes ownership of the fields that it changes, and removed fields lose their owner', async (t) => {
   const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2', c: '3' }));
   const second = update(configMapKind, 'kubectl-edit', first, config({ a: '9', b: '2' }), 1);
   t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });
@@ -185,7 +185,7 @@ t.test('an item that its first owner abandons keeps only the fields of its other
   t.notMatch(JSON.stringify(third.spec), /tty|image/);
 });
 
-t.test('an item without a key field matches one with the default', async (t) => {
+t.test('a port without a protocol matches the live port with the default protocol', async (t) => {
   const ports = (...list: object[]) => ({ metadata: { name: 's' }, spec: { ports: list } });
   const first = apply(serviceKind, 'one', undefined, ports({ port: 80, protocol: 'TCP', targetPort: 1 }));
   const second = apply(serviceKind, 'one', first, ports({ port: 80, targetPort: 2 }));
@@ -234,7 +234,7 @@ t.test('a duplicate key in an applied list is refused', async (t) => {
   );
 });
 
-t.test('applying the same object again changes nothing, not even its time', async (t) => {
+t.test('applying the same object again changes nothing, not even the managedFields timestamp', async (t) => {
   const body = config({ a: '1' });
   const first = apply(configMapKind, 'one', undefined, body);
   t.strictSame(apply(configMapKind, 'one', first, body, { minutes: 5 }), first);

@@ -19,7 +19,7 @@ function generator(seed: number): (max: number) => number {
   };
 }
 
-/** Uses few names and short paths, so that some paths often contain others. */
+/** Generates field paths from only two field names, so that one path is often a prefix of another. */
 function randomMembers(int: (max: number) => number): string[][] {
   return Array.from({ length: int(6) }, () =>
     Array.from({ length: 1 + int(3) }, () => `f:${'ab'[int(2)] ?? 'a'}`),
@@ -58,7 +58,7 @@ t.test('operations on field sets give the same results as on sets of paths', asy
   }
 });
 
-t.test('paths have the same format as in conflicts', async (t) => {
+t.test('paths are formatted as in server-side apply conflict messages', async (t) => {
   const rows: [string[], string][] = [
     [['f:spec', 'f:replicas'], '.spec.replicas'],
     [

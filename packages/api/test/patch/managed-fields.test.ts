@@ -30,7 +30,7 @@ t.test('fields without a manager belong to before-first-apply', async (t) => {
   t.strictSame(managers(same), ['one Apply', 'before-first-apply Update']);
 });
 
-t.test('identity fields and those of the server have no manager', async (t) => {
+t.test('the name, the namespace and server-set metadata have no manager', async (t) => {
   const metadata = { namespace: 'n', uid: 'u', resourceVersion: '1', generation: 1 };
   t.strictSame(fieldsOf(update(configMapKind, 'm', undefined, config({ a: '1' }, metadata)), 'm'), {
     'f:data': { '.': {}, 'f:a': {} },
@@ -84,7 +84,7 @@ t.test('invalid managedFields from a client do not break the next apply', async 
   t.strictSame(apply(configMapKind, 'one', live, config({ a: '2' }), { force: true }).data, { a: '2' });
 });
 
-t.test('a client may send managedFields itself if they are complete', async (t) => {
+t.test('a client may overwrite managedFields, but only with valid entries', async (t) => {
   const live = update(configMapKind, 'kubectl-client-side-apply', undefined, config({ a: '1' }));
   const entry = { ...live.metadata.managedFields?.[0], manager: 'kubectl', operation: 'Apply' as const };
   const rewrite = (managedFields: object[]) => {
@@ -115,7 +115,7 @@ t.test(
       },
     };
     const created = update(deploymentKind, 'kubectl', undefined, body);
-    // kubectl does this to take over fields from before server-side apply.
+    // kubectl turns its Update entries into Apply entries when it migrates to server-side apply.
     for (const entry of created.metadata.managedFields ?? []) entry.operation = 'Apply';
     const { spec, metadata } = apply(deploymentKind, 'kubectl', created, body, { minutes: 1 });
     t.strictSame([spec, metadata.labels], [created.spec, created.metadata.labels]);
@@ -167,7 +167,7 @@ t.test('merging large objects that shrink, or cause conflicts, takes linear time
   t.ok(user + system < 5_000_000, `${user + system} µs`);
 });
 
-t.test('a change also takes fields from managers that wrote another version', async (t) => {
+t.test('conflicts and ownership transfers work between managers that use different API versions', async (t) => {
   const versions = ['v1', 'v2'].map((version) =>
     findKind({ group: 'autoscaling', version, kind: 'HorizontalPodAutoscaler' }),
   );
@@ -185,7 +185,7 @@ t.test('a change also takes fields from managers that wrote another version', as
   t.strictSame(
     catchConflict(() => apply(v1, 'older', live, spec(50))).causes,
     [],
-    'the same value is no conflict',
+    'applying the same value causes no conflict',
   );
   t.strictSame(catchConflict(() => apply(v1, 'older', live, spec(60))).causes, [
     {

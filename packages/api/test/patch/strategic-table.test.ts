@@ -1,3 +1,5 @@
+// Table-driven tests of strategic merge patch: which lists are merged or replaced, and the patch directives.
+
 import t from 'tap';
 import { findResourceByName, strategicMergePatch } from '../../src/index.js';
 import { apiErrorOf } from '../support.js';

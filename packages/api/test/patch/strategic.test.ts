@@ -42,7 +42,7 @@ t.test('a patch adds items at the beginning of a list by default, as in Kubernet
   t.strictSame(patchPodSpec(spec, { containers: named('b', 'x') }), { containers: named('a', 'b', 'x') });
 });
 
-t.test('key fields of nested lists: containerPort for containers, port for Services', async (t) => {
+t.test('container ports are merged by containerPort, and Service ports by port', async (t) => {
   const spec = { containers: [{ name: 'a', ports: [{ containerPort: 80, name: 'w' }] }] };
   const patch = { containers: [{ name: 'a', ports: [{ containerPort: 80, hostPort: 8080 }] }] };
   t.strictSame(patchPodSpec(spec, patch), {
@@ -107,7 +107,7 @@ t.test('$patch: merge is refused, although merging is the default', async (t) =>
   t.match(patchError({ spec: { $patch: 'merge' } }), /^500 unknown patch type: merge/);
 });
 
-t.test('an unknown $patch is refused at any place', async (t) => {
+t.test('an unknown $patch is rejected at any depth', async (t) => {
   t.equal(
     patchError({ spec: { $patch: 'remove' } }),
     '500 unknown patch type: remove in map: map[$patch:remove]',
@@ -140,7 +140,7 @@ t.test('$setElementOrder sorts the listed items; other items keep their relative
   );
 });
 
-t.test('a patch that does not fit its own $setElementOrder is refused', async (t) => {
+t.test('a patch whose list contradicts its own $setElementOrder is refused', async (t) => {
   const target = { spec: { containers: named('a', 'b') } };
   const order = { '$setElementOrder/containers': named('a', 'b') };
   t.match(
@@ -255,7 +255,7 @@ t.test('long lists take linear time', async (t) => {
   t.ok(user + system < 2_000_000, `${user + system} µs`);
 });
 
-t.test('a field that the target lacks is not merged', async (t) => {
+t.test('a field that the target lacks is copied without merging, so duplicate keys stay', async (t) => {
   const ports = [{ containerPort: 53 }, { containerPort: 53, protocol: 'UDP' }];
   const patch = { ports, livenessProbe: { $patch: 'delete' } };
   t.strictSame(strategicMergePatch('io.k8s.api.core.v1.Container', {}, patch), { ports });

@@ -171,7 +171,7 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
     t.equal(validationErrors(crd).length, wanted.length, description);
 });
 
-t.test('an established CRD keeps its scope, its kind and its stored versions', async (t) => {
+t.test('an established CRD cannot change its scope or kind, or drop a stored version', async (t) => {
   const old = {
     ...crdWith(),
     status: { conditions: [{ type: 'Established', status: 'True' }], storedVersions: ['v1'] },
@@ -385,7 +385,7 @@ t.test('errors name the version if the schemas of the versions differ', async (t
   ]);
 });
 
-t.test('the long URL of a webhook is not repeated for each of its errors', async (t) => {
+t.test('a webhook path with thousands of invalid segments produces only ten errors', async (t) => {
   const service = { namespace: 'n', name: 'n', path: `/a${'/'.repeat(20_000)}` };
   const webhook = { clientConfig: { service }, conversionReviewVersions: ['v1'] };
   const found = validate(crdKind, crdWith({ conversion: { strategy: 'Webhook', webhook } }));

@@ -18,7 +18,7 @@ const rows: readonly (readonly [format: string, valid: string, invalid: string])
   ['ssn', '000-00-0000', '000000000'],
 ];
 
-t.test('formats check ranges and check digits, and tolerate what Go tolerates', async (t) => {
+t.test('CRD string formats accept and reject the same values as Kubernetes', async (t) => {
   for (const [format, ...texts] of rows)
     t.strictSame(
       texts.map((text) => isOfFormat(format, text)),

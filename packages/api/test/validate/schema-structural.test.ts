@@ -1,3 +1,5 @@
+// Tests validation, pruning and defaulting of custom resources against the structural schema of their CRD.
+
 import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import {

@@ -65,7 +65,7 @@ t.test('expressions of a selector are validated', async (t) => {
   ]);
 });
 
-t.test('pods of a workload must restart always; errors have their path in the template', async (t) => {
+t.test('the pod template is validated, and its restartPolicy must be Always', async (t) => {
   t.strictSame(
     deploymentErrors({}, { spec: { restartPolicy: 'Never', containers: [container, container] } }),
     [
@@ -75,7 +75,7 @@ t.test('pods of a workload must restart always; errors have their path in the te
   );
 });
 
-t.test('ranges of the numbers in a Deployment', async (t) => {
+t.test('out-of-range numbers in a Deployment are rejected', async (t) => {
   t.strictSame(deploymentErrors({ replicas: -1, minReadySeconds: 600, revisionHistoryLimit: -1 }), [
     'spec.replicas: Invalid value: -1: must be greater than or equal to 0',
     'spec.revisionHistoryLimit: Invalid value: -1: must be greater than or equal to 0',

@@ -19,6 +19,7 @@ import {
 } from '../../src/index.js';
 import { decodeWithDefaults, findings } from '../support.js';
 
+/** Validates an object named "x" and returns the error messages. With `old`, validates an update. */
 const errorsOf = (kind: KindInfo, fields: object, old?: object, subresource = '') =>
   findings(
     kind,
@@ -152,11 +153,11 @@ t.test("a node's podCIDRs and providerID can be set only once", async (t) => {
   t.strictSame(
     errorsOf(nodeKind, { ...stored, status: {} }, stored),
     [],
-    'an invalid stored podCIDR may stay',
+    'an update may leave an already invalid podCIDR unchanged',
   );
 });
 
-t.test("the addresses in a Service's status", async (t) => {
+t.test("validation of the load balancer addresses in a Service's status", async (t) => {
   const ingressErrors = (
     ingress: readonly object[],
     { type = 'LoadBalancer', old = [] as readonly object[] } = {},
@@ -188,7 +189,7 @@ t.test("the addresses in a Service's status", async (t) => {
   t.strictSame(
     ingressErrors([{ ip: 'x' }], { old: [{ ip: 'x' }] }),
     [],
-    'an invalid stored address may stay',
+    'an update may leave an already invalid address unchanged',
   );
 });
 
@@ -207,7 +208,7 @@ t.test("validation of a Lease's duration and transitions", async (t) => {
 const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 const dnsText = /^(.*): a lowercase RFC 1123 (label|subdomain) .*$/;
 
-t.test('subsets of endpoints', async (t) => {
+t.test('validation of the addresses and ports in Endpoints subsets', async (t) => {
   const subsets = (...list: object[]) =>
     errorsOf(endpointsKind, { subsets: list }).map((text) => text.replace(dnsText, '$1'));
   t.strictSame(subsets({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }), []);
@@ -350,7 +351,7 @@ t.test('a RoleBinding grants a role to subjects, and cannot change its role', as
   ]);
 });
 
-t.test('ports of a Service need different names', async (t) => {
+t.test('validation of a Service\'s ports, type, external name and cluster IPs', async (t) => {
   const service = (spec: object, old?: object) =>
     errorsOf(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsText, '$1'));
   t.strictSame(service({ ports: [{ port: 80, targetPort: 'web' }] }), []);
@@ -398,7 +399,7 @@ t.test('ports of a Service need different names', async (t) => {
   ]);
 });
 
-t.test('keys and sizes of ConfigMaps and Secrets', async (t) => {
+t.test('ConfigMaps and Secrets need valid keys and at most 1 MiB of data', async (t) => {
   t.strictSame(errorsOf(configMapKind, { data: { 'a.b-C_1': 'x' }, binaryData: { b: 'eA==' } }), []);
   t.strictSame(
     errorsOf(configMapKind, { data: { 'a b': '', '..': '', '..a': '', c: '' }, binaryData: { c: '' } }).map(
@@ -411,7 +412,7 @@ t.test('keys and sizes of ConfigMaps and Secrets', async (t) => {
       'data[c]: Invalid value: "c": duplicate of key present in binaryData',
     ],
   );
-  t.strictSame(errorsOf(configMapKind, { data: { a: 'ü'.repeat(2 ** 19) } }), [], 'a million bytes');
+  t.strictSame(errorsOf(configMapKind, { data: { a: 'ü'.repeat(2 ** 19) } }), [], 'exactly 1 MiB is accepted');
   t.strictSame(errorsOf(configMapKind, { data: { a: `x${'ü'.repeat(2 ** 19)}` } }), [
     '[]: Too long: may not be more than 1048576 bytes',
   ]);
@@ -442,7 +443,7 @@ t.test('a Secret has the keys that its type requires', async (t) => {
   ]);
 });
 
-t.test('immutable ConfigMaps and Secrets keep their data', async (t) => {
+t.test('the data of immutable ConfigMaps and Secrets cannot be changed', async (t) => {
   const frozen = { immutable: true, data: { a: 'eA==' } };
   const text = 'Forbidden: field is immutable when `immutable` is set';
   for (const kind of [configMapKind, secretKind]) {

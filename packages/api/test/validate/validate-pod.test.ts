@@ -2,13 +2,14 @@ import t from 'tap';
 import { podKind } from '../../src/index.js';
 import { findings, podWith } from '../support.js';
 
+/** Validates a one-container pod with the given spec and container fields, and returns the error messages. */
 const podErrors = (spec: object, container: object = {}) => findings(podKind, podWith(spec, container));
 const containerErrors = (container: object) => podErrors({}, container);
 const named = (...names: string[]) => names.map((name) => ({ name, image: 'i' }));
 const labelText =
   "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')";
 
-/** Containers with their expected errors, in order. */
+/** Each row has a test title, the container's fields, and the expected errors in order. */
 const containerRows: readonly (readonly [string, object, readonly string[]])[] = [
   ['no name', { name: undefined }, ['name: Required value']],
   ['an empty name', { name: '' }, ['name: Required value']],
@@ -263,7 +264,7 @@ t.test('volumes have unique names and one source each', async (t) => {
   );
 });
 
-t.test('ranges of the fields in a pod', async (t) => {
+t.test('unsupported and out-of-range values in a pod spec are rejected', async (t) => {
   t.strictSame(
     podErrors({
       restartPolicy: 'Sometimes',
@@ -318,11 +319,12 @@ t.test('validation of tolerations', async (t) => {
     );
 });
 
+/** Validates an update of a pod's spec. Cuts the long list of mutable fields from the error messages. */
 const updateErrors = (before: object, after: object) =>
   findings(podKind, podWith(after), podWith(before)).map((text) => text.replace(/ than `spec.*/, ''));
 const immutableError = 'spec: Forbidden: pod updates may not change fields other';
 
-t.test('tolerations of a pod can be added, and their seconds changed, but not removed', async (t) => {
+t.test('tolerations of a pod can be added, and their tolerationSeconds changed, but not removed', async (t) => {
   const a = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
   const b = { key: 'b', operator: 'Exists' };
   const tolerationError =
@@ -337,7 +339,7 @@ t.test('tolerations of a pod can be added, and their seconds changed, but not re
   ]);
 });
 
-t.test('only images, a shorter deadline and removed gates can change in a pod', async (t) => {
+t.test('a pod update may change images, shorten the deadline and remove scheduling gates', async (t) => {
   t.strictSame(updateErrors({ containers: named('a') }, { containers: [{ name: 'a', image: 'j' }] }), []);
   t.strictSame(
     updateErrors({ containers: named('a') }, { containers: [{ name: 'a', image: 'i:1' }] }),
@@ -372,7 +374,7 @@ t.test('containers of a pod cannot be added or removed', async (t) => {
   ]);
 });
 
-t.test('long lists take linear time', async (t) => {
+t.test('validation of a pod with very long lists takes linear time', async (t) => {
   const list = <T>(item: (at: number) => T) => Array.from({ length: 20_000 }, (_, at) => item(at));
   const pod = podWith(
     {

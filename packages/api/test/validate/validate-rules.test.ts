@@ -1,3 +1,6 @@
+// Table test of validation for many built-in kinds. The constants at the top are valid fragments from which
+// the test objects are built.
+
 import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
 import { findings } from '../support.js';
@@ -43,10 +46,13 @@ const ingressSpec = (more: object) => ({
   ],
 });
 
-/** A kind, an object named `x`, and all expected errors. */
+/**
+ * Each case has a resource name as kubectl accepts it, the object's fields, and all expected errors. The
+ * object's name defaults to "x".
+ */
 const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wrong: readonly string[]])[] = [
   ['sts', { spec: { selector, template, serviceName: 's' } }, []],
-  // The claim templates provide these volumes when the pods are created.
+  // A container may mount a volume that only `volumeClaimTemplates` defines.
   [
     'sts',
     {

@@ -1,3 +1,7 @@
+// Table tests for the validation of field formats. A table has a resource name, rows, and a function that
+// builds an object from a row's fields. A row has the fields to set, followed by a prefix of each expected
+// error. A row without errors must be valid.
+
 import { podWith } from '../support.js';
 import { type Row, type Table, testTables } from '../table-support.js';
 
@@ -225,4 +229,5 @@ const tables: readonly Table[] = [
   ],
 ];
 
+// The last argument is the minimum number of rows that the tables must contain.
 testTables(tables, 50);

@@ -1,3 +1,6 @@
+// Table tests for pod validation. A row has the pod spec or container fields to set, followed by a prefix of
+// each expected error. A row without errors must be valid.
+
 import { podWith } from '../support.js';
 import { ipText as ip, type Row, testTables } from '../table-support.js';
 
@@ -427,6 +430,7 @@ const mounts: readonly Row[] = [
   ],
 ];
 
+// The last argument is the minimum number of rows that the tables must contain.
 testTables(
   [
     ['pods', podSpecs, (part) => podWith(part)],

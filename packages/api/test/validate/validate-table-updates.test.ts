@@ -1,3 +1,5 @@
+// Table tests for the validation of updates: which changes to a stored object are allowed.
+
 import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
 import { findings, podWith } from '../support.js';
@@ -12,6 +14,7 @@ const nodeAffinity = (...all: object[][]) => ({
     },
   },
 });
+/** A pod with a scheduling gate. */
 const gated = (spec: object = {}) => podWith({ schedulingGates: [{ name: 'g' }], ...spec });
 const immutableError = 'spec: Forbidden: pod updates may not change fields other than';
 const podAffinity = { affinity: { podAffinity: { [required]: [{ topologyKey: 'zone' }] } } };
@@ -36,6 +39,9 @@ const event = (more: object) => ({
   ...more,
 });
 
+/**
+ * A test title, a resource name, the object before and after the update, and a prefix of each expected error.
+ */
 type Row = readonly [name: string, kind: string, before: object, after: object, ...wrong: string[]];
 
 const rows: readonly Row[] = [

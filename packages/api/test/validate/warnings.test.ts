@@ -97,7 +97,7 @@ const rows: readonly (readonly [kind: string, body: object, warnings: readonly s
   ],
 ];
 
-t.test('accepted values with warnings', async (t) => {
+t.test('deprecated and questionable values produce warnings', async (t) => {
   for (const [kind, body, wanted] of rows)
     t.strictSame(warningsOf(kind, body), wanted, `${kind} ${JSON.stringify(body)}`);
 });

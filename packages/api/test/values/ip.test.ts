@@ -19,7 +19,7 @@ const group = fc.constantFrom('0', '0', '1', 'ff', 'FFFF', '0a0', '1.2.3.4', '1.
 const almostIpv6 = fc.array(group, { maxLength: 9 }).map((groups) => groups.join(':'));
 const almostIpv4 = fc.array(fc.constantFrom('0', '10', '255', '256', '01', ''), { maxLength: 5 });
 
-t.test('the same texts are valid addresses as for node:net', async () => {
+t.test('isIP accepts the same strings as isIP of node:net', async () => {
   const texts = fc.oneof(
     fc.ipV4(),
     fc.ipV6(),
@@ -40,7 +40,7 @@ t.test('an address is formatted like the host of a URL', async () => {
   fc.assert(fc.property(fc.ipV4(), (text) => formatIp(parseIp(text) ?? { version: 4, bits: 0n }) === text));
 });
 
-t.test('addresses and subnets are located within a CIDR', async (t) => {
+t.test('CIDR helpers convert between addresses and indexes, and check subnet containment', async (t) => {
   const [outer, inner, ipv6] = ['10.96.7.9/16', '10.96.255.0/24', 'fd00::/120'].map(parseCidr);
   if (outer === undefined || inner === undefined || ipv6 === undefined) throw new Error('CIDR not parsed');
   t.equal(addressInCidr(outer, 0), '10.96.0.0');

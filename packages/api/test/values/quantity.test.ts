@@ -13,7 +13,7 @@ import { decodeWithDefaults, podWith } from '../support.js';
 
 const canonical = (input: string) => parseQuantity(input)?.text;
 
-t.test('a quantity has one canonical form in its family of units', async (t) => {
+t.test('a quantity is converted to its canonical form with a decimal or binary suffix', async (t) => {
   const rows: [string, string][] = [
     ['1000m', '1'],
     ['1500m', '1500m'],
@@ -37,7 +37,7 @@ t.test('a quantity has one canonical form in its family of units', async (t) => 
   for (const [input, wanted] of rows) t.equal(canonical(input), wanted, input);
 });
 
-t.test('a quantity with an exponent keeps it, as a multiple of three', async (t) => {
+t.test('exponent notation is preserved, with the exponent normalized to a multiple of three', async (t) => {
   t.equal(canonical('12e6'), '12e6');
   t.equal(canonical('100e2'), '10e3');
   t.equal(canonical('1e0'), '1');
@@ -63,13 +63,13 @@ t.test('only binary quantities are limited to 2^63 - 1', async (t) => {
   t.equal(canonical('10E'), '10E');
 });
 
-t.test('invalid quantities are refused, however long they are', async (t) => {
+t.test('malformed and extremely long quantities are rejected', async (t) => {
   for (const input of ['', ' 1', '1 ', '1K', '1ki', 'Ei', '1.2.3', '1e', '--1', '0x1', '1,5', 'NaN', '٣'])
     t.equal(parseQuantity(input), undefined, JSON.stringify(input));
   t.equal(parseQuantity('9'.repeat(1_000_000)), undefined);
 });
 
-t.test('quantities compare exactly across families', async (t) => {
+t.test('quantities compare exactly across binary and decimal units', async (t) => {
   t.equal(compareQuantities('1Gi', '1G'), 1);
   t.equal(compareQuantities('1000m', '1'), 0);
   t.equal(compareQuantities('0.1', '100m'), 0);

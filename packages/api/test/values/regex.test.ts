@@ -41,7 +41,7 @@ t.test('a pattern whose repetitions expand too far is refused before it is compi
   t.ok(user + system < 2_000_000, `${user + system} µs`);
 });
 
-t.test('an unterminated class in a pattern takes no longer if the text ends with a backslash', async (t) => {
+t.test('a trailing backslash does not slow down the rejection of an unterminated character class', async (t) => {
   const unterminated = '[[:a'.repeat(12_000);
   const cost = (pattern: string) => {
     const before = process.cpuUsage();

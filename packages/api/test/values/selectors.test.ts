@@ -90,7 +90,7 @@ t.test("invalid label selectors are refused with Kubernetes' error messages", as
   );
 });
 
-t.test('a value that no label can have is refused', async (t) => {
+t.test('a selector with an invalid label value is rejected', async (t) => {
   t.match(
     apiErrorOf(() => parseLabelSelector('a=$$')),
     /^400 .*a valid label must be an empty string or consist/,
@@ -101,7 +101,7 @@ t.test('a value that no label can have is refused', async (t) => {
   );
 });
 
-t.test('an absent selector selects nothing, an empty one everything', async (t) => {
+t.test('an absent selector selects nothing, and an empty selector selects everything', async (t) => {
   t.equal(matchesSelector(undefined, { a: '1' }), false);
   t.equal(matchesSelector(null, { a: '1' }), false);
   t.equal(matchesSelector({}, undefined), true);
@@ -120,7 +120,7 @@ t.test('an object must match both the labels and the expressions of a selector',
   t.equal(matchesSelector(selector, { a: '1' }), false);
 });
 
-t.test('a field selector compares the text of a field; an absent field is an empty text', async (t) => {
+t.test('a field selector compares fields as strings, and treats an absent field as empty', async (t) => {
   const pod = { metadata: { name: 'x' }, spec: { nodeName: 'n' }, status: {} };
   t.equal(matchesFields(parseFieldSelector('metadata.name=x,spec.nodeName!=m'), pod), true);
   const custom = { status: { successful: true } };
@@ -141,7 +141,7 @@ t.test('separators in a field selector can be escaped', async (t) => {
   );
 });
 
-t.test('field selectors support the fields of the kind', async (t) => {
+t.test('a field selector may use only the selectable fields of the kind', async (t) => {
   assertSelectable(podKind, parseFieldSelector('spec.nodeName=n'));
   t.equal(
     apiErrorOf(() => assertSelectable(configMapKind, parseFieldSelector('data.x=n'))),
@@ -165,7 +165,7 @@ t.test('field selectors support the fields of the kind', async (t) => {
   );
 });
 
-t.test('the error for a duplicate key has its path', async (t) => {
+t.test('duplicateFields returns the path of each duplicate JSON key', async (t) => {
   const text = '{"a":1,"b":{"c":[{"d":1,"d":2},{"e":"\\"d\\":"}]},"a":{"a":3},"x":["b","b"]}';
   t.strictSame(duplicateFields(text), ['b.c[0].d', 'a']);
   t.strictSame(duplicateFields('{"a":{"x":1},"b":{"x":1}}'), []);

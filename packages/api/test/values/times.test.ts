@@ -2,8 +2,8 @@ import t from 'tap';
 import { ApiError, configMapKind, decodeObject, type KindInfo, leaseKind } from '../../src/index.js';
 
 /**
- * A text, and how it is stored as a Time (metadata.creationTimestamp) and as a
- * MicroTime (renewTime of a Lease).
+ * Each case has an input, its decoded value as a Time (metadata.creationTimestamp), and its decoded value as
+ * a MicroTime (a Lease's renewTime). Undefined means that the input is rejected.
  */
 const times: readonly (readonly [text: string, time: string | undefined, micro: string | undefined])[] = [
   ['2026-01-02T03:04:05Z', '2026-01-02T03:04:05Z', undefined],
@@ -21,7 +21,7 @@ const times: readonly (readonly [text: string, time: string | undefined, micro: 
 ];
 
 for (const [text, time, micro] of times) {
-  t.test(`a time: '${text}'`, async (t) => {
+  t.test(`decoding of the timestamp '${text}'`, async (t) => {
     const decoded = (kind: KindInfo, body: object) => {
       try {
         return decodeObject(kind, body).object;

@@ -21,6 +21,10 @@ type EffectSettings = Pick<
 
 const resourcePattern = /^[a-z][-a-z0-9]*(\.[-a-z0-9]+)*(\/([a-z]+|\*))?$/;
 
+/**
+ * The `api` fault type: the apiservers fail or delay matching requests, lose their responses, or serve stale
+ * data.
+ */
 export const api: FaultType<ApiFault> = {
   kind: 'api',
   parse: parseApiFault,

@@ -2,9 +2,9 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { input } from '../form.js';
 
 /**
- * Replaces the component's certificate by one that has expired, and restarts the component. Others then
- * refuse its connections, and it cannot be reached. The fault is over when the component has a valid
- * certificate again, whoever renewed it.
+ * Replaces the component's certificate with an expired certificate, and restarts the component. Other
+ * components then reject TLS connections from and to that component. The fault is over when the component has
+ * a valid certificate again, whoever renewed it.
  */
 export interface CertificateFault extends WithDuration {
   readonly kind: 'certificate';
@@ -18,7 +18,8 @@ export const certificate: FaultType<CertificateFault> = {
   effects: ({ kind, target }, cluster) => cluster.healable(target).map((at) => ({ kind, at })),
   command: {
     examples: ['certificate apiserver-0'],
-    // Passes --whole-node on, so that the parser refuses it instead of silently ignoring it.
+    // This fault does not support --whole-node. The flag is passed to the parser, which rejects it instead of
+    // silently ignoring it.
     fields: (words, { wholeNode }) => ({ target: words.join(' '), wholeNode }),
   },
   form: {

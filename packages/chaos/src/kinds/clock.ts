@@ -5,7 +5,10 @@ import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { time } from '../schema.js';
 
-/** Shifts the wall clock by `skewMs`. The monotonic clock, and so the length of intervals, stays correct. */
+/**
+ * A fault that shifts a component's wall clock by `skewMs`. The monotonic clock is unaffected, so measured
+ * intervals stay correct.
+ */
 export interface ClockFault extends WithDuration {
   readonly kind: 'clock';
   readonly target: string;

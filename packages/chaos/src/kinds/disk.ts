@@ -6,6 +6,7 @@ import { input } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { flag, time } from '../schema.js';
 
+/** A fault that slows down a component's fsync calls, or fails its writes as if the disk were full. */
 export interface DiskFault extends WithDuration, DiskDisturbance {
   readonly kind: 'disk';
   readonly target: string;

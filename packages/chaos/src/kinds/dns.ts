@@ -10,7 +10,7 @@ import { list } from '../schema.js';
 /** Delays, drops or replaces DNS responses. */
 export interface DnsFault extends WithDuration, DnsDisturbance {
   readonly kind: 'dns';
-  /** `dns-0`, or `dns` for all. */
+  /** One DNS server, such as `dns-0`, or `dns` for all DNS servers. */
   readonly target: string;
 }
 

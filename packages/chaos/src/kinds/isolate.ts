@@ -90,7 +90,8 @@ function nodeEffects(
 ): Effect[] {
   const nodes = resolveInstances(cluster, target);
   const ranges = nodes.flatMap((node) => requireAbility(cluster, node, 'cut').ranges);
-  // The packet filter leaves the components' ports open for healing, so their messages need link faults.
+  // The packet filter leaves the ports of the node's components open, so that the fault can be healed. Link
+  // faults therefore block the messages of those components.
   const peerKinds = from === undefined ? ['apiserver', 'load-balancer'] : ['apiserver'];
   const peers = cluster.names.filter((name) => peerKinds.includes(kindOf(name) ?? ''));
   const block = (at: string, to: string): Effect => ({ kind: 'link', at, to, fault: { blocked: true } });

@@ -8,16 +8,16 @@ import { flag, list, rate, text, time } from '../schema.js';
 
 /**
  * Disturbs messages that `from` sends to `to`; `*` means every component. Loss, duplication and reordering
- * affect only independent messages (Raft). Requests, responses and streams use a connection, so they keep
- * their order and only arrive late, like over TCP, which retransmits lost segments.
+ * affect only datagrams, such as Raft messages. Requests, responses and streams use a connection, so they
+ * keep their order and only arrive late, like over TCP, which retransmits lost segments.
  */
 export interface LinkFault extends WithDuration, LinkDisturbance {
   readonly kind: 'link';
   readonly from: string;
   readonly to: string;
   /**
-   * Affects only messages of these kinds, named as in `kubelab trace`: `AppendEntries`, `watch
-   * pods`, `store.txn`. Absent: all.
+   * Affects only messages of these kinds, named as in `kubelab trace`: `AppendEntries`, `watch pods`,
+   * `store.txn`. By default, all messages are affected.
    */
   readonly messages?: readonly string[];
 }

@@ -1,4 +1,5 @@
-// The effects of `partition --whole-node` on pods. `groups` are resolved to instances.
+// Computes how `partition --whole-node` cuts the network between pods. Each of the `groups` is one side of
+// the partition, as a list of component instance names.
 import { kindOf } from '../components.js';
 import type { ClusterService, Effect, Resolver } from '../effect.js';
 import type { NetworkCut, Peer } from '../node-fault.js';
@@ -15,6 +16,7 @@ const ofKind = (names: readonly string[], kind: string) => names.filter((name) =
 
 export const nodesAmong = (names: readonly string[]): string[] => ofKind(names, 'kubelet');
 
+/** Returns the effects that make kubelets and kube-proxies block pod traffic between the groups. */
 export function podCuts(groups: Groups, oneWay: boolean, cluster: Resolver): Effect[] {
   return groups.flatMap((group, index) => {
     const peers = peersOf(separatedInstances(groups, index, oneWay), cluster);
@@ -70,7 +72,10 @@ function rangesOf(names: readonly string[], cluster: Resolver): string[] {
   });
 }
 
-/** Pods reach the API and DNS at one Service address each, so they lose all instances or none. */
+/**
+ * Returns the addresses to block in order to separate pods from the instances in `names`. The API and DNS
+ * each have one Service address, which is blocked only if `names` contains all instances behind it.
+ */
 function peersOf(names: readonly string[], cluster: Resolver): Peer[] {
   const lost = services.filter(({ kind }) => hasAllOfKind(names, kind, cluster));
   return [

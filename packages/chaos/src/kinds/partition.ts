@@ -15,7 +15,7 @@ export interface PartitionFault extends WithDuration {
   readonly groups: readonly (readonly string[])[];
   /** Blocks only messages from the first group to the others, not those in the other direction. */
   readonly oneWay?: boolean;
-  /** A node in a group includes its kube-proxy and its pods. */
+  /** If true, a node's kube-proxy and pods are partitioned along with its kubelet. */
   readonly wholeNode?: boolean;
 }
 
@@ -55,7 +55,10 @@ export const partition: FaultType<PartitionFault> = {
   },
   lookups: ({ groups, wholeNode }) =>
     wholeNode === true ? { targets: groups.flat(), inspects: true, services: ['api', 'dns'] } : undefined,
-  /** Blocks sending at both ends, so that the partition is complete even if only one end can be reached. */
+  /**
+   * Blocks sending at both ends, so that the partition is complete even if the chaos engine can reach only
+   * one end.
+   */
   effects(fault, cluster) {
     const { groups, oneWay = false, wholeNode = false } = fault;
     const resolved = resolveGroups(fault, cluster);
@@ -133,7 +136,10 @@ function parseGroups(line: string): string[][] {
   return (groups.length > 1 ? groups : splitTargets(line)).map(parseGroup);
 }
 
-/** `node-of/` extends to the next space, because a selector may contain slashes and commas. */
+/**
+ * Splits the line into groups. A `node-of/` target is not split and extends to the next space, because its
+ * selector may contain slashes and commas.
+ */
 function splitAtSlashes(line: string): string[] {
   return line.split(/(?<!node-of\S*)\//);
 }

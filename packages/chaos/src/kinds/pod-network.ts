@@ -1,4 +1,5 @@
-// The three kinds of a fault between pods. Each becomes a LinkSegment.
+// The three pod network fault types: podPartition, podDelay and podLink. kube-proxy converts each such fault
+// to a `LinkSegment` and applies it.
 import { ArgumentError, type FaultOptions } from '../arguments.js';
 import { linkSegmentOf } from '../composition.js';
 import type { FaultType } from '../fault-type.js';
@@ -104,7 +105,7 @@ export const podLink: FaultType<PodNetworkFault> = {
   effects(fault, cluster) {
     const pin = (set: PodSet) => {
       const pods = requireLookupResults(cluster).pods(targetOf(set));
-      podsByNode(cluster, pods, 'cut'); // Refuses pods whose packets cannot be filtered.
+      podsByNode(cluster, pods, 'cut'); // Throws if a pod's packets cannot be filtered.
       return { uids: pods.map(({ uid }) => uid) };
     };
     const ends = { from: pin(fault.from), to: pin(fault.to) };

@@ -12,7 +12,10 @@ import {
   uncutPodWarnings,
 } from '../site.js';
 
-/** The node stops responding, and then its processes are killed. Healing boots it. */
+/**
+ * Simulates a power loss: the node stops responding, and then its processes are killed. Healing the fault
+ * boots the node again.
+ */
 export interface PowerOffFault extends WithDuration {
   readonly kind: 'powerOff';
   readonly target: string;

@@ -14,13 +14,16 @@ import {
   unsupportedReason,
 } from '../site.js';
 
-/** `kill` and `restart` end when the process is back. `stop` and `pause` last until they are healed. */
+/**
+ * A fault that kills, stops, pauses or restarts a process. `kill` and `restart` are over once the process
+ * runs again. `stop` and `pause` last until they are healed.
+ */
 export interface ProcessFault extends WithDuration {
   readonly kind: 'kill' | 'stop' | 'pause' | 'restart';
   readonly target: string;
   /**
-   * Affects the whole machine: kubelet, kube-proxy and pods of node-N. It stays
-   * down until the fault is healed.
+   * Affects the whole machine: kubelet, kube-proxy and pods of node-N. The node stays down until the fault is
+   * healed.
    */
   readonly wholeNode?: boolean;
 }
@@ -136,7 +139,7 @@ function pauseWarnings(node: string, cluster: Resolver): string[] {
   ];
 }
 
-/** A fault of a whole node affects its kube-proxy too. */
+/** Returns the effects on one component instance. With `wholeNode`, they also cover the node's kube-proxy. */
 function effectsAt(
   name: string,
   { kind, target, wholeNode = false }: ProcessFault,

@@ -8,7 +8,7 @@ import {
 import type { HistoryEntry, Model } from './model.js';
 import { omissions } from './shrink.js';
 
-/** The smallest part found of a history that is not linearizable. */
+/** A non-linearizable history, shrunk to as few operations as the checker could manage. */
 export interface Counterexample<State, Operation> {
   readonly model: Model<State, Operation>;
   readonly partition: string;
@@ -27,8 +27,8 @@ const shrinkConfigurationsMax = 100_000;
 
 /**
  * Returns the smallest counterexample, or undefined when the history has no violation. An operation is only
- * removed together with every operation that observed it, so a violation in the remaining history is also one
- * in the whole history (`Model.observes`).
+ * removed together with every operation that observed it, so a violation in the remaining history is also a
+ * violation in the whole history (`Model.observes`).
  */
 export function findCounterexample<State, Operation>(
   model: Model<State, Operation>,
@@ -64,7 +64,7 @@ function shrink<State, Operation>(
     const rest = removeWithObservers(model, entries, new Set(omitted));
     if (rest.length > 0 && violates(rest)) entries = rest;
   }
-  // In the smaller history the failure may come earlier. Operations called after it are not needed.
+  // In the smaller history the failure may come earlier. Operations called after the failure are not needed.
   const { failsAtMs } = searchOrder(model, entries);
   const truncated = historyUpTo(model, entries, failsAtMs);
   return searchOrder(model, truncated).verdict === 'violation' ? truncated : entries;
@@ -93,8 +93,8 @@ function removeWithObservers<State, Operation>(
 }
 
 /**
- * Text for a terminal: one line for each operation in order of its call, then the state that the
- * longest possible order leads to.
+ * Formats a counterexample for a terminal: one line for each operation in order of its call, then the state
+ * that the longest possible order leads to.
  */
 export function describeCounterexample<State, Operation>(found: Counterexample<State, Operation>): string[] {
   const { model, history, order } = found;

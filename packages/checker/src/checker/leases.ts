@@ -1,3 +1,6 @@
+// Checks that the leases of the key-value store (etcd) expire on time, given what clients recorded about
+// them.
+
 /**
  * A grant or keep-alive. The store restarted the lease's time to live at some moment
  * between the call and the return.
@@ -22,7 +25,7 @@ export interface LeaseRecord {
 
 export interface LeaseBounds {
   /**
-   * How long a lease may outlive its time to live in an undisturbed store. A new leader restarts the time of
+   * How long a lease may outlive its time to live in an undisturbed store. A new leader resets the TTL of
    * every lease, so this is counted from the last renewal or the last disturbance, whichever was later.
    */
   readonly lateMs: number;
@@ -47,8 +50,8 @@ export function checkLeases(leases: readonly LeaseRecord[], bounds: LeaseBounds)
 function expiredEarly(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | undefined {
   const { goneAtMs, revokedAtMs } = lease;
   if (goneAtMs === undefined || (revokedAtMs !== undefined && revokedAtMs <= goneAtMs)) return undefined;
-  // A renewal whose response was lost proves nothing. An acknowledged one extends the lease at
-  // least from the time of its call.
+  // A renewal whose response was lost proves nothing. An acknowledged renewal extends the lease at least from
+  // the time of its call.
   const until = Math.max(
     ...lease.renewals
       .filter((renewal) => renewal.returnedAtMs <= goneAtMs)
@@ -61,7 +64,7 @@ function expiredEarly(lease: LeaseRecord, { earlyMs }: LeaseBounds): string | un
 function expiredLate(lease: LeaseRecord, { lateMs, disturbedAtMs }: LeaseBounds): string | undefined {
   for (const aliveAtMs of lease.alive) {
     const renewals = lease.renewals.filter((renewal) => renewal.calledAtMs <= aliveAtMs);
-    // A renewal that had no response by then may have taken effect at any later time.
+    // A renewal that had no response at the time of the read may have taken effect at any later time.
     if (renewals.some((renewal) => renewal.returnedAtMs > aliveAtMs)) continue;
     const ttlMs = Math.max(...renewals.map((renewal) => renewal.ttlMs));
     const renewedAtMs = Math.max(...renewals.map((renewal) => renewal.returnedAtMs));

@@ -75,8 +75,8 @@ export function checkLinearizable<State, Operation>(
 
 /**
  * Returns the history as it was known at `atMs`. Later calls are removed. Operations that had not completed
- * yet may or may not have taken effect; if they did, then with the response that they returned later. If no
- * order explains this part, none explains the whole history.
+ * yet may or may not have taken effect; if they did, then with the response that they returned later. If this
+ * prefix is not linearizable, neither is the whole history.
  */
 export function historyUpTo<State, Operation>(
   model: Model<State, Operation>,
@@ -135,7 +135,7 @@ class Search<State, Operation> {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #placedBits: Uint32Array;
-  /** Every completed entry below #lowest is placed, and none above #highest. */
+  /** Every completed entry below `#lowest` is placed, and no completed entry above `#highest` is. */
   #lowest = 0;
   #highest = -1;
   #remaining: number;
@@ -217,8 +217,8 @@ class Search<State, Operation> {
   }
 
   /**
-   * `dead` means that placing the operation leads to a known failure and that no
-   * alternative at this point can succeed.
+   * Tries to place an operation next in the order. The result `dead` means that placing the operation leads
+   * to a known failure and that no alternative at this point can succeed.
    */
   #place(at: number): 'yes' | 'no' | 'dead' {
     const entry = this.#entries[at];
@@ -277,7 +277,7 @@ class Search<State, Operation> {
   }
 
   /**
-   * Must be called in the reverse order of #lift(), so that each node finds the neighbours it had when it was
+   * Must be called in the reverse order of `#lift`, so that each node finds the neighbours it had when it was
    * removed.
    */
   #unlift({ at, highest }: Frame<State>): void {
@@ -311,7 +311,7 @@ class Search<State, Operation> {
   }
 
   /**
-   * A short, exact key of the set of placed entries. Only the part between #lowest and #highest and the
+   * A short, exact key of the set of placed entries. Only the part between `#lowest` and `#highest` and the
    * entries of unknown outcome vary.
    */
   #placedKey(): string {

@@ -1,6 +1,6 @@
 /**
- * One operation of one client. A client has one operation open at a time: the next one begins after the
- * last one completed or was abandoned.
+ * One client operation in a history that is checked for linearizability. A client has at most one operation
+ * in flight.
  */
 export interface HistoryEntry<Operation> {
   readonly client: string;
@@ -36,7 +36,7 @@ export interface Model<State, Operation> {
   /**
    * Whether the response of `observer`, or the value it compared with, may be an effect of `operation`. An
    * operation that nobody observes can be removed from a linearizable history and the rest stays
-   * linearizable. Shrinking relies on this.
+   * linearizable. The shrinking of counterexamples relies on this.
    */
   observes(observer: Operation, operation: Operation): boolean;
   /** Readable texts for the request and its response. */

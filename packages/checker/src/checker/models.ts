@@ -1,3 +1,6 @@
+// The sequential models against which the linearizability checker tests histories: a register, a set, and
+// multi-key transactions.
+
 import type { Model } from './model.js';
 
 /** The value of a key, or undefined when the key is absent. */
@@ -142,7 +145,7 @@ export interface TxnOperation {
   /** A transaction only uses keys of one group. */
   readonly group: string;
   /**
-   * The `puts` are executed only if all of these match. If both lists are empty, the
+   * The `puts` are executed only if all pairs in `compare` match. If `compare` and `puts` are both empty, the
    * transaction only reads `found`.
    */
   readonly compare: Pairs;

@@ -2,8 +2,8 @@ import type { Counterexample } from './counterexample.js';
 import type { HistoryEntry, Model } from './model.js';
 
 /**
- * Sizes in CSS pixels. Times are drawn in order, not to scale: each different time is one column, and a
- * shrunk history has few of them.
+ * Sizes in CSS pixels. Times are drawn in order, not to scale: each distinct timestamp gets one column. A
+ * shrunk history has few timestamps.
  */
 const rowHeight = 64;
 const barHeight = 22;
@@ -25,9 +25,9 @@ interface Bar {
 }
 
 /**
- * A self-contained HTML page. It shows a timeline (a row for each client, a bar from call to return for each
- * operation) with the longest order found drawn through it. The operation that has no place in that order is
- * red. A table lists the same operations.
+ * Renders a linearizability counterexample as a self-contained HTML page. It shows a timeline (a row for each
+ * client, a bar from call to return for each operation) with the longest order found drawn through it. The
+ * operation that has no place in that order is red. A table lists the same operations.
  */
 export function counterexampleHtml<State, Operation>(
   found: Counterexample<State, Operation>,

@@ -1,6 +1,9 @@
 import type { AcknowledgedWrite, WatchedEvent, WatchRecord } from './watches.js';
 
-/** A read, linearizable or serializable, and the revision that it shows. */
+/**
+ * The result of a linearizable or serializable read from the key-value store, and the revision at which it
+ * was served.
+ */
 export interface RevisionRead {
   readonly client: string;
   readonly matches: (key: string) => boolean;
@@ -10,8 +13,8 @@ export interface RevisionRead {
 
 /**
  * Checks that each read, however old its revision, returned exactly the state at that revision. The state is
- * rebuilt from the events of watches and the acknowledged writes, as far as a watch of all keys reaches.
- * Returns a description of the first violation, or undefined.
+ * rebuilt from the events of watches and the acknowledged writes. Reads after the revision `completeTo` are
+ * skipped, because events may be missing there. Returns a description of the first violation, or undefined.
  */
 export function checkReads(
   reads: readonly RevisionRead[],

@@ -12,8 +12,8 @@ export interface RevisionEntry {
 
 /**
  * Checks that revisions give all writes to all keys one order that respects real time (strict
- * serializability). An operation called after another one has completed must see at least its revision, and a
- * write must get a higher one. Returns a description of the first violation, or undefined.
+ * serializability). If operation B is called after operation A has completed, B's revision must be at least
+ * A's, and higher if B is a write. Returns a description of the first violation, or undefined.
  */
 export function checkRevisions(entries: readonly RevisionEntry[]): string | undefined {
   const writesByRevision = new Map<number, RevisionEntry>();
@@ -48,13 +48,16 @@ function describeEntry({ client, what, revision, calledAtMs, returnedAtMs }: Rev
   return `${client} ${what} (revision ${revision}, ${calledAtMs.toFixed(1)} to ${returnedAtMs.toFixed(1)} ms)`;
 }
 
-/** Serializable reads of one member may be old, but their revisions must never decrease (monotonic reads). */
+/**
+ * Serializable reads from one etcd member may be stale, but their revisions must never decrease (monotonic
+ * reads).
+ */
 export class MonotonicReads {
   readonly #seen = new Map<string, number>();
 
   /**
-   * `reader` names one client and one run of the member that serves it. Returns a description
-   * of the violation, or undefined.
+   * `reader` identifies a client together with the member process that serves it, so a restarted member
+   * counts as a new reader. Returns a description of the violation, or undefined.
    */
   read(reader: string, revision: number): string | undefined {
     const before = this.#seen.get(reader) ?? 0;

@@ -1,7 +1,7 @@
 /**
- * Delta debugging (Zeller and Hildebrandt 2002). Proposes to omit halves of a list, then quarters, down to
- * single items, until no item can be omitted. The caller tries each proposal. If the failure remains, it
- * shortens the list that `current` returns, by these items or by more.
+ * Shrinks a failing input with delta debugging (Zeller and Hildebrandt 2002). Proposes to omit halves of a
+ * list, then quarters, down to single items, until no item can be omitted. The caller tries each proposal. If
+ * the failure remains, the caller removes at least the omitted items from the list that `current` returns.
  */
 export function* omissions<T>(current: () => readonly T[]): Generator<{ omitted: T[]; rest: T[] }> {
   for (let size = Math.ceil(current().length / 2); size >= 1; size = Math.ceil(size / 2)) {

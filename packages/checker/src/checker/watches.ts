@@ -73,9 +73,10 @@ export interface AcknowledgedWrite {
 }
 
 /**
- * Compares all watches with each other and with the acknowledged writes. Every event that any of them knows
- * belongs to the history. A watch must have delivered exactly the events of its key range from its first
- * revision to the one it reported complete. Returns a description of the first violation, or undefined.
+ * Compares all watches with each other and with the acknowledged writes. The history is the union of all
+ * watch events and acknowledged writes. A watch must have delivered exactly the events of its key range from
+ * its first revision to the revision that it reported as complete. Returns a description of the first
+ * violation, or undefined.
  */
 export function checkWatches(
   watches: readonly WatchRecord[],

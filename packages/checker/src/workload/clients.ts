@@ -1,3 +1,6 @@
+// Clients that run random operations against the key-value store, and record the results for the
+// linearizability checker.
+
 import {
   type Compare,
   type Operation,
@@ -13,7 +16,7 @@ import type { Recorder } from './recorder.js';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** The layout of the workload. With few keys, clients conflict often. */
+/** The parameters of the workload. With few keys, clients conflict often. */
 export interface Workload {
   /** All keys of the workload begin with this. */
   readonly prefix: string;
@@ -46,17 +49,18 @@ export interface ClientDependencies {
   readonly store: Store;
   readonly recorder: Recorder;
   readonly workload: Workload;
+  /** Returns true when the client must stop. */
   readonly stop: () => boolean;
   /**
-   * Names the current run of the member that this client talks to. Absent when the
-   * client talks to several members.
+   * Returns an ID of the etcd member process that this client talks to. The ID changes when the member
+   * restarts. Absent when the client talks to several members.
    */
   readonly session?: () => string | undefined;
 }
 
 /**
- * Runs one client until `stop()` returns true. It has one operation open at a time and records when it was
- * called, when it returned, and the response.
+ * Runs one client until it is told to stop. The client runs one operation at a time, and records each
+ * operation's call time, return time and response.
  */
 export async function runClient(dependencies: ClientDependencies): Promise<void> {
   const { world, workload, stop } = dependencies;

@@ -19,6 +19,7 @@ import {
 } from '../checker/index.js';
 import type { Recorder } from './recorder.js';
 
+/** A violation of one of the store's consistency guarantees. */
 export interface Finding {
   readonly property: string;
   readonly message: string;
@@ -55,8 +56,8 @@ export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOpt
     search(setModel, recorder.sets, options),
     search(txnModel, recorder.txns, options),
   ];
-  // A counterexample explains a failure better than two revisions in the wrong
-  // order, so those are checked last.
+  // A counterexample explains a failure better than two revisions in the wrong order, so the order of
+  // revisions is checked last.
   const finding =
     searches.find((search) => search.finding !== undefined)?.finding ??
     found ??

@@ -16,12 +16,14 @@ export interface LeaseClientDependencies {
   readonly prefix: string;
   readonly ttlSeconds: number;
   readonly deadlineMs: number;
+  /** Returns true when the client must stop. */
   readonly stop: () => boolean;
 }
 
 /**
- * Until `stop()` returns true: grants a lease, attaches a key to it, renews it a few times, then revokes it
- * or lets it expire. Reads the key regularly until it is gone.
+ * A workload client that records lease behavior for `checkLeases`. Until it is stopped, it repeatedly grants
+ * a lease, attaches a key to it, renews it a few times, then revokes it or lets it expire. Reads the key
+ * regularly until it is gone.
  */
 export async function runLeaseClient(dependencies: LeaseClientDependencies): Promise<void> {
   const { world, stop } = dependencies;

@@ -14,7 +14,10 @@ import {
 
 const decoder = new TextDecoder();
 
-/** Records what all clients of a run did and what the store returned. */
+/**
+ * Records the operations of all workload clients and the store's responses. `judge` then checks this history
+ * for consistency.
+ */
 export class Recorder {
   readonly registers: HistoryEntry<RegisterOperation>[] = [];
   readonly sets: HistoryEntry<SetOperation>[] = [];
@@ -41,7 +44,10 @@ export class Recorder {
     this.violation ??= { property, message };
   }
 
-  /** `session` names the run of the member that responded. undefined when it is not known. */
+  /**
+   * Records a range read. If `session`, the ID of the responding member process, is known, also checks that
+   * the client's revisions from that process never decrease.
+   */
   read(
     client: string,
     matches: (key: string) => boolean,

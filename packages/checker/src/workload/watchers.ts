@@ -1,3 +1,6 @@
+// Workload clients for the consistency checker: one watches the store and records its events, and one
+// compacts the store.
+
 import { prefixEnd, type Store, StoreError } from '@kubelab/store';
 import type { World } from '@kubelab/world';
 import { type WatchedEvent, WatchRecord } from '../checker/index.js';
@@ -16,8 +19,7 @@ export interface WatcherDependencies {
   readonly watched: string;
   readonly startRevision: number;
   /**
-   * The watcher disconnects after a random time of at most this, and later resumes where it
-   * stopped. Absent: it stays connected.
+   * If set, the watcher disconnects after a random time up to this limit, and later resumes where it stopped.
    */
   readonly leaveAfterMsMax?: number;
   readonly stop: AbortSignal;
@@ -66,6 +68,10 @@ function startRecord(
   return record;
 }
 
+/**
+ * Why a watch ended: the watcher disconnected and will resume (`left`), it was stopped, or its revision was
+ * compacted.
+ */
 type Outcome = 'left' | 'stopped' | { readonly compactRevision: number };
 
 async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord): Promise<Outcome> {

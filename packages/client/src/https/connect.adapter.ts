@@ -10,7 +10,7 @@ import { httpsTransport } from './transport.adapter.js';
 
 /** A token file is read again after this time, as in client-go. */
 const tokenReloadMs = 60_000;
-/** A lasting problem is logged this often. */
+/** The minimum time between two warnings about connection or credential problems. */
 const warningIntervalMs = 30_000;
 
 export interface KubeconfigConnection {
@@ -19,7 +19,10 @@ export interface KubeconfigConnection {
   readonly caPem: string | undefined;
 }
 
-/** Creates a transport to a kubeconfig's apiserver, without connecting yet. Rejects with UserFileError. */
+/**
+ * Creates a transport to a kubeconfig's apiserver, without connecting yet. Rejects with UserFileError if the
+ * kubeconfig or its credentials are invalid.
+ */
 export async function connectKubeconfig(
   { world, log }: { readonly world: World; readonly log: Logger },
   { path, userAgent }: { readonly path: string; readonly userAgent: string },

@@ -6,7 +6,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** The current context of a kubeconfig, with the contents of the files that it names. */
 export interface KubeconfigContext {
-  /** Without a slash at its end. */
+  /** The apiserver's URL, without a trailing slash. */
   readonly server: string;
   readonly serverName: string | undefined;
   readonly skipsVerification: boolean;
@@ -19,7 +19,10 @@ export interface KubeconfigContext {
 }
 
 const credentialsHint = 'give the user a client certificate, a token or a tokenFile instead';
-/** Fields that change the client's identity or its route to the server, so they must not be ignored. */
+/**
+ * Unsupported kubeconfig fields, each with a hint for the user. They change the client's identity or its
+ * route to the server, so they cause an error instead of being ignored.
+ */
 const unsupported: Readonly<Record<string, string>> = {
   exec: `plugins for credentials are not run; ${credentialsHint}`,
   'auth-provider': credentialsHint,
@@ -28,7 +31,9 @@ const unsupported: Readonly<Record<string, string>> = {
   'proxy-url': 'name a server that can be reached without a proxy',
 };
 
-/** Reads https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/. Rejects with UserFileError. */
+/**
+ * Reads the current context of a kubeconfig file. Rejects with UserFileError if the file is unreadable or invalid. Format: https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/
+ */
 export async function readKubeconfig(disk: Pick<Disk, 'readFile'>, path: string): Promise<KubeconfigContext> {
   try {
     return await readCurrentContext(disk, path);

@@ -10,7 +10,9 @@ export interface HttpsServer {
   readonly userAgent: string;
   /** Returns the bearer token. It is called for each request, because tokens in files are renewed. */
   readonly token?: (() => Promise<string>) | undefined;
-  /** Returns the error for a connection that failed. With `wasSent`, the server may have got the request. */
+  /**
+   * Returns the error for a connection that failed. With `wasSent`, the server may have received the request.
+   */
   readonly broken: (error: NodeJS.ErrnoException, wasSent: boolean) => Error;
 }
 
@@ -21,7 +23,10 @@ const handshakeTimeoutMs = 10_000;
 /** As in client-go. A watch whose server has vanished ends when the TCP keep-alive probes fail. */
 const keepAliveMs = 30_000;
 
-/** Sends requests as kubectl does. It rejects with the errors of `server.broken`, and never retries. */
+/**
+ * Creates an ApiTransport that sends HTTPS requests, as kubectl does. It never retries. If a connection
+ * fails, the request rejects with the error that `server` creates for it.
+ */
 export function httpsTransport(server: HttpsServer): ApiTransport {
   const toConnectionError = (error: unknown) => (error instanceof Error ? server.broken(error, true) : error);
   return {

@@ -1,3 +1,6 @@
+// Starts and supervises an external program, such as the real kube-scheduler, as a child process. The parent
+// process is called the host.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -24,11 +27,11 @@ const stopGraceMs = 3_000;
 const watchdogScript = 'read _ || kill -s KILL "$1"; read _; kill -s KILL -- "-$2"';
 
 export interface Child {
-  /** 0 if it could not be started. */
+  /** 0 if the program could not be started. */
   readonly pid: number;
   /** Resolves after the program's last output, with a text such as `ended with exit code 1`. */
   readonly ended: Promise<string>;
-  /** Its resident memory; 0 if the system does not report it. */
+  /** The program's resident memory; 0 if the system does not report it. */
   memoryBytes(): number;
   stop(): Promise<void>;
 }
@@ -37,13 +40,16 @@ export interface ChildOptions {
   readonly path: string;
   readonly args: readonly string[];
   readonly directory: string;
-  /** Added to the variables of this process. */
+  /** Environment variables to add to those of this process. */
   readonly env: Readonly<Record<string, string>>;
   /** Called for each line of stdout and stderr. */
   readonly output: (line: string) => void;
 }
 
-/** This process's Node.js runs these files, so they need not be executable. */
+/**
+ * Whether the file is a JavaScript file. Such a file is run with the current Node.js binary, so it need not
+ * be executable.
+ */
 export const isNodeScript = (path: string): boolean => /\.[cm]?js$/.test(path);
 
 /** Starts a program in this process group, so that the signals for a component also reach the program. */

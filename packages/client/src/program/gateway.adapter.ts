@@ -1,3 +1,6 @@
+// A local HTTPS gateway through which an external program, such as the real kube-scheduler, reaches the
+// apiservers.
+
 import { timingSafeEqual } from 'node:crypto';
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -12,7 +15,7 @@ const bodyBytesMax = 4 * 2 ** 20;
 const connectionsMax = 2_000;
 /** Longer than Go keeps an idle connection (90 s), so that no request races with the server closing it. */
 const idleMs = 120_000;
-/** The apiserver's own limit. */
+/** The same as the apiserver's request timeout. */
 const deadlineMs = 60_000;
 const methods = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE'] as const;
 const forwardedHeaders = /^(accept|content-type|user-agent|if-none-match|impersonate-.+)$/;
@@ -21,7 +24,7 @@ export interface GatewayOptions {
   readonly transport: ApiTransport;
   readonly tls: TlsMaterial;
   readonly log: Logger;
-  /** A request with this bearer token has the identity of the transport. */
+  /** A request with this bearer token is sent with the credentials of `transport`. */
   readonly token: string;
 }
 
@@ -70,7 +73,8 @@ async function serve(
   } catch (error) {
     if (disconnected.signal.aborted) return;
     if (!(error instanceof ApiError)) throw error;
-    // A watch that broke just ends, and the program opens the next one, at another apiserver.
+    // If a watch fails midway, end the response normally. The program then opens a new watch, which reaches
+    // another apiserver.
     if (response.headersSent) response.end();
     else
       response

@@ -20,21 +20,27 @@ const lastLineLengthMax = 220;
  */
 const exitGraceMs = 100;
 
-/** Another program that runs in the place of a scheduler or a controller-manager. */
+/**
+ * An external program, such as the real kube-scheduler, that replaces kubelab's scheduler or
+ * controller-manager.
+ */
 export interface ProgramConfig {
   readonly path: string;
   /** The user's arguments. `$(KUBECONFIG)` in them stands for the path of the kubeconfig. */
   readonly args: readonly string[];
-  /** The working directory, which also gets the kubeconfig. An absolute path. */
+  /** The absolute path of the working directory. The kubeconfig is written there. */
   readonly directory: string;
-  /** If the program ends before it was ready, `program.failure` can be read for this long. Default: 0. */
+  /**
+   * If the program exits before it is ready, the host stays up for this long so that `program.failure` can be
+   * read. Default: 0.
+   */
   readonly failureMs?: number;
 }
 
 export interface HostOptions extends ObservedLeaseOptions {
   readonly program: ProgramConfig;
   readonly tls: TlsMaterial;
-  /** Further flags for Kubernetes' own program, unless the user gives them. */
+  /** Default flags for an upstream Kubernetes binary. The user's arguments override them. */
   readonly kubernetesFlags: Readonly<Record<string, string>>;
 }
 
@@ -46,7 +52,7 @@ export interface HostedProgram {
     memoryBytes(): number;
     failure(): string | undefined;
   };
-  /** Resolves with the program's last output if it ends by itself. */
+  /** Resolves with the program's last output if the program exits unexpectedly. */
   readonly failed: Promise<Error>;
   role(): string;
   ready(): boolean;
@@ -56,12 +62,16 @@ export interface HostedProgram {
 export const programKubeconfigPath = ({ directory }: ProgramConfig): string => `${directory}/kubeconfig`;
 
 /**
- * Recognizes Kubernetes' own programs: they are named like their Leases. `kube-scheduler-1.34` matches too.
+ * Whether the program is an upstream Kubernetes binary. Its file name then starts with the name of its Lease,
+ * as in `kube-scheduler-1.34`.
  */
 export const isKubernetesProgram = ({ path }: ProgramConfig, lease: string): boolean =>
   basename(path).startsWith(lease);
 
-/** Returns the flags that Kubernetes' own program needs here, and then the user's arguments. */
+/**
+ * Returns the default flags, if the program is an upstream Kubernetes binary, followed by the user's
+ * arguments.
+ */
 export function argumentsOf(options: Pick<HostOptions, 'program' | 'lease' | 'kubernetesFlags'>): string[] {
   const { program, lease, kubernetesFlags } = options;
   const kubeconfig = programKubeconfigPath(program);
@@ -74,7 +84,10 @@ export function argumentsOf(options: Pick<HostOptions, 'program' | 'lease' | 'ku
   return [...missing.map(([flag, value]) => `--${flag}=${value}`), ...programArgs];
 }
 
-/** Runs a program with a kubeconfig that leads through `transport`, and logs its output. */
+/**
+ * Runs an external program and logs its output. The program's kubeconfig points to a local gateway, which
+ * forwards requests to `transport`.
+ */
 export async function hostProgram(options: HostOptions): Promise<HostedProgram> {
   const { world, telemetry, program, tls } = options;
   const { log } = telemetry;
@@ -178,7 +191,7 @@ function preferJson({ path, headers = {} }: ApiRequest): NonNullable<ApiRequest[
   return others.length === 0 ? headers : { ...headers, accept: others.join(',') };
 }
 
-/** Lines of Kubernetes' programs begin with their level and the date: `E0102 15:04:05`. */
+/** The klog lines of Kubernetes binaries begin with their level and the date: `E0102 15:04:05`. */
 function levelOf(line: string): 'info' | 'warn' | 'error' {
   const level = /^([WEF])\d{4} /.exec(line)?.[1];
   if (level === undefined) return 'info';

@@ -4,7 +4,7 @@ import type { Clock } from '@kubelab/world';
 import { keyOf } from '../informer.js';
 import type { ApiRequest } from '../transport.js';
 
-/** The oldest change is dropped beyond this number. */
+/** The maximum number of remembered object changes. The oldest change is dropped first. */
 const changesMax = 2_048;
 /** A write counts as a reaction to a change only within this time. */
 const reactionMs = 10_000;
@@ -21,16 +21,20 @@ interface Change {
 }
 
 /**
- * Continues traces through a program that does not propagate them. A write is assumed to react to the latest
- * change of an object that it names: by its path, or by a uid in its body. So a Binding follows its pod, and
- * a new ReplicaSet its owner. Uids are plain text in protobuf, too. The change of an object also counts for
- * its owners, whose status follows it.
+ * Infers trace context for an external program, such as the real kube-scheduler, that does not propagate it.
+ * A write is assumed to be a reaction to the latest change of an object that the write references, either in
+ * its path or by a UID in its body. For example, a Binding continues the trace of its pod, and a new
+ * ReplicaSet continues the trace of its Deployment. This also works for protobuf bodies, where UIDs are plain
+ * text. A change is also recorded for the object's owners, because their status updates react to it.
  */
 export class InferredTraces {
   readonly #tracer: Tracer;
   readonly #clock: Clock;
   readonly #spanName: string;
-  /** By uid, and by `RESOURCE NAMESPACE/NAME`. A span is recorded only if a write follows. */
+  /**
+   * The latest change of each object, keyed both by UID and by `RESOURCE NAMESPACE/NAME`. A span is recorded
+   * only if a write follows.
+   */
   readonly #changes = new Map<string, Change>();
 
   constructor(tracer: Tracer, clock: Clock, program: string) {
@@ -39,7 +43,10 @@ export class InferredTraces {
     this.#spanName = `${program} reacts (inferred)`;
   }
 
-  /** Notes a chunk of the watch at `path`, with whole lines of JSON, as the program receives it. */
+  /**
+   * Records the events that the program receives on the watch at `path`. `bytes` must contain whole lines of
+   * JSON.
+   */
   received(path: string, bytes: Uint8Array, trace: Traceparent | undefined): void {
     const resource = apiPath.exec(path)?.[2];
     // Leases are skipped: each renewal would continue the previous renewal's trace forever.

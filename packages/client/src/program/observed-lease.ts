@@ -18,13 +18,14 @@ export interface ObservedLeaseOptions {
   /** The name of the instance, and the address at which standbys watch it. */
   readonly name: string;
   readonly address: Address;
-  /** Work that accompanies each term of the program, until the signal aborts. */
+  /** Called whenever the program becomes the leader. The signal aborts when the program stops leading. */
   readonly lead?: ((signal: AbortSignal) => Promise<void>) | undefined;
 }
 
 /**
- * Learns from a program's requests whether it holds the Lease. The program chooses its own identity, but a
- * write that succeeds and names a holder can only be its claim.
+ * Tracks whether an external program, such as the real kube-scheduler, is the leader, by inspecting its
+ * requests for the leader election Lease. The program's holder identity is not known in advance, so any
+ * successful write that names a holder is taken to mean that the program holds the Lease.
  */
 export class ObservedLease {
   readonly #options: ObservedLeaseOptions;
@@ -39,7 +40,9 @@ export class ObservedLease {
     this.#options = options;
   }
 
-  /** `serving`: the program has not asked for the Lease, so it runs without leader election. */
+  /**
+   * The role is `serving` if the program has never requested the Lease, so it runs without leader election.
+   */
   get role(): 'active' | 'standby' | 'serving' {
     if (this.#term !== undefined) return 'active';
     return this.#usesElection ? 'standby' : 'serving';
@@ -65,7 +68,7 @@ export class ObservedLease {
     return { ...response, body: (await this.#annotate(lease, holder)) ?? response.body };
   }
 
-  /** Ends the term, when the program exits. */
+  /** Ends the current leadership term. Called when the program exits or loses the Lease. */
   stop(): void {
     this.#expiry?.cancel();
     this.#term?.ending.abort();
@@ -100,10 +103,10 @@ export class ObservedLease {
   }
 
   /**
-   * Adds this instance's address, so that kubelab's standbys take over as soon as this process exits. That is
-   * safe, because the program reaches the API only through this process. Returns the new Lease, which the
-   * program must get: its next renewal names that resourceVersion. After a failure the next renewal tries
-   * again.
+   * Annotates the Lease with this instance's address, so that kubelab's standbys take over as soon as this
+   * process exits. That is safe, because the program reaches the API only through this process. Returns the
+   * updated Lease, because the program needs its resourceVersion for the next renewal. If the update fails,
+   * it is retried at the next renewal.
    */
   async #annotate({ metadata }: Lease, identity: string): Promise<Uint8Array | undefined> {
     const { transport, telemetry, lease, name, address } = this.#options;

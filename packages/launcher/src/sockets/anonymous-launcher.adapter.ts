@@ -5,7 +5,7 @@ import { type Architecture, isArchitecture, launcherExecutable } from '../execut
 export interface LauncherCommand {
   readonly command: string;
   readonly args: readonly string[];
-  /** The child needs these as its descriptors 3 and 4. */
+  /** The open executable and plan file. Pass them to the child process as descriptors 3 and 4. */
   readonly files: readonly number[];
 }
 
@@ -13,8 +13,10 @@ export interface LauncherCommand {
 export const firstFreeDescriptor = 5;
 
 /**
- * Lets `start` spawn the launcher from files that are already deleted. So the caller needs no data
- * directory, and leaves nothing behind when it is killed. Throws if this machine cannot run the launcher.
+ * Calls `start` with a command that runs the launcher, a tiny executable that performs a plan of system
+ * calls. The executable and the plan are temporary files that are open but already unlinked, so the caller
+ * needs no data directory, and leaves nothing behind when it is killed. Throws if this machine cannot run the
+ * launcher.
  */
 export function withAnonymousLauncher<T>(
   planFor: (architecture: Architecture) => Uint8Array,

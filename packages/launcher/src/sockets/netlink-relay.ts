@@ -4,12 +4,13 @@ import { AT, errno, NEW, O, PR } from '../linux.js';
 import { Plan, type Value, type Variable } from '../plan.js';
 
 /**
- * A process that passes sock_diag requests from its stdin to the kernel, and the responses to its stdout,
- * because Node.js has no netlink sockets. It exits when stdin closes.
+ * The relay is a helper process that passes sock_diag requests from its stdin to the kernel, and the
+ * responses to its stdout, because Node.js has no netlink sockets. It exits when stdin closes.
  *
  * - A request is its length (8 bytes), the path of a network namespace (padded with zeros), and netlink
  *   messages.
- * - A response is the kernel's messages, and then one of the type `relayEndType` with 0 or a negated errno.
+ * - A response is the kernel's messages, followed by a message of type `relayEndType` with 0 or a negated
+ *   errno.
  */
 export const relayName = 'kubelab-sockets';
 export const relayEndType = 0xffff;
@@ -35,6 +36,7 @@ export function relayRequest(messages: Uint8Array, namespacePath: string): Uint8
   return request;
 }
 
+/** Returns the relay's program, as a plan of system calls for the launcher executable. */
 export function relayPlan(architecture: Architecture): Uint8Array {
   const plan = new Plan(architecture);
   const head = plan.memory(new Uint8Array(headBytes));
@@ -65,7 +67,8 @@ export function relayPlan(architecture: Architecture): Uint8Array {
       plan.attempt('close', socket);
     });
     send(end, endBytes);
-    // Waking Node.js costs more than a response, so the output waits until no request is left.
+    // Buffer the output until no request is pending, because waking Node.js costs more than producing a
+    // response.
     const nextRequest = plan.attempt('recvfrom', 0, head, 1, MSG.PEEK | MSG.DONTWAIT);
     plan.when(nextRequest, 'failed', () => flush(plan, output));
   });
@@ -87,7 +90,7 @@ function openSocket(
     });
     plan.when(socket, 'succeeded', () => {
       create();
-      // Staying there would keep the namespace of a deleted pod alive.
+      // Leave the pod's network namespace. Otherwise the relay would keep it alive after the pod is deleted.
       plan.call('leave the network namespace', 'setns', ownNamespace, NEW.network);
     });
   });

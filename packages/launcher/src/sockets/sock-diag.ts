@@ -1,4 +1,7 @@
-/** The messages of sock_diag(7). The offsets are those of `linux/inet_diag.h` and `linux/tcp.h`. */
+/**
+ * Encodes and decodes the netlink messages of sock_diag(7), with which the kernel lists sockets. The offsets
+ * are those of `linux/inet_diag.h` and `linux/tcp.h`.
+ */
 
 export interface SocketEnd {
   readonly address: string;
@@ -10,7 +13,10 @@ export interface SocketPair {
   readonly remote: SocketEnd;
 }
 
-/** The counters are 0 for UDP sockets. IPv4-mapped addresses appear as IPv4 addresses. */
+/**
+ * A socket as the kernel reports it. The counters are 0 for UDP sockets. IPv4-mapped addresses appear as IPv4
+ * addresses.
+ */
 export interface KernelSocket extends SocketPair {
   /** A UDP socket without a peer is `listening`. */
   readonly state: 'listening' | 'connecting' | 'connected' | 'closed';
@@ -62,8 +68,8 @@ const noInfo = Buffer.alloc(136);
 const maskOf = (bits: readonly number[]) => bits.reduce((mask, bit) => mask | (1 << bit), 0);
 
 /**
- * Requests open TCP sockets. The older type of request covers both IP families in one pass over the
- * kernel's hash table, and that pass is most of the cost.
+ * Requests open TCP sockets. The legacy request type TCPDIAG_GETSOCK covers both IP families in one pass over
+ * the kernel's hash table, and that pass is most of the cost.
  */
 export function tcpSocketsRequest(which: 'all' | 'listening'): Buffer {
   const body = Buffer.alloc(60);
@@ -131,7 +137,7 @@ function netlinkMessage(type: number, flags: number, body: Buffer): Buffer {
   return Buffer.concat([head, body]);
 }
 
-/** URLs have IPv6 addresses in their shortest form, with hexadecimal groups only. */
+/** Uses the URL parser to convert an IPv6 address to its shortest form, with hexadecimal groups only. */
 const canonicalIpv6 = (address: string) => new URL(`tcp://[${address}]`).hostname.slice(1, -1);
 
 function addressBytes(address: string): Uint8Array {

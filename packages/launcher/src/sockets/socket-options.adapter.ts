@@ -17,7 +17,7 @@ const optionNumbers = {
 export interface SocketOption {
   readonly name: keyof typeof optionNumbers;
   readonly value: number;
-  /** A kernel that lacks this option causes no error. */
+  /** If true, a failure to set the option is ignored, because older kernels lack some options. */
   readonly isOptional?: boolean;
 }
 
@@ -27,8 +27,9 @@ interface SocketChange {
 }
 
 /**
- * Sets options that Node.js does not offer, in a child process that inherits the sockets. It blocks for a few
- * milliseconds, so no descriptor can be closed and reused meanwhile. Throws if an option cannot be set.
+ * Sets socket options that Node.js does not offer, in a child process that inherits the sockets. The call
+ * blocks for a few milliseconds, so no descriptor can be closed and reused meanwhile. Throws if an option
+ * cannot be set.
  */
 export function setSocketOptions(changes: readonly SocketChange[]): void {
   for (let start = 0; start < changes.length; start += socketsPerProcessMax) {

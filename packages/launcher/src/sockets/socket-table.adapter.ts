@@ -18,15 +18,19 @@ interface PendingRequest {
 }
 
 /**
- * Reads the kernel's socket tables. Its own network namespace needs no privileges, and others need
- * CAP_SYS_ADMIN. A relay process starts on demand, and runs until close() or until this process exits.
+ * Reads the kernel's socket tables. Reading this process's network namespace needs no privileges, and reading
+ * another namespace needs CAP_SYS_ADMIN. Node.js has no netlink sockets, so a relay process sends the
+ * requests. The relay starts on demand, and runs until close() or until this process exits.
  */
 export class SocketTable {
   readonly #pending: PendingRequest[] = [];
   #relay: ChildProcess | undefined;
   #unparsed: Buffer = Buffer.alloc(0);
 
-  /** `namespacePath` is a file such as `/proc/PID/ns/net`. Rejects with the errno's name as `code`. */
+  /**
+   * Lists the sockets that match a sock_diag request. `namespacePath` is a file such as `/proc/PID/ns/net`.
+   * Rejects with the errno's name as `code`.
+   */
   async list(request: Uint8Array, namespacePath = ''): Promise<KernelSocket[]> {
     return (await this.#send(request, namespacePath)).map((result) => {
       if (typeof result === 'number') throw kernelError(result);

@@ -3,14 +3,19 @@ import { mkdtemp, rename, utimes, writeFile } from 'node:fs/promises';
 import { codeOf, messageOf } from '@kubelab/world/helpers';
 import type { CacheBinding, CacheEntries, EntryKey } from './contract.js';
 
-/** In each entry: its size in bytes. */
+/** The file in each cache entry that holds the entry's size in bytes. */
 export const sizeFile = 'size';
-/** In the scratch folder: the last failure. */
+/** The file in the scratch folder that holds the most recent cache error. */
 export const warningFile = 'warning';
 
+/**
+ * Restores and saves the entries of the on-disk image layer cache. contract.ts describes the cache's
+ * guarantees.
+ */
 export function cacheEntries(binding: CacheBinding): CacheEntries {
   const { root, scratch, bytesMax } = binding;
-  // If even this write fails, the cache's disk is full or gone, which must not stop a pod.
+  // Ignore errors when writing the warning: a full or missing cache disk must not prevent a pod from
+  // starting.
   const warn = (text: string) => writeFile(`${scratch}/${warningFile}`, text).catch(() => undefined);
   const touch = (key: EntryKey): Promise<boolean> =>
     utimes(`${root}/${key}`, new Date(), new Date()).then(
@@ -46,7 +51,7 @@ export function cacheEntries(binding: CacheBinding): CacheEntries {
   };
 }
 
-/** Moves a folder of the cache to the scratch folder, unless another run was faster. */
+/** Moves a folder of the cache to the scratch folder, unless a concurrent run has already removed it. */
 export async function discard({ root, scratch }: CacheBinding, path: string): Promise<void> {
   await rename(`${root}/${path}`, `${scratch}/old-${randomUUID()}`).catch(ignoreMissing);
 }

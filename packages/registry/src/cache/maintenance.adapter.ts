@@ -1,3 +1,6 @@
+// Opens the on-disk cache of image layers, reports its size, and evicts the least recently used entries. Each
+// process that opens the cache (a "run") gets a locked scratch folder in it.
+
 import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, realpath } from 'node:fs/promises';
 import { type Disk, DiskError, type FolderLock } from '@kubelab/world';
 import {
@@ -12,8 +15,9 @@ import {
 } from './contract.js';
 import { discard, ignoreMissing, sizeFile, warningFile } from './entries.adapter.js';
 
-/** The number is the version of the format. */
+/** The cache's root folder. The suffix is the version of the on-disk format. */
 const rootName = 'layers-1';
+/** How the lock's holder is described in error messages. */
 const holder = 'a user of the image cache';
 const lockWaitMs = 10_000;
 
@@ -70,11 +74,14 @@ async function makePrivate(root: string, remove: RemoveFolder): Promise<void> {
   if (!found.isDirectory() || found.uid !== (process.getuid?.() ?? found.uid))
     throw new DiskError('permission', root, `${root} is a link, or belongs to another user`);
   await chmod(root, 0o700);
-  // Another user could have written a tree with a matching checksum. The digest of a blob cannot be forged.
+  // If other users had write access, they could have forged unpacked layers and their checksums, so those
+  // layers are deleted. Downloaded blobs stay, because their digests cannot be forged.
   if ((found.mode & 0o022) !== 0) await remove(`${root}/unpacked`);
 }
 
-/** Creates and locks a scratch folder, and moves those of killed runs into it. */
+/**
+ * Creates and locks a scratch folder, and moves the scratch folders of killed processes into it for deletion.
+ */
 async function beginRun(
   disk: Disk,
   { root, bytesMax }: Omit<CacheBinding, 'scratch'>,

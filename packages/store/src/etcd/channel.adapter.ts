@@ -12,7 +12,10 @@ import type { Address, TlsMaterial, World } from '@kubelab/world';
 import type { Method } from './services.js';
 import { type GrpcStatus, grpcCodes } from './status.js';
 
-/** A failed gRPC call, with the code and text of the server, or of grpc-js if it reached none. */
+/**
+ * A failed gRPC call, with the server's status code and message. If no server was reached, both come from
+ * grpc-js.
+ */
 export class GrpcError extends Error implements GrpcStatus {
   override readonly name = 'GrpcError';
   readonly code: number;
@@ -61,8 +64,8 @@ export type ChannelSecurity = { readonly tls: TlsMaterial } | { readonly plain: 
 const connectTimeoutMs = 1_000;
 const reconnectDelayMsMax = 2_000;
 /**
- * A dead member is detected within the sum of these two, even if its machine disappeared without closing the
- * connection.
+ * A dead member is detected within the keep-alive interval plus the keep-alive timeout, even if its machine
+ * disappeared without closing the connection.
  */
 const keepAliveTimeMs = 10_000;
 const keepAliveTimeoutMs = 5_000;
@@ -185,7 +188,7 @@ function streamOf<RequestInput, Response>(
   call: ClientDuplexStream<RequestInput, Response>,
 ): GrpcStream<RequestInput, Response> {
   const status = new Promise<StatusObject>((resolve) => call.on('status', resolve));
-  // The status reports the failure. Without a listener, an `error` event would end the process.
+  // The status reports the failure. Without a listener, an `error` event would crash the process.
   call.on('error', () => undefined);
   return {
     send: (request) => {

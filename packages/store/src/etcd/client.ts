@@ -62,7 +62,10 @@ export function connectEtcd(context: EtcdContext, options: EtcdOptions): Store {
 interface RetryOptions extends StoreCallOptions {
   /** The call may change something: it is repeated only if it was certainly not executed. */
   readonly write: boolean;
-  /** Default true; see CallOptions. Not needed for responses from a member's own state. */
+  /**
+   * Default true; see CallOptions. False for calls that a member serves from its local state, such as
+   * serializable reads.
+   */
   readonly requireLeader?: boolean;
 }
 
@@ -76,7 +79,8 @@ class EtcdStore implements Store {
     this.#world = world;
     this.#endpoints = new Endpoints(world, {
       ...options,
-      // Moves the watches of a hung member now. Keep-alives would detect the hang only later.
+      // Reconnects the watches of an unresponsive member to another member immediately. Keep-alives would
+      // detect the hang only later.
       hung: (endpoint) => {
         for (const [watch, at] of [...this.#watches]) if (at === endpoint) watch.leave();
       },

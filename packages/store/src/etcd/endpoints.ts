@@ -12,7 +12,10 @@ export interface Endpoint {
   readonly silence: ResponseMonitor;
 }
 
-/** Chooses the member to ask: a random one until it fails, then the next. Only that member is connected. */
+/**
+ * Chooses the etcd member that the client sends requests to. It starts with a random member and moves to the
+ * next member after a failure. Connections are opened on first use.
+ */
 export class Endpoints {
   readonly #world: Pick<World, 'clock' | 'random'>;
   readonly #endpoints: readonly Endpoint[];
@@ -53,8 +56,8 @@ export class Endpoints {
   }
 
   /**
-   * The member failed. Many calls may report the same failure; only the first
-   * one moves on to the next member.
+   * Switches to the next member if `endpoint` is still the current member. When many calls report the same
+   * failure, the client therefore switches only once.
    */
   leave(endpoint: Endpoint | undefined): void {
     if (this.#current() === endpoint) this.#currentIndex += 1;

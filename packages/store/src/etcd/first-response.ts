@@ -4,8 +4,8 @@ import type { CallOptions, GrpcChannel } from './channel.adapter.js';
 import type { Method } from './services.js';
 
 /**
- * Sends one request on a new stream and returns the first response that is `wanted`, within the call's
- * deadline. For calls that etcd offers only as streams.
+ * Sends one request on a new stream and returns the first response for which `wanted` returns true, within
+ * the call's deadline. For calls that etcd offers only as streams.
  */
 export async function firstResponse<Request, RequestInput, Response, ResponseInput>(
   { timers }: Pick<World, 'timers'>,

@@ -8,6 +8,7 @@ import { headerOf } from './translate.js';
 
 type TimerWorld = Pick<World, 'timers'>;
 
+/** The leader ID that etcd reports when there is no leader. */
 const noMember = '0'.repeat(16);
 /** The smallest possible key. */
 const anyKey = new Uint8Array(1);
@@ -38,8 +39,8 @@ export async function fetchMemberStatus(
 }
 
 /**
- * etcd reports the compact revision only to a watch that starts before it. (HashKV
- * returns it too, but reads every key.)
+ * etcd reports the compact revision only to a watch that starts at a compacted revision. (HashKV also returns
+ * the compact revision, but reads every key.)
  */
 async function fetchCompactRevision(
   world: TimerWorld,

@@ -21,9 +21,9 @@ import {
 import { invalidArgument } from '../errors.js';
 
 /**
- * etcd v3's messages (etcd 3.5: rpc.proto, kv.proto, auth.proto, v3lock.proto, v3election.proto).
- * Fields have the names of contract.ts where it has them, so that many messages can be used as the
- * contract's objects without conversion.
+ * etcd v3's messages (etcd 3.5: rpc.proto, kv.proto, auth.proto, v3lock.proto, v3election.proto). The first
+ * argument of each field is its protobuf field number. Field names match those in contract.ts where possible,
+ * so that many messages can be used as the contract's objects without conversion.
  */
 const header = (id = 1) => inner(id, () => responseHeader);
 

@@ -9,8 +9,8 @@ const pageKeys = 10_000;
 const attemptsMax = 3;
 
 /**
- * Reads a range page by page, and returns it as one response of one revision. This needs results in the order
- * of keys; other ranges, and serializable reads, are sent as one request.
+ * Reads a range page by page, and returns it as one response of one revision. Paging needs ascending key
+ * order, so ranges with another order, and serializable reads, are sent as one request.
  */
 export async function readInPages(
   request: RangeRequest,

@@ -9,9 +9,9 @@ import {
 import { storeError } from '../errors.js';
 
 /**
- * Whether this version answers a progress request only after the events before it. Older versions answer
- * immediately with the store's revision, ahead of events that are still to come (etcd issue 15220, fixed in
- * 3.4.25 and 3.5.8). An unknown version counts as old.
+ * Whether this etcd version responds to a watch's progress request only after it has sent all earlier events.
+ * Older versions answer immediately with the store's revision, ahead of events that are still to come (etcd
+ * issue 15220, fixed in 3.4.25 and 3.5.8). An unknown version counts as old.
  */
 export function reportsProgressInOrder(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(/[.+-]/).map(Number);
@@ -48,6 +48,7 @@ export class ProgressCheck {
     this.#filtered = filters.length > 0;
   }
 
+  /** Whether the server is new enough that its progress responses need no verification. */
   isExact(): Promise<boolean> {
     this.#exact ??= this.#source.version().then(reportsProgressInOrder);
     return this.#exact;
@@ -85,7 +86,7 @@ export class ProgressCheck {
     try {
       return (await this.#source.range({ ...this.#range, countOnly: true, revision })).count;
     } catch (error) {
-      // etcd does not report the compact revision, but it is at least this one.
+      // etcd does not report the compact revision, so report the lowest value that it can have.
       if (isCompacted(error)) throw storeError('compacted', { compactRevision: revision + 1, cause: error });
       throw error;
     }

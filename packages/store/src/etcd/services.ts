@@ -1,3 +1,5 @@
+// The gRPC methods of etcd's v3 API, grouped by service.
+
 import type { MessageType } from '@kubelab/wire/protobuf';
 import * as m from './messages.js';
 

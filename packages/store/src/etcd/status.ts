@@ -1,3 +1,5 @@
+// Converts between StoreErrors and the gRPC statuses that etcd's servers and clients use.
+
 import { messageOf } from '@kubelab/world/helpers';
 import { StoreError, type StoreErrorCode } from '../contract.js';
 
@@ -27,8 +29,8 @@ type GrpcCode = keyof typeof grpcCodes;
 interface EtcdError {
   readonly grpc: GrpcCode;
   /**
-   * The first text is the one that etcd's clients recognize (api/v3rpc/rpctypes/error.go).
-   * The others have the same meaning.
+   * The first text is the one that etcd's clients recognize (api/v3rpc/rpctypes/error.go). Further texts are
+   * other etcd messages that map to the same code.
    */
   readonly texts: readonly [string, ...string[]];
 }
@@ -150,7 +152,10 @@ function textOf(error: unknown): string {
 const neverSent =
   /^(No connection established|Name resolution failed|The channel has been closed|Channel closed)/i;
 
-/** `write`: the call may have changed something before it failed. */
+/**
+ * Converts the status of a failed call to a StoreError. Set `write` if the call may have changed something
+ * before it failed.
+ */
 export function fromGrpcStatus(status: GrpcStatus, options: { readonly write: boolean }): StoreError {
   const known = codeOfText.get(status.details);
   const unsent =

@@ -22,7 +22,7 @@ type Stream = GrpcStream<MessageInput<typeof m.watchRequest>, Message<typeof m.w
 export interface EtcdWatchSource {
   /** Opens a stream on the current member. */
   open(): Promise<{ readonly stream: Stream; readonly progress: ProgressCheck }>;
-  /** The stream failed: another member is to be used. */
+  /** Called when the stream fails, so that the client switches to another member. */
   failed(): void;
   /** Called when the watch closes. */
   over(): void;
@@ -44,7 +44,7 @@ export class EtcdWatch implements StoreWatch {
   #nextRevision: number;
   /** Number of events of `#nextRevision` that were already delivered as fragments. */
   #deliveredOfNext = 0;
-  /** Number of those events that the current stream still has to repeat. */
+  /** Number of already delivered events that the current stream will send again. */
   #skip = 0;
   #stream: Stream | undefined;
   /** The server has created the watch. Progress requests are held back until then. */
@@ -146,8 +146,8 @@ export class EtcdWatch implements StoreWatch {
   }
 
   /**
-   * Handles a progress response. Its revision can be trusted if it names the watch, or if the server responds
-   * in order with its events. Otherwise ProgressCheck must confirm it.
+   * Handles a progress response. Its revision can be trusted if the response has a watch ID, or if the server
+   * sends progress only after all earlier events. Otherwise ProgressCheck must confirm it.
    */
   async #handleProgress(
     response: Message<typeof m.watchResponse>,

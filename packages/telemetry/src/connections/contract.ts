@@ -1,14 +1,15 @@
 /**
- * Connections of applications. Each component that passes one on records a Hop in a message. The reader of
- * the messages joins the hops to a Connection. The bytes of applications are counted, but never kept.
+ * Types for tracing the network connections of applications. Each component that forwards a connection, such
+ * as kube-proxy, records a Hop. A ConnectionJoiner then combines the hops into a Connection. Application data
+ * is counted, but never stored.
  */
 
-/** `reset`: it broke after a backend had accepted it. `denied`: a NetworkPolicy forbids it. */
+/** `reset`: the connection broke after a backend had accepted it. `denied`: a NetworkPolicy forbids it. */
 export type Outcome = 'open' | 'ok' | 'refused' | 'reset' | 'denied';
 
 /**
- * `unhealthy`: the backend was left out, because it fails its health checks. `removed`: it left the Service
- * before it answered a datagram.
+ * `unhealthy`: the backend was left out, because it fails its health checks. `removed`: the backend left the
+ * Service before it answered a datagram.
  */
 export type AttemptResult =
   | 'connected'
@@ -19,9 +20,10 @@ export type AttemptResult =
   | 'unhealthy'
   | 'removed';
 
-/** An injected fault, or the side that has stopped responding. */
+/** Why a connection has stalled: an injected fault, or the side that has stopped responding. */
 export type StallCause = 'fault' | 'backend' | 'client';
 
+/** An attempt to connect to one backend. */
 export interface Attempt {
   /** A pod in the Service's namespace, a node, a component, or else an address. */
   readonly name: string;
@@ -58,12 +60,15 @@ export interface HopClient {
   readonly isRelayed?: boolean | undefined;
 }
 
-/** A hop is recorded at its end. One that lasts is also recorded as `open`, with the same id. */
+/**
+ * One component's part of a connection. A hop is recorded when it closes. A long-lived hop is also recorded
+ * earlier as `open`, with the same id.
+ */
 export interface Hop extends HopStart, HopClient {
   /** Eight hexadecimal digits. */
   readonly id: string;
   readonly role: 'load-balancer' | 'kube-proxy' | 'ingress' | 'endpoint';
-  /** The component. */
+  /** The name of the component that recorded the hop. */
   readonly by: string;
   readonly startMs: number;
   readonly durationMs: number;
@@ -79,9 +84,11 @@ export interface Hop extends HopStart, HopClient {
   readonly outcome: Outcome;
   /** The cause of a failure, `no answer` for a silent UDP flow, or ''. */
   readonly reason: string;
-  /** In the record of an open connection that has just stalled, or has resumed: then it has no `cause`. */
+  /** Set when an open connection has just stalled or resumed. After a resume, `cause` is absent. */
   readonly stall?: { readonly cause?: StallCause; readonly detail: string } | undefined;
-  /** Earlier connections to this Service that were not recorded, because there were too many. */
+  /**
+   * The number of earlier connections to this Service that were not recorded, because there were too many.
+   */
   readonly skipped: number;
 }
 
@@ -100,6 +107,7 @@ export interface Connection
   extends Pick<Hop, 'id' | 'startMs' | 'durationMs' | 'sentBytes' | 'receivedBytes' | 'outcome' | 'reason'> {
   /** `NAMESPACE/NAME`, or '' if it leads to no Service. */
   readonly service: string;
+  /** The DNS queries that preceded the connection. */
   readonly questions: readonly DnsQuery[];
   /** From the client to the pod. */
   readonly hops: readonly [Hop, ...Hop[]];

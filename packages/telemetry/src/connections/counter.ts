@@ -4,12 +4,13 @@ import type { Journal } from '../journal.js';
 const periodMs = 1_000;
 
 /**
- * - `retried`: the proxy has avoided a failing endpoint, unlike Kubernetes. It counts as succeeded, too.
+ * - `retried`: the proxy skipped a failing endpoint, which Kubernetes' kube-proxy would not do. The
+ *   connection counts as succeeded, too.
  * - `denied`: a NetworkPolicy forbids the connection. It counts as failed, too.
  */
 export type CountedOutcome = 'succeeded' | 'retried' | 'failed' | 'denied';
 
-/** Becomes a ConnectionCount of packages/history. */
+/** The totals for one Service port in one period. packages/history reads them as a ConnectionCount. */
 interface Count {
   fromMs: number;
   toMs: number;
@@ -22,8 +23,9 @@ interface Count {
 }
 
 /**
- * Counts new connections for history-0. Each port of a Service that is in use costs one line a second in the
- * journal's lane `connections`. Without connections no timer runs.
+ * Counts new connections to Services by outcome, for the history service. Once a second, it writes a
+ * `connections` line to the journal for each Service port that was used. No timer runs while there are no
+ * connections.
  */
 export class ConnectionCounter {
   readonly #timers: Timers;

@@ -2,9 +2,12 @@ import type { MessageRecord } from '../contract.js';
 import type { Connection, DnsQuery, Hop } from './contract.js';
 import { hasNextHop, lastHop, serviceOf } from './words.js';
 
-/** The records of different components arrive within this time. */
+/** How long a hop is held back, so that other components' records of the same connection can arrive. */
 const settleMs = 200;
-/** A hop waits this long for its neighbour, which may only be recorded once it has lasted a second. */
+/**
+ * How long to wait for a missing previous or next hop. A hop that stays open is first recorded after one
+ * second.
+ */
 const neighbourWaitMs = 2_000;
 /** The tolerated difference between the clocks of two components. */
 const clockSkewMs = 1_000;
@@ -17,22 +20,26 @@ const queriesPerNameMax = 32;
 const roles: readonly Hop['role'][] = ['ingress', 'kube-proxy', 'load-balancer', 'endpoint'];
 
 type HopRecord = MessageRecord & { readonly hop: Hop };
-/** The record of a connection's last hop, with the whole connection in its place. */
+/** The record of a connection's last hop, with the hop replaced by the whole connection. */
 export type ConnectionRecord = MessageRecord & { readonly connection: Connection };
 
 /**
- * Joins the hops in the messages of all components. Two hops belong together if one's socket to its backend
- * is the other's client. Times are those of the caller's monotonic clock.
+ * Reconstructs end-to-end connections from the hops that each proxy records separately. Two hops belong
+ * together if the upstream socket of the first hop is the source socket of the second. Times are those of the
+ * caller's monotonic clock.
  */
 export class ConnectionJoiner {
   readonly #waiting = new Map<string, { readonly record: HopRecord; readonly sinceMs: number }>();
   readonly #byUpstream = new Map<string, Hop>();
-  /** By a hop's id, the latest connection that it was a part of. */
+  /** The most recently reported connection that contains each hop. */
   readonly #joined = new Map<string, Connection>();
-  /** By the first label of the name. */
+  /** Recent DNS queries, keyed by the first label of the queried name. */
   readonly #queries = new Map<string, readonly { question: DnsQuery; source: string }[]>();
 
-  /** Takes any message. Returns whether it is a hop, which then comes back from take(). */
+  /**
+   * Accepts any message. Returns true if the message records a hop; take() later returns that hop as part of
+   * a connection.
+   */
   add(record: MessageRecord, nowMs: number): boolean {
     const { hop, source } = record;
     if (source !== undefined) this.#addQuery(record, source);
@@ -44,7 +51,9 @@ export class ConnectionJoiner {
     return true;
   }
 
-  /** Returns the connections that are complete, oldest first. With Infinity, it returns all. */
+  /**
+   * Returns the connections that are complete, oldest first. Pass Infinity to get incomplete connections too.
+   */
   take(nowMs: number): ConnectionRecord[] {
     const found: ConnectionRecord[] = [];
     for (const role of roles)
@@ -67,7 +76,7 @@ export class ConnectionJoiner {
     const before = this.#byUpstream.get(hop.source);
     if (before === undefined || !hasNextHop(before) || roles.indexOf(before.role) <= roles.indexOf(hop.role))
       return [hop];
-    // Ports are used again, so the times must fit too.
+    // Source ports are reused, so the two hops must also overlap in time.
     const afterMs = hop.startMs - before.startMs;
     const isDuring =
       afterMs > -clockSkewMs && (before.outcome === 'open' || afterMs < before.durationMs + clockSkewMs);
@@ -87,7 +96,8 @@ export class ConnectionJoiner {
     const end = { durationMs, sentBytes, receivedBytes, outcome, reason };
     const known = this.#joined.get(id);
     if (known !== undefined && known.id !== id)
-      // A component that dies records no end, but the one before it does.
+      // A component that crashes cannot record that the connection closed, so use the outcome of the previous
+      // hop.
       return known.outcome === 'open' && outcome !== 'open'
         ? { ...known, ...end, isUpdate: true }
         : undefined;
@@ -104,7 +114,10 @@ export class ConnectionJoiner {
     setBounded(this.#queries, label, [...earlier, { question, source }]);
   }
 
-  /** The server sees kube-proxy as the sender of a DNS query. The hop of that flow names the real sender. */
+  /**
+   * Removes and returns the DNS queries that the client sent for this Service. The DNS server sees kube-proxy
+   * as the sender, so the real client is found through kube-proxy's hop for the query.
+   */
   #takeQueries(first: Hop, service: string): DnsQuery[] {
     const [namespace, label = ''] = service.split('/');
     const all = this.#queries.get(label) ?? [];

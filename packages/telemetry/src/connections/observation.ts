@@ -1,8 +1,9 @@
 import type { Journal } from '../journal.js';
 
 /**
- * What one observer saw of one Service port in a short period. history-0 derives availability from these
- * records. A period without a record is "not observed", so never report an idle connection as a success.
+ * The successes and failures that one observer counted for a Service port during a short period. The history
+ * service derives availability from these records. A period without a record is "not observed", so never
+ * report an idle connection as a success.
  */
 export interface Observation {
   /** `NAMESPACE/NAME` */
@@ -12,7 +13,8 @@ export interface Observation {
   /**
    * - `sockets`: the kernel's socket table. A connection succeeds if its client receives data in the period.
    *   It fails if it is retransmitting, or its SYN is unanswered.
-   * - `client`: operations of a test client. While they fail, working connections count for nothing.
+   * - `client`: operations of a test client. While these operations fail, successful connections do not make
+   *   the Service count as available.
    */
   readonly method: 'sockets' | 'client';
   /** Milliseconds since the epoch. Keep periods within a few seconds, and report an outage while it lasts. */
@@ -20,14 +22,14 @@ export interface Observation {
   readonly toMs: number;
   readonly succeeded: number;
   readonly failed: number;
-  /** How many of the failed ones only stand for a client's operation that was still pending. */
+  /** The part of `failed` that counts client operations that were still waiting for a response. */
   readonly stalled?: number | undefined;
   /** The part of the period that had failures. Default: all of it. A stall may begin before `fromMs`. */
   readonly failedFromMs?: number | undefined;
   readonly failedToMs?: number | undefined;
 }
 
-/** Sends an observation to history-0, in the journal's lane `connections`. */
+/** Sends an observation to the history service, through the journal's `connections` queue. */
 export function recordObservation(journal: Journal, observation: Observation): void {
   if (journal.isKept) journal.add('connections', JSON.stringify(observation));
 }

@@ -3,11 +3,17 @@ import type { Telemetry } from '../contract.js';
 import type { Attempt, AttemptResult, Hop, HopClient, HopStart, Outcome, StallCause } from './contract.js';
 import { attemptText, hasFailed } from './words.js';
 
-/** Limits of recorded connections per second. Further ones are only counted. */
+/**
+ * Limits of recorded connections per second. Further connections are only counted. "Watched" means that a
+ * client is streaming this component's messages.
+ */
 const perSecondMax = { watched: 1_000, unwatched: 20, underLoad: 1 };
 /** Without a watcher, this many denials and as many failures per second are recorded beyond those limits. */
 const failuresPerSecondMax = 20;
-/** A record costs about as much as its connection. This many in a second count as load for some seconds. */
+/**
+ * Recording a connection costs about as much as proxying it. After `connections` connections within one
+ * second, the `underLoad` limit applies for `seconds` seconds.
+ */
 const load = { connections: 100, seconds: 10 };
 /** Limit of Services whose skipped connections are counted. */
 const servicesMax = 1_000;
@@ -19,8 +25,8 @@ export interface HopRecorderOptions {
   readonly telemetry: Pick<Telemetry, 'instance' | 'messages' | 'tracer'>;
   readonly role: Hop['role'];
   /**
-   * Names the client. The hop's records wait for a promise, which must not reject. It calls `onSearch` with
-   * work that needs the client's socket to be open.
+   * Finds out who the client is. If the result is a promise, which must not reject, the hop is recorded after
+   * it resolves. The function passes to `onSearch` any lookup that needs the client's socket to stay open.
    */
   readonly identify?: (
     start: HopStart,
@@ -42,7 +48,9 @@ export function socketText({ address, port }: { readonly address: string; readon
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
-/** Records the connections that pass through a component among its messages. */
+/**
+ * Records each connection that a proxy forwards (a hop) in the component's message log, up to a rate limit.
+ */
 export class HopRecorder {
   readonly #options: HopRecorderOptions;
   readonly #skipped = new Map<string, number>();
@@ -56,8 +64,9 @@ export class HopRecorder {
   }
 
   /**
-   * Beyond the limit, returns a trace that is only recorded if it fails, or undefined if there is a watcher.
-   * `describe` may need system calls, so it is called only for a hop that is recorded.
+   * Starts tracing a new connection. Above the rate limit, returns undefined if there is a watcher, and
+   * otherwise a trace that is recorded only if the connection fails. `describe` may need system calls, so it
+   * is called only for a hop that is recorded.
    */
   start(service: string, nowMs: number, describe: () => Omit<HopStart, 'service'>): HopTrace | undefined {
     const second = Math.floor(nowMs / 1_000);
@@ -110,7 +119,7 @@ type HopHeader = HopStart & Pick<Hop, 'id' | 'skipped' | 'startMs'>;
 /** Returns undefined if a hop with this outcome is not recorded. */
 type Admit = (outcome: Outcome) => HopHeader | undefined;
 
-/** A hop in progress. Only the first call that ends it counts. */
+/** A hop in progress. Calls to end() after the first are ignored. */
 export class HopTrace {
   readonly #options: HopRecorderOptions;
   readonly #startMs: number;
@@ -124,7 +133,7 @@ export class HopTrace {
   #timer: Timer | undefined;
   #hasEnded = false;
   #stalledAtMs: number | undefined;
-  /** The verdict on the backend that is being tried. */
+  /** The NetworkPolicy verdict for the backend that is being tried. */
   policy: string | undefined;
   upstream: string | undefined;
   status: number | undefined;
@@ -148,7 +157,7 @@ export class HopTrace {
     return this.#sentBytes > 0 && this.#receivedBytes === 0;
   }
 
-  /** An attempt begins from this socket. */
+  /** Records the local socket of a new attempt to connect to a backend. */
   dialed(socket: string): void {
     if (this.upstream !== undefined) this.#abandoned = [...(this.#abandoned ?? []), this.upstream];
     this.upstream = socket;
@@ -168,7 +177,7 @@ export class HopTrace {
     if (this.#timer === undefined && !this.#hasEnded && isWatched(this.#options)) this.#recordLater();
   }
 
-  /** Packets no longer pass. Further calls do nothing until resumed(). */
+  /** Records that traffic has stopped flowing. Further calls do nothing until `resumed` is called. */
   stalled(cause: StallCause, detail: string): void {
     if (this.#stalledAtMs !== undefined || this.#hasEnded) return;
     this.#stalledAtMs = this.#elapsedMs();
@@ -182,7 +191,7 @@ export class HopTrace {
     this.#record('open', '', { detail: `resumed after ${seconds.toFixed(1)} s` });
   }
 
-  /** No backend has taken the connection. */
+  /** Ends the hop as refused or denied, because no backend accepted the connection. */
   giveUp(noEndpointReason = 'the Service has no ready endpoint for this client'): void {
     const last = this.#attempts.at(-1);
     if (last === undefined) this.end('refused', noEndpointReason);

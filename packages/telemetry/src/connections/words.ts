@@ -1,3 +1,6 @@
+// Classifies traced connections and describes them in text for users. A hop is one proxy's part of a
+// connection.
+
 import { type Attempt, type Connection, type Hop, systemServices } from './contract.js';
 
 export function attemptText({ name, address, node, result, policy }: Attempt): string {
@@ -44,7 +47,7 @@ export function hasNextHop(hop: Hop): boolean {
   return hop.role === 'load-balancer' || serviceOf(hop) === systemServices.ingress;
 }
 
-/** Shortens `NAMESPACE/NAME`. */
+/** Omits the namespace from `NAMESPACE/NAME` if it is "default". */
 export function shortKey(key: string): string {
   return key.replace(/^default\//, '');
 }
@@ -59,7 +62,10 @@ export function routeNamesOf(connection: Connection): string[] {
   return [shortKey(hops[0].clientPod ?? 'client'), ...proxies].concat(backend);
 }
 
-/** Returns the cause of a failure or of a retry, the limit of what is known, or ''. */
+/**
+ * Returns why the connection failed, stalled or was retried, or why its backend pod is unknown. Returns '' if
+ * there is nothing to explain.
+ */
 export function remarkOn(connection: Connection): string {
   if (hasFailed(connection)) return connection.reason;
   const { outcome, reason, stall } = lastHop(connection);

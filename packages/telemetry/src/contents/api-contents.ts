@@ -1,9 +1,15 @@
+// Decodes Kubernetes API requests, responses and watch events for display to a user who inspects traffic.
+// Anything that may contain secrets is hidden.
+
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import type { MessageContent } from '../contract.js';
 import { hidden, type Resource, withoutSecrets } from '../redaction/live-messages.js';
 import { decodeForDisplay, type Fields, type Parse } from './values.js';
 
-/** A path with escapes, dots for a name, or another subresource does not match, so its bodies stay hidden. */
+/**
+ * Matches the API paths whose bodies may be shown. It excludes paths with percent escapes, with "." or ".."
+ * as a name, or with a subresource that is not listed here.
+ */
 const objectPath = new RegExp(
   [
     String.raw`^/(?:api|apis/(?<group>[\w.-]+))/v\w+`,
@@ -12,7 +18,7 @@ const objectPath = new RegExp(
     String.raw`(?:/\w[\w.:-]*(?:/(?:status|scale|binding|eviction|finalize|resize|ephemeralcontainers))?)?$`,
   ].join(''),
 );
-/** The path below `proxy` belongs to an application. */
+/** The path below `proxy` belongs to an application, so it is hidden. */
 const proxiedPath = /(\/(?:pods|services|nodes)\/[^/]+\/proxy\/).+/;
 const shownParameters =
   /^(watch|limit|resourceVersion|(label|field)Selector|fieldManager|force|dryRun|timeoutSeconds)$/;
@@ -62,7 +68,7 @@ export function apiResponseContent(
   return { body: { code, body: bodyOf(path, bytes, parse) } };
 }
 
-/** Decodes a piece of a watch, which has an event in each line. Logs and proxied streams stay hidden. */
+/** Decodes a chunk of a watch stream, which has one event per line. Logs and proxied streams stay hidden. */
 export function watchContent(path: string, bytes: Uint8Array): MessageContent | undefined {
   const resource = resourceOf(path);
   if (resource === undefined) return undefined;
@@ -95,7 +101,10 @@ function bodyOf(path: string, bytes: Uint8Array, parse: Parse | undefined): unkn
   return decodeForDisplay(bytes, (value) => redactBody(resource, value), parse);
 }
 
-/** The texts of a Status quote refused values, so only its codes are shown. */
+/**
+ * Removes secrets from a body. The message of a Status may quote rejected values, so only its status and
+ * reason are shown.
+ */
 function redactBody(resource: Resource, value: unknown): unknown {
   if (!isRecord(value) || value.kind !== 'Status') return withoutSecrets(resource, value);
   const safeCode = (text: unknown) => text && (/^([A-Z][a-z]+)+$/.test(String(text)) ? String(text) : hidden);

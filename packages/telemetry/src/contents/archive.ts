@@ -5,7 +5,10 @@ import { purposeOf } from './purposes.js';
 
 const listsMax = 2_000;
 const writesMax = 2_000;
-/** Characters of contents. Beyond these limits, the oldest messages lose theirs. */
+/**
+ * How many characters of message content are stored for each retention rank. Beyond a limit, the content of
+ * the oldest messages is dropped.
+ */
 const charactersMax: Readonly<Record<Rank, number>> = {
   routine: 2 ** 20,
   ordinary: 8 * 2 ** 20,
@@ -15,7 +18,10 @@ const responseMsMax = 60_000;
 /** The clocks of two machines may differ, so a response can seem to precede its request. */
 const skewMsMax = 20;
 
-/** A record of `debug.messages`. `content` is the JSON of a MessageContent, if the reader wants it. */
+/**
+ * A record of `debug.messages`. `content` is the JSON of a MessageContent, if the subscriber requested
+ * contents.
+ */
 export interface CapturedRecord extends MessageRecord {
   readonly content?: string | undefined;
 }
@@ -38,7 +44,10 @@ export interface OpenedMessage extends OpenedPart {
   readonly writes: readonly WriteDifference[];
 }
 
-/** Keeps the latest messages of each link with their contents, and pairs requests with responses. */
+/**
+ * Stores the latest messages between each pair of components, so that a user can list them and open a message
+ * to see its content and its response.
+ */
 export class MessageArchive {
   readonly #perList: number;
   /** By direction and rank, the least recently used first. */
@@ -133,7 +142,7 @@ function isRaftReply(request: unknown, reply: unknown): boolean {
     valueAt(request, name) !== undefined && valueAt(request, name) === valueAt(reply, nameInReply);
   switch (valueAt(request, 'type')) {
     case 'appendEntries':
-      // One reply can confirm several messages.
+      // One reply can acknowledge several AppendEntries messages.
       return (
         repeats('prevIndex', 'rejectedIndex') ||
         (repeats('term') && Number(valueAt(reply, 'matchIndex')) >= Number(valueAt(request, 'lastIndex')))
@@ -161,7 +170,7 @@ class Contents {
   add(id: number, text: string, limit: number): void {
     this.texts.set(id, text);
     this.#characters += text.length;
-    // Dropping a tenth at a time spares most calls the walk over the map's deleted slots.
+    // Evict a tenth at once, because each new iteration of a Map has to skip its deleted entries.
     if (this.#characters > limit) this.shrinkTo(0.9 * limit);
   }
 

@@ -4,23 +4,29 @@ import { type Rank, rankOf } from './message-ranks.js';
 
 const burstBytes = 3 * 2 ** 20;
 const refillBytes = 32 * 1024;
-/** A message costs its size, within these limits. Larger bodies are not parsed. */
+/**
+ * Each decoded message is charged to the budget by its size, clamped to this range. Larger bodies are not
+ * parsed.
+ */
 const costs = { bytesMin: 512, bytesMax: 512 * 1024 };
 /** Messages of each rank are decoded only while more than this many bytes of the budget remain. */
 const reserves: Readonly<Record<Rank, number>> = { routine: 2 * 2 ** 20, ordinary: 2 ** 20, decisive: 0 };
-/** Limits of one body: characters in all, characters of a text, and items of a list. */
+/** Limits for one body: total characters, characters per string, and items per array. */
 const limits = { characters: 16 * 1024, text: 300, items: 20 };
 
-/** Limits the work that one reader of contents causes in a component. */
+/**
+ * A token bucket that limits how many message bodies a component decodes for one client that inspects its
+ * traffic.
+ */
 export class ContentBudget {
   #leftBytes = burstBytes;
 
-  /** Call it for each batch that the reader has taken. */
+  /** Called after each batch of messages that the client has received. */
   refill(): void {
     this.#leftBytes = Math.min(burstBytes, this.#leftBytes + refillBytes);
   }
 
-  /** Returns the JSON of a MessageContent. Its body is a note if there is nothing to show. */
+  /** Returns the JSON of a MessageContent. Its body is a placeholder text if there is nothing to show. */
   capture(record: MessageRecord, read: ReadContent | undefined): string {
     if (read === undefined) return neverCaptured;
     if (this.#leftBytes <= reserves[rankOf(record)]) return skipped;

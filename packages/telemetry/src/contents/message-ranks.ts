@@ -1,5 +1,6 @@
 import type { MessageRecord } from '../contract.js';
 
+/** Matches the subjects of periodic background messages between components. */
 const routineKeys = new RegExp(
   [
     // Leases: as a path of the API, a key of the store and the subject of a watch event.
@@ -14,7 +15,7 @@ const routineKeys = new RegExp(
 );
 
 /**
- * Returns the object of a message: a path of the API, a key of the store, or `Pod/web-0`. Requests over HTTPS
+ * Returns what a message is about: a path of the API, a key of the store, or `Pod/web-0`. Requests over HTTPS
  * have their path in the kind: `GET /api/v1/pods`.
  */
 export function subjectOf({ kind, key }: Pick<MessageRecord, 'kind' | 'key'>): string {

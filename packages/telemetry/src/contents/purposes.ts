@@ -1,7 +1,10 @@
 import type { MessageRecord } from '../contract.js';
 import { subjectOf } from './message-ranks.js';
 
-/** The first pattern that matches `KIND SUBJECT` applies. */
+/**
+ * The explanations shown to a user who inspects a message between components. The first pattern that matches
+ * `KIND SUBJECT` applies.
+ */
 const purposes: readonly (readonly [RegExp, string])[] = [
   [
     /^PreVote/,
@@ -84,7 +87,7 @@ const purposes: readonly (readonly [RegExp, string])[] = [
   [/^[a-z]+\./, 'kubelab observes or controls a component; Kubernetes has no such message.'],
 ];
 
-/** Returns one sentence on the use of this kind of message. */
+/** Returns one sentence that explains what this kind of message is for. */
 export function purposeOf(record: MessageRecord): string {
   const text = `${record.kind} ${subjectOf(record)}`;
   const known = record.hop === undefined ? purposes.find(([pattern]) => pattern.test(text)) : undefined;

@@ -7,7 +7,10 @@ export type Parse = (bytes: Uint8Array) => unknown;
 const decoder = new TextDecoder();
 const parseJson: Parse = (bytes) => JSON.parse(decoder.decode(bytes));
 
-/** Parses an object or a list and passes it through `filter`. Returns a note for all other bytes. */
+/**
+ * Parses a message body for display and passes it through `filter`, which removes secrets. Returns a
+ * placeholder text if the body is too large, or is not an object or array.
+ */
 export function decodeForDisplay(
   bytes: Uint8Array,
   filter: (value: object) => unknown,

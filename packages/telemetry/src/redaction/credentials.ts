@@ -1,7 +1,10 @@
-/** Replaces a value in the history, in reports and in component logs. */
+/** The placeholder for a redacted value in the history, in reports and in component logs. */
 export const hiddenValue = '(not kept)';
 
-/** The one list of credential words. Short words also occur inside harmless ones: `bypass`, `monkey`. */
+/**
+ * Words that mark a name as a credential. `shortWords` are listed separately because they also occur inside
+ * harmless words, such as `bypass` and `monkey`.
+ */
 const longWords =
   'passw(?:or)?d|passphrase|requirepass|masterauth|secret|token|credentials?|authorization|bearer|(?:api|access|private|secret)key';
 const shortWords = 'pass|pwd?|jwt|dsn|auth|key';
@@ -11,8 +14,8 @@ const mentionPattern = new RegExp(`${credentialWords}|private|cert`, 'i');
 const credentialSuffix = new RegExp(`(?:${longWords}|(?<![a-z])(?:${shortWords}))$`, 'i');
 
 /**
- * Credentials that are recognizable in any sentence. Group 1 is kept. Every repetition that can fail is
- * bounded, so the work is linear in the length of the text.
+ * Credentials that are recognizable in any sentence. Capture group 1 is a prefix that stays unmasked. Every
+ * repetition that can fail is bounded, so the work is linear in the length of the text.
  */
 const credentialPatterns = [
   /()-----BEGIN [A-Z ]{0,30}PRIVATE KEY.*/gs,
@@ -29,10 +32,16 @@ const credentialPatterns = [
 const suspiciousPattern =
   /-----BEGIN|eyJ[\w-]{8}|^[a-z\d]{6}\.[a-z\d]{16}$|:[^\s:/@]{1,300}@(?!sha\d+:)|\?[^\s=]{1,100}=/;
 
-/** Each of these matches a name and what separates it from its value. */
+/**
+ * This pattern and `assignment` match a name and the separator before its value, as in `--token=` and
+ * `password: `.
+ */
 const flagOrQuery = /(?<![\w-])--([\w.-]{1,100})(?:=| (?!-)|",(?="[^-]))|[?&]([\w.-]{1,100})=/g;
 const assignment = /(?<![\w.-])([\w.-]{1,100})(?:\\?["'])?(?: ?= ?|: |:(?=\\?["']))/g;
-/** Booleans, nested objects and references to variables are not credentials. */
+/**
+ * Matches the value after such a name. It skips booleans, nested objects and variable references, which are
+ * not credentials.
+ */
 const assignedValue =
   /(?!(?:true|false|null)\b|[{[]|"?(?:\$[({]|\$[A-Z_]+\b|\(not kept\)))(?:"(?:[^"\\\n]|\\.){0,2000}"|'[^'\n]{0,2000}'|(?:\\?")?[^\s"]+)/y;
 
@@ -42,12 +51,12 @@ export function isCredentialName(name: string): boolean {
   return name !== 'key' && credentialSuffix.test(name.replace(/([a-z])([A-Z])/g, '$1_$2'));
 }
 
-/** A wider test than isCredentialName, for destinations that hide a value when in doubt. */
+/** A wider test than isCredentialName, for callers that hide a value when in doubt. */
 export function mentionsCredential(text: string): boolean {
   return mentionPattern.test(text);
 }
 
-/** A wider test than redactText, for destinations that hide a value when in doubt. */
+/** A wider test than redactText, for callers that hide a value when in doubt. */
 export function resemblesCredential(text: string): boolean {
   return suspiciousPattern.test(text) || redactText(text) !== text;
 }
@@ -63,8 +72,8 @@ export interface Range {
 }
 
 /**
- * For configuration and program output: also masks `password=VALUE`, `"token": "VALUE"` and `known`.
- * Every rule sees the original text, because a partly masked credential is no longer recognizable.
+ * For configuration and program output: also masks `password=VALUE`, `"token": "VALUE"` and the ranges in
+ * `known`. Every rule sees the original text, because a partly masked credential is no longer recognizable.
  */
 export function redactFreeText(text: string, known: readonly Range[] = []): string {
   return maskRanges(text, [...known, ...credentialRanges(text), ...namedValues(text, assignment)]);

@@ -1,4 +1,7 @@
-/** The notations in which programs print text. Which characters a program escapes does not matter here. */
+/**
+ * Decodes escape sequences (URL, JSON, HTML) and encoded blocks (base64, hex), so that redaction can find a
+ * secret in whatever form a program prints it.
+ */
 
 /** In each pattern, the name of the group that matches says how to decode it. */
 const notations = [
@@ -52,6 +55,7 @@ function decode({ groups = {} }: RegExpMatchArray): string {
   return code <= 0x10ffff ? String.fromCodePoint(code) : unknownCharacter;
 }
 
+/** A text after zero or more rounds of unescaping. */
 export interface Layer {
   readonly text: string;
   /** Converts a position in `text` to a position in the original. */
@@ -90,6 +94,7 @@ function decodeLayer(outer: Layer, notation: RegExp): Layer {
   return { text, origin: (position) => outer.origin(positions[position] ?? outer.text.length) };
 }
 
+/** A range of the text that may be encoded binary data, with its decoded bytes. */
 export interface Block {
   readonly start: number;
   readonly end: number;
@@ -97,7 +102,10 @@ export interface Block {
   readonly bytes: string;
 }
 
-/** Decodes lists of bytes, and base64 or hexadecimal at each alignment, because its start may be cut off. */
+/**
+ * Finds and decodes lists of decimal bytes, base64 and hex. Base64 and hex are decoded at every alignment,
+ * because their first characters may have been cut off.
+ */
 export function* blocksIn(text: string): Generator<Block> {
   for (const { 0: run, index: start } of text.matchAll(/-?\d{1,3}(?:[,\s]{1,8}-?\d{1,3}){2,}/g)) {
     const bytes = run.split(/[,\s]+/).map((byte) => String.fromCharCode(Number(byte) & 0xff));

@@ -11,11 +11,17 @@ export type FieldPath = readonly string[];
 type FieldClass = 'structure' | 'variable' | 'setting' | 'freeText' | 'message';
 
 const labelMaps = ['labels', 'matchLabels', 'selector', 'nodeSelector'];
-/** Strategic merge patches prefix a name with a directive: `$deleteFromPrimitiveList/args`. */
+/**
+ * Fields that hold arbitrary user text. The pattern allows for strategic merge patches, which prefix a name
+ * with a directive: `$deleteFromPrimitiveList/args`.
+ */
 const freeFields =
   /(^|\/)(annotations|args|binaryData|command|mountOptions|options|parameters|stringData|volumeAttributes)$/;
 
-/** The outermost known field decides, so a label called `env` is still a label. */
+/**
+ * Classifies a field of an API object, which determines how strictly its value is redacted. The outermost
+ * known field decides, so a label called `env` is still a label.
+ */
 export function classifyField(path: FieldPath): FieldClass {
   const name = path.at(-1);
   for (const field of path) {

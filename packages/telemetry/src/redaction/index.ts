@@ -3,7 +3,8 @@
  * (docs/reference/security.md#redaction). Responses of the Kubernetes API and pod logs are never redacted.
  *
  * `credentials.ts` detects credentials, `value-search.ts` finds known values, and `field-classes.ts` says
- * where users write free text. The files exported below apply them to destinations. All functions are pure.
+ * where users write free text. The files exported below apply these rules to each kind of output, such as
+ * stored history, reports and captured messages. All functions are pure.
  */
 export { hiddenValue, redactFreeText, redactText } from './credentials.js';
 export { hidden, withoutSecrets } from './live-messages.js';

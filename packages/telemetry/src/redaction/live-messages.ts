@@ -1,3 +1,5 @@
+// Redacts the API objects in messages between components, before a user who inspects live traffic sees them.
+
 import { isRecord, valueAt } from '@kubelab/world/helpers';
 import { mentionsCredential, resemblesCredential } from './credentials.js';
 import { classifyField, type FieldPath } from './field-classes.js';
@@ -41,7 +43,10 @@ const identityPaths =
   /^(items\.\d+\.)?(apiVersion|kind|metadata\.(name|namespace|uid|resourceVersion|creationTimestamp))$/;
 const harmlessAnnotations =
   /^(deployment\.kubernetes\.io\/(revision|\w+-replicas)|kubectl\.kubernetes\.io\/restartedAt)$/;
-/** With other reasons, a `message` may quote a container's output, a probe's response or a refused value. */
+/**
+ * A `message` is shown only if its reason is listed here. Other messages may quote a container's output, a
+ * probe's response or a refused value.
+ */
 const harmlessReasons =
   /^(Scheduled|FailedScheduling|Unschedulable|ScalingReplicaSet|Successful(Create|Delete)|Kubelet\w+)$/;
 /** The settings of a ConfigMap that are shown: one short line of short words. */
@@ -51,7 +56,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * Returns a copy of an object, a list or a patch without the values that may be secret, and without
- * managedFields. If `before` is given, hidden values that differ from it are marked as new.
+ * managedFields. If `before` is given, hidden values that differ from that earlier state are marked as new.
  */
 export function withoutSecrets({ group, resource }: Resource, object: unknown, before?: unknown): unknown {
   const copy = (value: unknown, path: FieldPath, parent: Fields, showsValues: boolean): unknown => {

@@ -3,10 +3,17 @@ import { redactText } from './credentials.js';
 import type { OutputSource } from './pod-secrets.js';
 import { redactOutput } from './program-output.js';
 
-/** Reasons of waiting containers and of Events whose message quotes a program or an expanded variable. */
+/**
+ * Reasons of waiting containers and of Events whose message may contain a program's output or an expanded
+ * environment variable.
+ */
 const quotingReasons = /^(Unhealthy|ProbeWarning|RunContainerError|StartError|\w*Hook(Error)?)$/;
-/** With these reasons, the message quotes a runtime unless it is about a reference in the pod spec. */
+/**
+ * With these reasons, the message may contain the container runtime's output, unless it matches
+ * `referenceErrors`.
+ */
 const creationReasons = /^(Failed|CreateContainer(Config)?Error)$/;
+/** The kubelet's messages about a problem in the pod spec, such as a missing Secret or image. */
 const referenceErrors =
   /^(Error: )?((configmap|secret) "[^"]*" not found|couldn't find key |couldn't parse env file|environment variable key |missing value for |container('s| has) runAs|failed to mount image volume|Failed to pull image|\w*Image\w*$)/;
 
@@ -23,7 +30,7 @@ function redactNested(value: unknown, field: string, source: OutputSource): unkn
   if (!isRecord(value)) return value;
   const entries = Object.entries(value).map(([name, part]) => {
     if (name !== 'message' || typeof part !== 'string') return [name, redactNested(part, name, source)];
-    // The container writes its own termination message.
+    // A termination message is written by the container, so it is always treated as program output.
     return [
       name,
       field === 'terminated' ? redactOutput(part, source) : redactMessage(part, value.reason, source),

@@ -1,3 +1,5 @@
+// Finds the credentials that a pod can read, so that they can be masked in the pod's output.
+
 import { isRecord, propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { isCredentialName } from './credentials.js';
 

@@ -7,7 +7,10 @@ import { findValues } from './value-search.js';
 const outputLengthMax = 16_384;
 const credentialsLengthMax = 262_144;
 
-/** The prefix that the kubelet adds to a program's output. Diagnosis selects Events by it. */
+/**
+ * The prefix that the kubelet adds to a program's output. The prefix is never redacted, because failure
+ * diagnosis uses it to recognize Events.
+ */
 const kubeletPrefix =
   /^(\(combined from similar events\): )?((Readiness|Liveness|Startup) probe (failed|errored|warning): |Error: )?/;
 /** Phrases of the kernel, runtimes and probes. They explain most failures and contain no user data. */
@@ -35,9 +38,9 @@ const systemPhrases = new RegExp(
 );
 
 /**
- * Redacts what a container, probe, hook or runtime printed. If all credentials of the pod are known, they
- * are masked. Otherwise any word could be one, so only system phrases are kept:
- * `exec: "server hunter2": permission denied` becomes `(not kept): permission denied`.
+ * Redacts what a container, probe, hook or runtime printed. If all credentials of the pod are known, they are
+ * masked. Otherwise any word could be a credential, so only system phrases are kept: `exec: "server hunter2":
+ * permission denied` becomes `(not kept): permission denied`.
  */
 export function redactOutput(text: string, source: OutputSource): string {
   return outputRedactor(source)(text);

@@ -5,8 +5,9 @@ import { classifyField } from './field-classes.js';
 const generatedToken = /(?=[a-z]{0,15}\d)[a-z\d]{16}/i;
 
 /**
- * Decides whether `why` and incident reports hide the values of a changed field, such as
- * `spec.containers[web].env[DB_PW].value`. Reports are shared, so a mention of a credential is enough.
+ * Decides whether `kubelab why` and incident reports hide the values of a changed field, such as
+ * `spec.containers[web].env[DB_PW].value`. Users share reports, so a value is hidden as soon as its field
+ * name or text contains a word such as "password".
  */
 export function isHiddenInReports(kind: string, field: string, values: readonly unknown[]): boolean {
   if (kind === 'Secret' || field.startsWith('binaryData.')) return true;
@@ -15,7 +16,7 @@ export function isHiddenInReports(kind: string, field: string, values: readonly 
   if (classifyField(path) === 'structure' && !/\.(value|path|url)$/.test(field)) {
     return texts.some((text) => redactText(text) !== text);
   }
-  // The name of a container says nothing about its fields.
+  // Ignore the container's name, so that a container called "auth" does not have all its fields hidden.
   if (mentionsCredential(field.replace(/^.*ontainers\[[^\]]*/, ''))) return true;
   return texts.some(
     (text) => mentionsCredential(text) || resemblesCredential(text) || generatedToken.test(text),

@@ -54,7 +54,10 @@ export function redactSetting(name: string, value: string): string {
   return isCredentialName(name) || quotesVariable ? hiddenValue : redactFreeText(value);
 }
 
-/** `label` is what users call the value: its key, the `name` beside it, or the flag before it. */
+/**
+ * `label` is what users call the value: its key, its sibling `name` field, or the preceding command-line
+ * flag.
+ */
 function redactValue(value: unknown, path: FieldPath, label: string): unknown {
   if (path.length > depthMax) return hiddenValue;
   if (Array.isArray(value)) {

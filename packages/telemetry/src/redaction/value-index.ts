@@ -2,13 +2,19 @@ import { layersOf, unknownCharacter } from './escapes.js';
 
 /** Programs and kubelets truncate and wrap text, so any piece of a value with this many bytes is masked. */
 export const pieceLength = 8;
-/** A shorter start or end of a value cannot be distinguished from ordinary text. */
+/**
+ * The shortest prefix or suffix of a secret that is masked. Anything shorter cannot be distinguished from
+ * ordinary text.
+ */
 const fragmentLengthMin = 4;
-/** Shorter values would appear by chance when ordinary words are decoded as base64. */
+/**
+ * The shortest secret that is searched for in decoded data. Shorter secrets would appear by chance when
+ * ordinary words are decoded as base64.
+ */
 export const decodedLengthMin = 3;
 /**
- * The values inside a configuration file or a URL: plain, quoted, up to a space, a URL's password, and the
- * password in a connection string of Go's MySQL driver.
+ * A secret may be a whole configuration file or URL. These patterns extract the values inside it: plain,
+ * quoted, up to a space, a URL's password, and the password in a connection string of Go's MySQL driver.
  */
 const nestedValues = [
   /(?<=[=:] ?["']?)[^\s"'=:@/,;]{4,}/g,
@@ -26,9 +32,12 @@ export function bytesOf(text: string): string {
   return Array.from(encoder.encode(text), (byte) => String.fromCharCode(byte)).join('');
 }
 
-/** The parts of secret values that are worth masking. All strings are in the form of bytesOf(). */
+/**
+ * An index of substrings of secret values, which value-search.ts uses to find secrets in a program's output.
+ * All strings are in the form of bytesOf().
+ */
 export class ValueIndex {
-  /** Whole values, their starts and their ends, if they are shorter than a piece. */
+  /** These three sets hold the whole values, prefixes and suffixes that are shorter than `pieceLength`. */
   readonly shortValues = new Set<string>();
   readonly prefixes = new Set<string>();
   readonly suffixes = new Set<string>();
@@ -79,7 +88,10 @@ function urlSegmentsOf(value: string): string[] {
     .flatMap((segment) => [segment, segment.toLowerCase()]);
 }
 
-/** A program may parse a value, unescape it, collapse its whitespace, or mistake its bytes for Latin-1. */
+/**
+ * Returns the forms in which a secret may appear in output. A program may parse a value, unescape it,
+ * collapse its whitespace, or mistake its bytes for Latin-1.
+ */
 function formsOf(value: string): string[] {
   const trimmed = value.trim();
   const bytes = bytesOf(value);

@@ -1,7 +1,8 @@
 /**
- * Finds known values in a program's output. Encoders disagree about which characters to escape, so the search
- * does not predict their output. It follows every way to read the text at once: `%41` is either "A" or three
- * characters, and `+` is a plus or a space. A reading is dropped as soon as no value contains it.
+ * Finds known secret values in a program's output, so that they can be masked. Encoders disagree about which
+ * characters to escape, so the search does not predict their output. It tries all possible decodings of the
+ * text in parallel: `%41` is either "A" or three characters, and `+` is a plus or a space. A decoding is
+ * dropped as soon as no value contains it.
  */
 import type { Range } from './credentials.js';
 import { blocksIn, type Escape, escapesIn, layersOf, unknownCharacter } from './escapes.js';
@@ -9,7 +10,10 @@ import { bytesOf, decodedLengthMin, pieceLength, type ValueIndex } from './value
 
 /** Keeps the work linear in the length of the text, however ambiguous the text is. */
 const stepsPerCharacterMax = 512;
-/** Text from quoting, line wrapping and colours. Doubling a symbol, as in `$$`, also quotes it. */
+/**
+ * Text that a program may insert into a secret, and that the search may skip: quotes, line breaks, ANSI
+ * colour codes, and the second character of a doubled symbol such as `$$`.
+ */
 const filler = /[\\'"`^]|\p{Cc}\[[\d;]{0,20}m|[\r\n][ \t]{0,80}|(?<=(\W))\1/uy;
 const alphanumeric = /[a-z\d]/i;
 
@@ -77,7 +81,10 @@ class Search {
       .filter(([matched]) => this.#index.contains(matched));
   }
 
-  /** The start or the end of a value counts only if it does not continue as another word. */
+  /**
+   * A short prefix of a secret matches only if a word boundary follows it, and a short suffix only if a word
+   * boundary precedes it.
+   */
   #isMatch(matched: string, text: string, { start, end }: Range): boolean {
     const { shortValues, prefixes, suffixes } = this.#index;
     return (

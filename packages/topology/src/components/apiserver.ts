@@ -13,12 +13,19 @@ function auditFlags({ settings: { auditPolicy, auditPolicyFile }, dataDirectory 
   };
 }
 
-/** In containers, only the nodes have routes to pods and Services. */
+/**
+ * Returns the CIDRs that the apiserver cannot reach directly. In containers, only the nodes have routes to
+ * pods and Services.
+ */
 function unroutedCidrs({ network, settings: { clusterCidr } }: Site): string | undefined {
   if (network.mode !== 'interface' || clusterCidr === undefined) return undefined;
   return [clusterCidr, network.serviceCidr, network.loadBalancerCidr].join(',');
 }
 
+/**
+ * How the apiserver component is run: its instance count, identity, ports and flags. ../contract.ts documents
+ * the fields.
+ */
 export const apiserver = describe({
   kind: 'apiserver',
   about: 'Serves the Kubernetes API: validates each request, and reads and writes objects in etcd.',
@@ -63,7 +70,8 @@ export const apiserver = describe({
   process: {
     semiSpaceMiB: 4,
     heapGrowthPercent: 50,
-    // More arenas keep the large, short-lived allocations of V8's compiler from fragmenting the main arena.
+    // More malloc arenas keep the large, short-lived allocations of V8's compiler from fragmenting the main
+    // arena.
     allocator: { MALLOC_ARENA_MAX: '8' },
     // The apiserver calls webhooks.
     callsOutside: true,

@@ -1,6 +1,10 @@
 import { addressList, describe, memberList } from '../describe.js';
 import { groups } from '../groups.js';
 
+/**
+ * How the chaos component is run: its instance count, identity, ports and flags. ../contract.ts documents the
+ * fields.
+ */
 export const chaos = describe({
   kind: 'chaos',
   about: 'Injects and heals faults on request, and checks what clients observed during them.',

@@ -1,6 +1,10 @@
 import { addressList, describe } from '../describe.js';
 import { ingressNodePorts } from '../node-ports.js';
 
+/**
+ * How the cloud-controller-manager component is run: its instance count, identity, ports and flags.
+ * ../contract.ts documents the fields.
+ */
 export const cloudControllerManager = describe({
   kind: 'cloud-controller-manager',
   about: 'Acts as the cloud provider: assigns load balancer addresses, serves Ingresses, and attaches disks.',

@@ -1,6 +1,10 @@
 import { addressList, describe } from '../describe.js';
 import { programFlags } from '../program.js';
 
+/**
+ * How the controller-manager component is run: its instance count, identity, ports and flags. ../contract.ts
+ * documents the fields.
+ */
 export const controllerManager = describe({
   kind: 'controller-manager',
   about: 'Runs the controllers, which move the actual state of the cluster toward the desired state.',

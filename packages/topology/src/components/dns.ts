@@ -1,5 +1,9 @@
 import { addressList, describe, memberList } from '../describe.js';
 
+/**
+ * How the dns component is run: its instance count, identity, ports and flags. ../contract.ts documents the
+ * fields.
+ */
 export const dns = describe({
   kind: 'dns',
   about: 'Resolves DNS queries from pods, such as the name of a Service.',

@@ -1,5 +1,9 @@
 import { addressList, describe, memberList } from '../describe.js';
 
+/**
+ * How the endpoint component is run: its instance count, identity, ports and flags. ../contract.ts documents
+ * the fields.
+ */
 export const endpoint = describe({
   kind: 'endpoint',
   about: 'The API address for kubectl: forwards each connection to a healthy apiserver.',

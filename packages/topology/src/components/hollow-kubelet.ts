@@ -1,6 +1,10 @@
 import { addressList, describe } from '../describe.js';
 import { groups } from '../groups.js';
 
+/**
+ * How the hollow-kubelet component is run: its instance count, identity, ports and flags. ../contract.ts
+ * documents the fields.
+ */
 export const hollowKubelet = describe({
   kind: 'hollow-kubelet',
   about: 'Simulates many nodes, whose pods become ready without running anything.',

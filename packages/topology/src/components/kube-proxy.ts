@@ -1,5 +1,9 @@
 import { addressList, describe } from '../describe.js';
 
+/**
+ * How the kube-proxy component is run: its instance count, identity, ports and flags. ../contract.ts
+ * documents the fields.
+ */
 export const kubeProxy = describe({
   kind: 'kube-proxy',
   about: 'Implements Services on a node: forwards each connection to one of their pods.',
@@ -20,8 +24,8 @@ export const kubeProxy = describe({
     'endpoint-delay': settings.endpointDelay,
     'load-balancer-ip': peers('load-balancer')[0]?.containerIp,
   }),
-  // A smaller semi-space fills up while connections are still open. The collector then has to copy their
-  // objects, which costs 25% more CPU time.
+  // A smaller V8 semi-space fills up while connections are still open. The garbage collector then has to copy
+  // their objects, which costs 25% more CPU time.
   process: { semiSpaceMiB: 4 },
   container: { address: 'machine', capabilities: ['NET_ADMIN', 'NET_BIND_SERVICE'] },
   page: { zone: 'machine', task: 'routes Services', colour: 'blue' },

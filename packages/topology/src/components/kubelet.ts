@@ -1,7 +1,10 @@
 import { addressList, describe } from '../describe.js';
 import { groups } from '../groups.js';
 
-/** Reports whether NodeRestriction lets a kubelet set a label. The supervisor sets the others. */
+/**
+ * Reports whether NodeRestriction lets a kubelet set a label. The supervisor sets the restricted labels
+ * instead.
+ */
 function kubeletMaySetLabel(label: string): boolean {
   const isReserved = /^([^/]*\.)?(kubernetes|k8s)\.io\//.test(label);
   return !isReserved || /^topology\.kubernetes\.io\/(zone|region)$/.test(label);
@@ -12,6 +15,10 @@ function labelList(labels: Readonly<Record<string, string>> = {}): string | unde
   return allowed.map(([key, value]) => `${key}=${value}`).join(',') || undefined;
 }
 
+/**
+ * How the kubelet component is run: its instance count, identity, ports and flags. ../contract.ts documents
+ * the fields.
+ */
 export const kubelet = describe({
   kind: 'kubelet',
   about: 'The kubelet of a node: it runs the pods that are bound to the node, and reports their state.',
@@ -54,7 +61,7 @@ export const kubelet = describe({
     // A manifest in this folder becomes a static pod of the node.
     'pod-manifest-path': `${dataDirectory}/manifests`,
   }),
-  // The usage of pods, as each kubelet measures it.
+  // The resource usage of pods, as each kubelet measures it.
   metrics: { 'kubelet-resource': '/metrics/resource', 'kubelet-cadvisor': '/metrics/cadvisor' },
   // The kubelet calls image registries.
   process: { semiSpaceMiB: 2, callsOutside: true },

@@ -3,6 +3,10 @@ import { publishedNodePorts, rangeText } from '../node-ports.js';
 import { kubeProxy } from './kube-proxy.js';
 import { kubelet } from './kubelet.js';
 
+/**
+ * How the load-balancer component is run: its instance count, identity, ports and flags. ../contract.ts
+ * documents the fields.
+ */
 export const loadBalancer = describe({
   kind: 'load-balancer',
   about: 'Publishes Services on your machine: forwards each NodePort connection to a healthy node.',

@@ -1,6 +1,10 @@
 import { addressList, describe } from '../describe.js';
 import { programFlags } from '../program.js';
 
+/**
+ * How the scheduler component is run: its instance count, identity, ports and flags. ../contract.ts documents
+ * the fields.
+ */
 export const scheduler = describe({
   kind: 'scheduler',
   about: 'Chooses a node for each new pod.',

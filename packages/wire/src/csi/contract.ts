@@ -102,7 +102,7 @@ const call = <Request, Response>(method: string, request: Request, response: Res
   response,
 });
 
-/** Every socket of a driver serves these. */
+/** The Identity service, which a driver serves on each of its sockets. */
 export const identityCalls = {
   getPluginInfo: call('Identity/GetPluginInfo', empty, message({ name: text(1), vendorVersion: text(2) })),
   getPluginCapabilities: call(
@@ -156,7 +156,10 @@ export const controllerCalls = {
   ),
 };
 
-/** The socket in `plugins_registry` serves these. It may be the same as that of the node service. */
+/**
+ * The kubelet's plugin registration calls, served on the driver's socket in `plugins_registry`. That socket
+ * may also serve the Node service.
+ */
 export const registrationCalls = {
   getInfo: {
     path: '/pluginregistration.Registration/GetInfo',
@@ -234,7 +237,10 @@ export type ControllerPlugin = GrpcHandlers<typeof controllerCalls>;
 export type NodeClient = GrpcClient<typeof nodeCalls>;
 export type NodePlugin = GrpcHandlers<typeof nodeCalls>;
 
-/** Returns the mode for the access modes of a volume or claim, as Kubernetes does for old drivers. Pure. */
+/**
+ * Converts the access modes of a PV or PVC to a CSI access mode, as Kubernetes does for drivers without the
+ * SINGLE_NODE_MULTI_WRITER capability.
+ */
 export function accessModeOf(modes: readonly string[] = []): AccessMode {
   if (modes.includes('ReadWriteMany')) return 'MULTI_NODE_MULTI_WRITER';
   return modes.includes('ReadOnlyMany') ? 'MULTI_NODE_READER_ONLY' : 'SINGLE_NODE_WRITER';

@@ -1,7 +1,7 @@
 import type { MessageType } from '../protobuf/index.js';
 
 /*
- * gRPC with one request and one response, without TLS. Container runtimes, storage drivers and the health
+ * A minimal implementation of unary gRPC, without TLS. Container runtimes, storage drivers and the health
  * services of pods speak it. Nothing is retried, and a call that timed out may still take effect.
  */
 
@@ -44,7 +44,7 @@ export function grpcErrorText({ code, message }: GrpcError): string {
   return `rpc error: code = ${codeNames[code] ?? code} desc = ${message}`;
 }
 
-/** A method as its client needs it. */
+/** What a client needs to call a gRPC method. */
 export interface Call<RequestIn, Response> {
   readonly path: string;
   readonly request: { encode(value: RequestIn): Buffer };
@@ -52,13 +52,14 @@ export interface Call<RequestIn, Response> {
 }
 
 type Codec = Pick<MessageType<unknown>, 'decode' | 'encode'>;
+/** A service definition: the path and the codecs of each method, by name. */
 export type Calls = Readonly<
   Record<string, { readonly path: string; readonly request: Codec; readonly response: Codec }>
 >;
 type Sent<C extends Codec> = Parameters<C['encode']>[0];
 type Received<C extends Codec> = ReturnType<C['decode']>;
 
-/** The methods of a table of calls. Each rejects with GrpcError. */
+/** The typed client for a service definition. Each method rejects with GrpcError. */
 export type GrpcClient<C extends Calls> = {
   readonly [Name in keyof C]: (request: Sent<C[Name]['request']>) => Promise<Received<C[Name]['response']>>;
 };
@@ -71,7 +72,7 @@ export type GrpcHandlers<C extends Calls> = {
   ) => MaybePromise<Sent<C[Name]['response']>>;
 };
 
-/** The limit of Kubernetes' own clients, here also for requests. */
+/** The maximum size of a request or response. Kubernetes' gRPC clients use the same limit for responses. */
 export const messageBytesMax = 16 * 1024 * 1024;
 /** A message begins with one byte for the compression flag, and four for its length. */
 export const headBytes = 5;

@@ -4,7 +4,10 @@ import { type Calls, type GrpcClient, GrpcError, type GrpcHandlers, grpcCode } f
 /** Handles an encoded request to the method at `path`. Rejects with GrpcError. */
 export type Exchange = (path: string, request: Uint8Array) => Promise<Uint8Array>;
 
-/** Returns the server's side of a table of calls. */
+/**
+ * Builds the server side of a gRPC service: a function that decodes a request, runs its handler and encodes
+ * the response.
+ */
 export function exchangeOf<C extends Calls>(calls: C, handlers: GrpcHandlers<C>): Exchange {
   const byPath = new Map(Object.entries(calls).map(([name, call]) => [call.path, { name, ...call }]));
   return async (path, request) => {
@@ -21,7 +24,7 @@ export function exchangeOf<C extends Calls>(calls: C, handlers: GrpcHandlers<C>)
   };
 }
 
-/** Returns the client's side of a table of calls. */
+/** Builds a typed gRPC client whose methods send their encoded requests through `exchange`. */
 export function clientOf<C extends Calls>(calls: C, exchange: Exchange): GrpcClient<C>;
 export function clientOf(calls: Calls, exchange: Exchange): GrpcClient<Calls> {
   const methods = Object.entries(calls).map(([name, { path, request, response }]) => [

@@ -5,7 +5,7 @@ import { frameMessage, GrpcError, grpcCode, headBytes, messageBytesMax } from '.
 import type { Exchange } from './methods.js';
 import { shortSocketPath } from './socket-path.adapter.js';
 
-/** Listens at a Unix socket, and replaces a socket that an exited process left there. */
+/** Serves unary gRPC calls on a Unix socket, and replaces a socket that an exited process left there. */
 export async function serveGrpc(path: string, exchange: Exchange): Promise<{ close(): Promise<void> }> {
   const server = createServer();
   const sessions = new Set<ServerHttp2Session>();
@@ -14,7 +14,7 @@ export async function serveGrpc(path: string, exchange: Exchange): Promise<{ clo
     session.once('close', () => sessions.delete(session));
   });
   server.on('stream', (stream, { ':path': method = '' }) => {
-    // A client that has gone needs no response.
+    // If the client disconnects, drop the stream without a response.
     stream.on('error', () => stream.destroy());
     const parts: Buffer[] = [];
     let size = 0;

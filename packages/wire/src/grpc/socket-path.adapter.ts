@@ -1,12 +1,16 @@
 import { closeSync, openSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
-/** The limit of macOS; Linux allows 107. Node.js 20 cuts longer paths off without an error. */
+/**
+ * The maximum length of a Unix socket path on macOS; Linux allows 107. Node.js 20 cuts longer paths off
+ * without an error.
+ */
 const pathBytesMax = 103;
 
 /**
  * Returns a path of the same socket that is short enough for the system. It is valid until `release()`. On
- * Linux a long path goes through a descriptor of its folder. Throws if there is no such path.
+ * Linux, a long path is shortened by opening its folder and using /proc/self/fd/N/NAME. Throws if the path
+ * cannot be shortened.
  */
 export function shortSocketPath(path: string): { readonly path: string; release(): void } {
   if (Buffer.byteLength(path) <= pathBytesMax) return { path, release: () => undefined };

@@ -1,3 +1,6 @@
+// A small protobuf codec. Schemas are declared in TypeScript, with each field's number as its first argument:
+// `message({ name: text(1), size: int(2) })`.
+
 import { ProtobufError, ProtobufReader, wireTypes } from './reader.js';
 import { ProtobufWriter } from './writer.js';
 
@@ -164,7 +167,8 @@ const int64Kind: Kind<bigint> = {
 };
 
 /**
- * Small ids are numbers, which are faster. Each value has one form, so ids can be compared and used as keys.
+ * Small ids are numbers, which are faster. A given value is always a number or always a bigint, so ids can be
+ * compared and used as keys.
  */
 const idKind: Kind<number | bigint> = {
   wire: varint,
@@ -309,7 +313,7 @@ export function textMap(id: number): Field<Record<string, string>, Readonly<Reco
       ),
   };
 }
-/** Numbers without a name are ignored, like in etcd. */
+/** A repeated enum. Numbers without a name are ignored, like in etcd. */
 export function manyChoices<const Names extends readonly string[]>(id: number, names: Names) {
   const numbers = repeated(id, intKind);
   const known = (list: readonly number[]) =>

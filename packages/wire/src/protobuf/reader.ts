@@ -28,7 +28,10 @@ export class ProtobufReader extends ByteReader {
     return new ProtobufError(message);
   }
 
-  /** Clamps to the largest safe integer, which changes nothing if the number is a limit or a revision. */
+  /**
+   * Clamps to the largest safe integer, instead of throwing. That is harmless for limits and revisions, whose
+   * real values never get so large.
+   */
   protected override tooLarge(value: number): number {
     return value < 0 ? Number.MIN_SAFE_INTEGER : Number.MAX_SAFE_INTEGER;
   }

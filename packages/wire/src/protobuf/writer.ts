@@ -13,9 +13,9 @@ const retainedBytesMax = 256 * 1024;
 const headroomBytes = 256;
 
 /**
- * Writes from the end of the buffer to its front. The length of a message is then known when its
- * length field is written, so one pass without copies is enough. A field is written as its
- * value, its length, then its tag.
+ * Encodes protobuf backwards, from the end of the buffer to its front. The length of a message is then known
+ * when its length field is written, so one pass without copies is enough. A field is written as its value,
+ * its length, then its tag.
  */
 export class ProtobufWriter {
   #buffer = Buffer.allocUnsafe(initialBytes);

@@ -10,7 +10,10 @@ import {
 import { HeaderCodec, type Headers } from './header-codec.js';
 import type { ByteTransport } from './transport.js';
 
-/** If the reader of a stream has this much left to read, the server has to wait. */
+/**
+ * When a stream has more unread bytes than this, the client stops reading from the connection, which applies
+ * backpressure to the server.
+ */
 const unreadBytesMax = 256 * 1024;
 
 export interface ClientStream {

@@ -1,6 +1,9 @@
 /** The transport below SPDY: a socket, or the messages of a WebSocket. */
 export interface ByteTransport {
-  /** Ends or rejects with the connection. While it is not read, the other side has to wait. */
+  /**
+   * The incoming bytes. Iteration ends when the connection closes, and throws if it fails. Pausing the
+   * iteration applies backpressure to the peer.
+   */
   readonly source: AsyncIterable<Uint8Array>;
   /** Resolves when the data has been sent or the connection is closed. */
   write(data: Uint8Array): Promise<void>;

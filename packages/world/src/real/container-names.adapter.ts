@@ -11,9 +11,15 @@ import { codeOf } from '../helpers.js';
 
 /** Docker and Podman create these files in their containers. */
 const containerMarkers = ['/.dockerenv', '/run/.containerenv'];
-/** Shorter than all connect timeouts, so callers can tell a missing container from an unresponsive one. */
+/**
+ * The DNS timeout. It is shorter than all connect timeouts, so callers can tell a missing container from an
+ * unresponsive one.
+ */
 const responseMs = 700;
-/** For a name whose last query got no response. Clients move on to their next address after this time. */
+/**
+ * The shorter timeout for a name whose last query got no response. Clients move on to their next address
+ * after this time.
+ */
 const unresponsiveNameMs = 100;
 /** Further unresponsive names get the normal timeout. */
 const unresponsiveNamesMax = 256;
@@ -63,10 +69,14 @@ function isContainerName(name: string): boolean {
   return !wordsOf('/etc/hosts').some((words) => words.includes(name));
 }
 
-/** The query outlives its timeout: a late response gives the name's next lookup the normal timeout again. */
+/**
+ * Resolves a name with a timeout. The query keeps running after the timeout, so that a late response can
+ * remove the name from `unresponsiveNames`.
+ */
 function resolveInTime(name: string): Promise<string[]> {
   return new Promise((resolve, reject) => {
-    // After a stall of this process, timers fire before a response that has already arrived is read.
+    // The rejection is deferred with setImmediate, because after a stall of this process, timers fire before
+    // a response that has already arrived is read.
     const giveUp = () => {
       if (unresponsiveNames.size < unresponsiveNamesMax) unresponsiveNames.add(name);
       setImmediate(() => reject(lookupError(name, 'EAI_AGAIN')));

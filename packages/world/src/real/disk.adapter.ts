@@ -180,6 +180,7 @@ class RealFile implements DiskFile {
   }
 }
 
+/** The World's Disk on the real file system. Failures are reported as DiskError. */
 export const realDisk: Disk = {
   open: (path, options) =>
     withDiskErrors(path, async () => {
@@ -216,8 +217,8 @@ export const realDisk: Disk = {
       if (options?.private === true) await chmod(path, 0o700).catch(ignoreNotOwner);
     }),
   rename: (from, to) => withDiskErrors(from, () => rename(from, to)),
-  // A process that is just ending may still write to the folder, which is then not
-  // empty. Node.js retries in that case.
+  // A process that is exiting may still write to the folder, which is then not empty. Node.js retries in that
+  // case.
   remove: (path) =>
     withDiskErrors(path, () => rm(path, { recursive: true, force: true, maxRetries: removeRetriesMax })),
   syncDirectory: (path) => withDiskErrors(path, () => syncDirectory(path)),

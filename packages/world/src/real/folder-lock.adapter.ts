@@ -8,10 +8,10 @@ import { DiskError, type FolderLock } from '../world.js';
 import { surviveAcceptErrors } from './socket.adapter.js';
 
 /*
- * Node.js has no flock(). Like such a lock, a listening Unix socket ends with its process, and every process
- * that sees the folder finds it, in any network or pid namespace. The lock is a socket `lock.N` in the
- * folder. If a process can connect to the highest N, the folder is in use. If nothing listens there, the
- * holder is dead, and N + 1 may be taken.
+ * An exclusive lock on a folder, across processes. Node.js has no flock(), so the lock is a listening Unix
+ * socket: it closes when its process exits, and any process that sees the folder can connect to it, in any
+ * network or pid namespace. The socket is named `lock.N`. If a process can connect to the highest N, the
+ * folder is in use. If nothing listens there, the holder is dead, and N + 1 may be taken.
  *
  * Two processes may find a dead holder at the same time. link() gives the next number to one of them. A
  * slower process that links an older number sees the higher one afterwards, and starts over. This needs the
@@ -30,7 +30,10 @@ const pollMs = 50;
  * and of paths that are too long for a socket.
  */
 const unsupported = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EMLINK', 'ENAMETOOLONG']);
-/** The limit of macOS, without the final zero byte. Node.js 20 cuts longer paths off without an error. */
+/**
+ * The maximum length of a socket path on macOS, without the final zero byte. Node.js 20 cuts longer paths off
+ * without an error.
+ */
 const socketPathBytesMax = 103;
 
 export async function lockFolder(

@@ -15,9 +15,9 @@ export function collectGarbage(type: 'minor' | 'major'): void {
 }
 
 /**
- * Lets V8 act as if memory were short: it collects all garbage, moves the objects together, and returns the
- * young generation and all free pages to the system. Only the inspector offers that. Its session is within
- * this process, and opens no port.
+ * Triggers V8's low-memory collection: V8 collects all garbage, compacts the heap, and returns the young
+ * generation and all free pages to the system. Only the inspector offers that. Its session is within this
+ * process, and opens no port.
  */
 export function shrinkHeap(): Promise<void> {
   if (session === undefined) {

@@ -15,8 +15,8 @@ export interface HttpHandlers {
 
 /**
  * Connects a server with its handlers. Every HTTP server of kubelab uses this function, because an error
- * thrown in an event listener terminates the process: one odd request (`GET //`, a name that fits in no
- * header) would stop a component.
+ * thrown in an event listener terminates the process: one malformed request (such as `GET //`, or a name that
+ * is invalid in a header) would crash a component.
  */
 export function serveHttpSafely(server: Server, { request, upgrade, failed }: HttpHandlers): void {
   server.on('request', (incoming, response) => {

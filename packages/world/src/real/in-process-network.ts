@@ -23,9 +23,9 @@ interface OpenListener {
 
 /**
  * A network within this process: no sockets, ports or cryptography. A client's identity is the one in its
- * TlsMaterial, and both sides must name the same CA. Networks are separate: components of two of them
- * cannot connect. Like the real network it is reliable and ordered, and it never delivers a message in
- * the turn in which it was sent.
+ * TlsMaterial, and both sides must name the same CA. Each call creates an isolated network. Like the real
+ * network it is reliable and ordered, and it never delivers a message in the event loop turn in which it was
+ * sent.
  */
 export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Network {
   const listeners = new Map<string, OpenListener>();

@@ -11,7 +11,9 @@ const reportDescriptor = 3;
 const reportBytesMax = 4_096;
 const systemPath = '/usr/local/bin:/usr/bin:/bin';
 
-/** Runs a command with pipes, or in a terminal that `script` provides (see terminal-command.ts). */
+/**
+ * Runs a command with pipes, or in a terminal that the `script` utility provides (see terminal-command.ts).
+ */
 export const startInteractive: Processes['interactive'] = async (options) => {
   const terminal = options.terminal === true;
   if (terminal && process.platform !== 'linux')
@@ -92,7 +94,7 @@ async function* output(stream: Readable): AsyncGenerator<Uint8Array> {
   try {
     for await (const chunk of stream) yield chunk;
   } catch (error) {
-    // release() during a read ends the stream for its reader.
+    // release() destroys the stream. A reader sees that as a normal end, not as an error.
     if (codeOf(error) !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
   }
 }

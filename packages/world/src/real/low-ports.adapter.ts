@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 
 const setting = '/proc/sys/net/ipv4/ip_unprivileged_port_start';
+/** The bit of CAP_NET_BIND_SERVICE in a capability mask. */
 const netBindService = 1n << 10n;
 
 /** Returns the lowest port that Linux lets this process listen on; 0 on other systems. */

@@ -14,7 +14,7 @@ export async function writeToPipe(path: string, text: string): Promise<boolean> 
   return pipe !== undefined;
 }
 
-/** Returns a handler of rejections that throws all but the system's errors with these codes. */
+/** Returns a catch handler that ignores system errors with the given codes and rethrows all other errors. */
 export function ignoring(...codes: readonly string[]): (error: unknown) => undefined {
   return (error) => {
     if (!codes.includes(codeOf(error))) throw error;

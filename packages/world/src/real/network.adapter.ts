@@ -401,4 +401,5 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
   });
 }
 
+/** The World's Network on real sockets: WebSocket connections over mutual TLS. */
 export const realNetwork: Network = { listen, connect };

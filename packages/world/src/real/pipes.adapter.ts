@@ -11,7 +11,10 @@ import { promisify } from 'node:util';
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 const run = promisify(execFile);
 
-/** Pipes for a child's stdin, stdout and stderr: the child's descriptors, and the ends of this process. */
+/**
+ * Pipes for a child's stdin, stdout and stderr: the child's descriptors, and this process's ends of the same
+ * pipes.
+ */
 export interface ChildPipes {
   readonly descriptors: readonly [number, number, number];
   readonly stdin: Socket;
@@ -57,15 +60,15 @@ export async function anonymousPipes(shellPath: string): Promise<ChildPipes> {
       throw new Error(`${shellPath} cannot create pipes: ${errors.trim() || 'it ended'}`);
     return openPipeEnds(paths());
   } finally {
-    // Wait for the shell to end: until then it also holds the pipes.
+    // Wait for the shell to exit: until then it also holds the pipes.
     shell.stdin.destroy();
     await exited;
   }
 }
 
 /**
- * For systems without /proc. One difference: a program that opens such a pipe by its name waits for the other
- * end, forever if the input has already ended.
+ * Creates the pipes as FIFOs, for systems without /proc. Unlike with anonymous pipes, a program that opens
+ * such a pipe by its name waits for the other end, forever if the input has already ended.
  */
 async function namedPipes(): Promise<ChildPipes> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-pipes-'));

@@ -17,7 +17,7 @@ function sendSignal(pid: number, signal: Signal, group: boolean): boolean {
   try {
     return process.kill(group ? -pid : pid, signal);
   } catch {
-    return false; // ESRCH: it is gone.
+    return false; // ESRCH: the process no longer exists.
   }
 }
 
@@ -58,6 +58,9 @@ async function spawnChild(options: SpawnOptions): Promise<ChildProcess> {
   }
 }
 
+/**
+ * Passes the text that a child writes to file descriptor 3 to the callback, until the callback returns true.
+ */
 function readNotices(pipe: NodeChild['stdio'][3], notice: (text: string) => boolean): void {
   if (!(pipe instanceof Socket)) return;
   // Waiting for a notice does not keep this process running.
@@ -155,6 +158,7 @@ async function isAlive(reference: ProcessReference): Promise<boolean> {
   );
 }
 
+/** The World's Processes, implemented with real child processes and signals. */
 export const realProcesses: Processes = {
   spawn: spawnChild,
   run: runToEnd,

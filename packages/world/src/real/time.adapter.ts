@@ -8,8 +8,8 @@ export const realClock: Clock = {
 const timer = (cancel: () => void): Timer => ({ cancel });
 
 /**
- * Longest delay that Node.js supports. It replaces longer ones by 1 ms, which would
- * run next month's CronJob immediately.
+ * Longest delay that Node.js supports. Node.js treats any longer delay as 1 ms, which would run next month's
+ * CronJob immediately.
  */
 const longestDelayMs = 2 ** 31 - 1;
 
@@ -24,8 +24,8 @@ function startTimeout(callback: () => void, delayMs: number): Timer {
 }
 
 /**
- * Intervals that are multiples of this run at the same moments within a process, so that it
- * wakes up once for all of them.
+ * Intervals whose period is a multiple of this tick are aligned, so that the process wakes up once for all
+ * such intervals.
  */
 const sharedTickMs = 1_000;
 

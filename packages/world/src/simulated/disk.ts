@@ -4,7 +4,8 @@ import type { Kernel } from './kernel.js';
 const sectorBytes = 512;
 const lockPollMs = 20;
 /**
- * Bit rot skips smaller files: a flipped bit differs from a torn last write only if enough data follows it.
+ * Bit rot skips smaller files: a flipped bit can be told apart from a torn last write only if enough data
+ * follows it.
  */
 const rotBytesMin = 2_048;
 
@@ -26,16 +27,20 @@ interface FileState {
   dirty: { readonly position: number; readonly data: Uint8Array }[];
 }
 
-/** The names that one call changed. A rename changes two; after a crash both changes are there or neither. */
+/**
+ * The directory entries that one call changed. A rename changes two; after a crash both changes are there or
+ * neither.
+ */
 type NameChange = readonly { readonly path: string; readonly file: FileState | undefined }[];
 
 /**
- * A host's disk, in memory. Synced contents and names survive a crash of the host. Of the unsynced writes a
- * random part survives, in sectors; of the unsynced changes of names, a random number of the earliest ones.
+ * A host's disk, in memory. Synced contents and names survive a crash of the host. A crash keeps a random
+ * subset of the sectors of unsynced writes, and a random prefix of the unsynced creates, renames and
+ * removals.
  */
 export class SimulatedDisk {
   readonly faults: DiskFaults = { failing: false, full: false, syncMsMax: 2 };
-  /** Calls take no time. */
+  /** If true, disk operations take no virtual time. */
   isInstant = false;
   readonly #kernel: Kernel;
   #names = new Map<string, FileState>();

@@ -8,11 +8,14 @@ export interface Kernel {
   /** Runs regardless of crashed or paused hosts. */
   schedule(delayMs: number, run: () => void): void;
   /**
-   * Runs on a host: never if the host crashes first, and later if it is paused. `data`
-   * goes into the hash of the run.
+   * Runs on a host: never if the host crashes first, and later if it is paused. `data` is added to the hash
+   * that checks whether two runs are identical.
    */
   scheduleOn(host: string, delayMs: number, run: () => void, data?: Uint8Array): void;
-  /** Delays the host that this kernel belongs to; never resolves if that host crashes first. */
+  /**
+   * Resolves after the delay, on the host that this kernel belongs to; never resolves if that host crashes
+   * first.
+   */
   delay(delayMs: number): Promise<void>;
   delayOn(host: string, delayMs: number): Promise<void>;
 }

@@ -23,7 +23,7 @@ export interface WireFaults {
   reorderRate?: number;
 }
 
-/** A message on its way. */
+/** A message that has been sent but not yet delivered, as passed to `onSend`. */
 export interface Flight {
   readonly from: string;
   readonly to: string;
@@ -31,7 +31,10 @@ export interface Flight {
   readonly isDatagram: boolean;
   readonly sentAtMs: number;
   readonly arrivesAtMs: number;
-  /** Loses a datagram. Other messages cannot be lost alone, so their connection breaks. */
+  /**
+   * Drops the message. Dropping anything but a datagram also breaks its connection, because connections are
+   * reliable.
+   */
   drop(): void;
 }
 
@@ -370,7 +373,8 @@ class ConnectionEnd implements Connection {
     if (this.#closeReported || this.#closed === undefined) return;
     this.#closeReported = true;
     this.#handlers?.close(this.#closed.code, this.#closed.reason);
-    // The other host may keep its end for long, for example in the stack trace of an error.
+    // Release the handlers for garbage collection, because the other host may reference this connection for a
+    // long time, for example from an error's stack trace.
     this.#handlers = undefined;
   }
 }

@@ -1,12 +1,16 @@
 import type { ChildProcess, InteractiveProcess, Processes, ProcessReference, Signal } from '../world.js';
 import type { Kernel } from './kernel.js';
 
-/** Behaviour of a simulated command: it exits after `runMs`, or without that runs until it is killed. */
+/**
+ * Behaviour of a simulated command: it exits after `runMs`, or runs until it is killed if `runMs` is absent.
+ */
 export interface Behaviour {
   readonly runMs?: number;
   readonly exitCode: number;
   readonly stdout?: string;
-  /** Interactive commands only: it writes its input to stdout, and ends when its input ends. */
+  /**
+   * Interactive commands only: the command copies its input to stdout, and exits when its input is closed.
+   */
   readonly echoes?: boolean;
 }
 
@@ -15,7 +19,7 @@ interface Running {
   readonly end: (exitCode: number | null, signal: string | null) => void;
 }
 
-/** Simulated child processes: no program runs. A crash of the host ends them all. */
+/** Simulated child processes: no program runs. A crash of the host kills them all. */
 export class SimulatedProcesses {
   readonly #kernel: Kernel;
   readonly #behaviours = new Map<string, Behaviour>();
@@ -30,7 +34,9 @@ export class SimulatedProcesses {
     this.#behaviours.set(command, behaviour);
   }
 
-  /** The host crashed: nobody is left to receive exit statuses. */
+  /**
+   * Forgets all processes after a host crash. No exit status is reported, because their parents crashed too.
+   */
   crash(): void {
     this.#running.clear();
   }

@@ -2,7 +2,10 @@ import type { Random } from '../world.js';
 
 const letters = 'useandom26T198340PX75pxJACKVERYMINDBUSHWOLFGQZbfghjklqvwyzrict';
 
-/** sfc32 (from Chris Doty-Humphrey's PractRand): small, fast, and good enough for schedules. */
+/**
+ * The deterministic random number generator of simulations. It uses sfc32 (from Chris Doty-Humphrey's
+ * PractRand), which is small and fast, but not cryptographically secure.
+ */
 export class SeededRandom implements Random {
   #a: number;
   #b: number;

@@ -21,6 +21,7 @@ interface Host {
   readonly random: Random;
   readonly disk: SimulatedDisk;
   readonly processes: SimulatedProcesses;
+  /** Incremented by each crash, which invalidates the events scheduled before it. */
   incarnation: number;
   up: boolean;
   paused: boolean;
@@ -30,9 +31,9 @@ interface Host {
 }
 
 /**
- * Hosts in virtual time. Everything that happens is an event in one queue, and all promise
- * callbacks run before the next event. The same seed and the same calls therefore give the same
- * run; compare hash() to check it.
+ * A deterministic simulation of hosts, with their network, disks and processes, in virtual time. Everything
+ * that happens is an event in one queue, and all promise callbacks run before the next event. The same seed
+ * and the same calls therefore give the same run; compare hash() to check it.
  */
 export class Simulation {
   readonly network: SimulatedNetwork;
@@ -70,7 +71,7 @@ export class Simulation {
     return this.#hash.toString(16).padStart(8, '0');
   }
 
-  /** Starts the host, again after a crash, and returns its world. */
+  /** Starts the host, or restarts it after a crash, and returns its world. */
   world(name: string): World {
     const host = this.#host(name);
     host.up = true;
@@ -97,7 +98,10 @@ export class Simulation {
     this.#host(name).disk.isInstant = true;
   }
 
-  /** Flips a bit on the host's disk; see SimulatedDisk.rot(). */
+  /**
+   * Flips a bit in a file below `folder`, to simulate bit rot. `at` in [0, 1) selects the file and the
+   * position.
+   */
   rot(
     name: string,
     folder: string,

@@ -51,7 +51,7 @@ export class Admission {
     const admit = (given: Attributes) => this.#run('admit', given, (plugin) => plugin.admit?.(given));
     try {
       // Like in Kubernetes, all plugins run again after a policy or webhook has changed the object, to
-      // default and check its additions.
+      // default and check the added fields.
       if (await admit(attributes)) await admit({ ...attributes, again: true });
     } catch (error) {
       span?.end(errorOfSpan(attributes, error));
@@ -76,7 +76,7 @@ export class Admission {
     await this.#run('connect', attributes, (plugin) => plugin.connect?.(attributes));
   }
 
-  /** Returns whether a plugin wants all of them to run again. */
+  /** Returns whether a plugin requested that all plugins run again. */
   async #run(
     method: Method,
     attributes: ReviewedAttributes,
@@ -85,7 +85,8 @@ export class Admission {
     const { clock } = this.#observer;
     const phase = this.#phases[method](attributes);
     const { kind, bodyKind, scope } = attributes;
-    // A request to a subresource is reviewed first, and the changes that follow from it are admitted later.
+    // A subresource request such as an Eviction is admitted in two parts. Webhooks and policies see the
+    // request itself, and the other plugins later see the write that it causes.
     const isRequest = bodyKind !== undefined;
     const runsAll = method === 'connect' || (!isRequest && scope.isReviewed !== true);
     let again = false;
@@ -167,8 +168,8 @@ class KeyedMutex {
 }
 
 /**
- * Hides the error for Secrets: history-0 stores spans, and a webhook's or policy's message may quote secret
- * values.
+ * Hides the error for Secrets: the history service stores spans, and a webhook's or policy's message may
+ * quote secret values.
  */
 function errorOfSpan({ kind }: Attributes, error: unknown): unknown {
   return kind === secretKind ? 'the Secret was not admitted' : error;

@@ -7,7 +7,7 @@ import type { RequestScope } from '../request/scope.js';
 import type { Companions, Storage } from '../storage/storage.js';
 import type { WebhookCaller } from '../webhook/webhook-caller.js';
 
-/** A write in its current state, as admission plugins see it. */
+/** Describes a write request to the admission plugins, like Kubernetes' admission.Attributes. */
 export interface Attributes {
   readonly scope: RequestScope;
   readonly operation: 'CREATE' | 'UPDATE' | 'DELETE';
@@ -56,8 +56,8 @@ export interface AdmissionPlugin {
   /** The plugin is not called for other operations. Default: all. */
   readonly operations?: readonly ReviewedAttributes['operation'][];
   /**
-   * The plugin is not called while there is no object of this kind, such as a webhook's configuration. Writes
-   * of webhooks and policies are the exception, because their plugins check them.
+   * The plugin is not called while there is no object of this kind, such as a webhook's configuration. It is
+   * still called for writes of webhook configurations and policies, which it must validate.
    */
   readonly configuredBy?: KindInfo;
   /**
@@ -93,13 +93,13 @@ export interface AdmissionOptions {
   readonly callWebhook: WebhookCaller;
   /** Finds kinds of custom resources, which policies may use as parameters. */
   readonly customKind?: (group: string, version: string, kind: string) => KindInfo | undefined;
-  /** Everything that is served, to find the versions of a resource. */
+  /** Returns all served API groups and versions. Used to find the versions of a resource. */
   readonly groupVersions: () => readonly GroupVersion[];
   /** Time for which a pod stays bound to a node that is not ready or unreachable. Kubernetes uses 300. */
   readonly defaultTolerationSeconds: number;
-  /** Replaces that time for nodes that are unreachable. */
+  /** Overrides `defaultTolerationSeconds` for unreachable nodes. */
   readonly unreachableTolerationSeconds?: number | undefined;
-  /** Turns plugins on or off, by name. The others keep their defaults (plugins/index.ts). */
+  /** Turns plugins on or off, by name. Unlisted plugins keep their defaults (plugins/index.ts). */
   readonly plugins?: ReadonlyMap<string, boolean> | undefined;
 }
 
@@ -110,12 +110,12 @@ type ObserverOf<Label extends string> = (
   labels: Readonly<Record<Label, string>>,
 ) => (seconds: number) => void;
 
-/** Measures admission. */
+/** Records the admission metrics. */
 export interface AdmissionObserver {
   readonly clock: Pick<World['clock'], 'monotonicMs'>;
-  /** One step of a plugin. */
+  /** The duration of one plugin call. */
   readonly plugin: ObserverOf<'name' | 'type' | 'operation' | 'rejected'>;
-  /** One step (`admit` or `validate`) of all plugins together. */
+  /** The duration of one phase (`admit` or `validate`) of all plugins together. */
   readonly phase: ObserverOf<'type' | 'operation' | 'rejected'>;
   readonly webhook: Observe<'name' | 'type' | 'operation' | 'rejected'>;
   /** Counts the failed validations of policies. */

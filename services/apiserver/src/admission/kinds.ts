@@ -1,3 +1,5 @@
+// The built-in kinds that the admission plugins and other parts of the apiserver refer to.
+
 import { knownKind } from '@kubelab/api';
 
 export const limitRangeKind = knownKind('', 'v1', 'LimitRange');

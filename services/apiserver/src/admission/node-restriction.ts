@@ -20,21 +20,21 @@ import type { RequestScope, UserInfo } from '../request/scope.js';
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE';
 
-/** A write by a kubelet, with the parts that its authorizer did not see. */
+/** A write by a kubelet, including the object contents, which the node authorizer does not see. */
 export interface NodeWrite {
   readonly operation: Operation;
   readonly kind: KindInfo;
   readonly object: KubeObject;
   /** The stored object, for updates. */
   readonly old?: KubeObject | undefined;
-  /** Undefined if the caller does not know it. */
+  /** Empty for the main resource, and undefined if unknown. */
   readonly subresource?: string | undefined;
 }
 
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
 const restrictedLabels = 'node-restriction.kubernetes.io';
 /**
- * Labels in Kubernetes' domains that a kubelet may set on its node. The others in these domains are
+ * Labels in Kubernetes' domains that a kubelet may set on its node. All other labels in these domains are
  * forbidden, because they influence the placement of workloads.
  */
 const kubeletLabels: ReadonlySet<string> = new Set([
@@ -158,7 +158,10 @@ function restrictMirrorPod(node: string, graph: NodeGraph, pod: Pod, refuse: Ref
     throw refuse(`node "${node}" can not create pods that reference ${referenced}`);
 }
 
-/** Runs before the eviction is charged to a disruption budget. */
+/**
+ * A kubelet may evict only pods on its node. This check runs before the eviction is charged to a disruption
+ * budget.
+ */
 export function assertEvictsOwnPod(user: UserInfo, { metadata, spec }: Pod): void {
   const node = nodeNameOf(user);
   if (node !== undefined && node !== spec?.nodeName)
@@ -171,7 +174,7 @@ export function assertEvictsOwnPod(user: UserInfo, { metadata, spec }: Pod): voi
 
 const kubeletSigners = ['kubernetes.io/kubelet-serving', 'kubernetes.io/kube-apiserver-client-kubelet'];
 
-/** A kubelet may request the certificates of kubelets only for itself. */
+/** A kubelet may request kubelet client and serving certificates only for its own node name. */
 export async function assertOwnRequest(user: UserInfo, kind: KindInfo, object: KubeObject): Promise<void> {
   const { signerName, request } = (object as CertificateSigningRequest).spec;
   if (nodeNameOf(user) === undefined || !kubeletSigners.includes(signerName)) return;

@@ -18,7 +18,10 @@ interface Step extends Durations {
   readonly configuredBy: KindInfo | undefined;
 }
 
-/** Selects the plugins that have a method, and their metrics, once for each kind and operation. */
+/**
+ * Returns a function that finds the admission plugins that implement `method` and apply to a request, with
+ * their latency metrics. The result is cached per kind and operation.
+ */
 export function phasesOf(
   method: 'admit' | 'validate' | 'connect',
   plugins: readonly AdmissionPlugin[],

@@ -1,6 +1,9 @@
 import type { KubeObject } from '@kubelab/api';
 
-/** Returns the name for a refusal. During mutating admission, a generated name has only its prefix. */
+/**
+ * Returns the object name to use in an admission error. Names are generated after mutating admission, so an
+ * object may have only its `generateName` prefix.
+ */
 export function shownName({ name, generateName = '' }: KubeObject['metadata']): string {
   return name || generateName || 'Unknown';
 }

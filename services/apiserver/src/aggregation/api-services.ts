@@ -44,10 +44,10 @@ import { type DialedEndpoint, ExtensionServer } from './extension-server.adapter
 import { authenticationData } from './front-proxy.js';
 import { automanagedLabel, customPriority, isBuiltIn, localServices, nameOf } from './local-services.js';
 
-/** Servers are checked this often even if nothing changes, like in kube-aggregator. */
+/** Extension servers are checked this often even if nothing changes, like in kube-aggregator. */
 const recheckMs = 30_000;
 const trustCheckMs = 60_000;
-/** CRD changes are collected for this time. */
+/** Debounce delay between a CRD change and the registration of its APIService. */
 const registerDelayMs = 200;
 const workers = 4;
 
@@ -73,9 +73,9 @@ export interface ApiServicesDependencies {
 }
 
 /**
- * Does the work of kube-aggregator: it finds the extension server for a request, checks whether these
- * servers are available, registers the groups that this server serves itself, and publishes how
- * extension servers recognize it.
+ * Does the work of kube-aggregator: it finds the extension server for a request, checks whether these servers
+ * are available, registers APIServices for the local API groups, and publishes the
+ * extension-apiserver-authentication ConfigMap.
  */
 export class ApiServices {
   readonly #dependencies: ApiServicesDependencies;
@@ -119,7 +119,10 @@ export class ApiServices {
     void runWorkers(this.#queue, (key) => this.#reconcile(key), { workers, log, name: 'apiservices' });
   }
 
-  /** Begins to write to the store, which must contain the system namespaces. */
+  /**
+   * Starts writing the local APIServices and the authentication ConfigMap. The system namespaces must already
+   * exist.
+   */
   publish(): void {
     this.#mayPublish = true;
     this.#queue.add(trustKey);
@@ -188,7 +191,7 @@ export class ApiServices {
     return all;
   }
 
-  /** Applies the APIServices in the cache. */
+  /** Updates `#extensions` to match the cached APIServices. */
   #sync(): void {
     const all = this.#dependencies.apiObjects.storage.cache(apiServiceKind).all();
     const found = new Map(all.map(({ object }) => [object.metadata.name, object as APIService]));
@@ -301,7 +304,7 @@ export class ApiServices {
     return undefined;
   }
 
-  /** Writes the condition if it differs from the known one. */
+  /** Updates the APIService's Available condition if it has changed. */
   async #updateAvailability(known: APIService, state: Availability): Promise<void> {
     const { world } = this.#dependencies.context;
     const condition = (known.status?.conditions ?? []).find(({ type }) => type === 'Available');
@@ -368,7 +371,7 @@ function isReason(error: unknown, reason: string): boolean {
   return error instanceof ApiError && error.reason === reason;
 }
 
-/** Everything on which the connection to a server depends. */
+/** When this key changes, the client of the extension server must be recreated. */
 function connectionKey(apiService: APIService | undefined): string {
   return apiService === undefined ? '' : JSON.stringify([apiService.metadata.uid, apiService.spec]);
 }

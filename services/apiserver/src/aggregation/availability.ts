@@ -6,7 +6,7 @@ import {
   withCondition,
 } from '@kubelab/api';
 
-/** The state of an APIService, with the reasons and messages of kube-aggregator. */
+/** The Available condition of an APIService, with the reasons and messages of kube-aggregator. */
 export interface Availability {
   readonly status: 'True' | 'False';
   readonly reason: string;

@@ -13,8 +13,8 @@ export interface ExtensionDocuments {
 const definitionPrefix = '#/definitions/';
 
 /**
- * Reads the documents that a server returned. `apiPath` is `/apis/GROUP/VERSION`;
- * everything else in them is left out.
+ * Parses the OpenAPI documents of an extension server. The v2 document is reduced to the paths under
+ * `apiPath`, which is `/apis/GROUP/VERSION`.
  */
 export function extensionDocuments(apiPath: string, v2: unknown, v3: unknown): ExtensionDocuments {
   const isV3 = isObject(v3) && isObject(v3.paths);
@@ -57,8 +57,8 @@ function referencesIn(value: unknown): string[] {
 }
 
 /**
- * Adds the documents of extension servers, by names such as
- * `apis/metrics.k8s.io/v1beta1`, to those of custom resources.
+ * Adds the documents of extension servers, keyed by names such as `apis/metrics.k8s.io/v1beta1`, to those of
+ * custom resources.
  */
 export function withExtensions(
   custom: CustomDocuments,

@@ -19,7 +19,7 @@ export interface DialedEndpoint {
   readonly port: number;
   /** A stream to the endpoint. If absent, the apiserver connects to it directly. */
   readonly stream?: WireStream;
-  /** Called once after the connection. */
+  /** Called once, when the connection closes. */
   readonly done: () => void;
 }
 
@@ -29,7 +29,7 @@ export interface ExtensionServerOptions {
   readonly frontProxy: TlsMaterial;
   /** The name that the server's certificate must have. */
   readonly serverName: string;
-  /** PEM of the accepted authorities. If undefined, those of the machine are used. */
+  /** The trusted CA certificates. If undefined, the default root CAs are used. */
   readonly caPem: string | undefined;
   readonly insecureSkipTlsVerify: boolean;
   readonly dial: () => Promise<DialedEndpoint>;
@@ -50,7 +50,7 @@ export interface ExtensionResponse {
   readonly code: number;
   /** Lower-case names. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Must be read or returned, else its connection stays open. */
+  /** Read to the end or cancel with `return()`; otherwise the connection stays open. */
   readonly body: AsyncGenerator<{ readonly bytes: Uint8Array; readonly trace: undefined }>;
   /** Set if the server has upgraded the connection. */
   readonly upgrade?: Upgrade & { readonly type: 'connection' };
@@ -75,7 +75,7 @@ export class ExtensionServer {
     return AbortSignal.timeout(milliseconds);
   }
 
-  /** Resolves with the head of the response. Rejects if there is none. */
+  /** Resolves when the response headers arrive. Rejects if the server does not respond. */
   async send(request: ExtensionRequest): Promise<ExtensionResponse> {
     for (;;) {
       const attempt = this.#start(request);

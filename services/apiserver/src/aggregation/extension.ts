@@ -13,10 +13,16 @@ const documentBytesMax = 16 * 2 ** 20;
 /** OpenAPI documents are read again after this time, and when the list of resources has changed. */
 const documentCacheMs = 300_000;
 
-/** This server's identity for requests of its own. As `system:masters` it may always read discovery. */
+/**
+ * The user as which the apiserver sends discovery and OpenAPI requests. As `system:masters` it may always
+ * read discovery.
+ */
 const aggregator = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
-/** An APIService with a Service: the server behind it, and its latest resources and documents. */
+/**
+ * An aggregated API: the APIService, the client for its extension server, and the last discovery and OpenAPI
+ * data read from that server.
+ */
 export class Extension {
   /** The latest state of the object. */
   apiService: APIService;
@@ -61,7 +67,10 @@ export class Extension {
       }
   }
 
-  /** Returns whether the OpenAPI documents changed. A server without them is available nevertheless. */
+  /**
+   * Returns whether the OpenAPI documents changed. Errors are ignored, because a server without OpenAPI
+   * documents still counts as available.
+   */
   async readDocuments(nowMs: number): Promise<boolean> {
     if (this.#documentsAtMs !== undefined && nowMs - this.#documentsAtMs < documentCacheMs) return false;
     try {

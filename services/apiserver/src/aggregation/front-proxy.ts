@@ -12,8 +12,9 @@ export interface FrontProxyFlags {
 }
 
 /**
- * Reads the certificate with which this server identifies itself to extension servers, and the CA by which
- * they recognize it. Returns undefined if the flags are not set. Throws FlagError if only some of them are.
+ * Reads the certificate with which this server identifies itself to extension servers, and the CA with which
+ * they verify that certificate. Returns undefined if the flags are not set. Throws FlagError if only some of
+ * the flags are set.
  */
 export async function readFrontProxyFlags(
   world: Pick<World, 'disk'>,
@@ -69,9 +70,9 @@ function escapeHeaderName(key: string): string {
 type Data = Readonly<Record<string, string>>;
 
 /**
- * The content of the ConfigMap `extension-apiserver-authentication` in kube-system, by which
- * extension servers recognize users and this proxy. As in Kubernetes, entries of other apiservers are
- * kept until their certificates expire.
+ * The content of the ConfigMap `extension-apiserver-authentication` in kube-system, which extension servers
+ * use to authenticate users and this proxy. As in Kubernetes, entries of other apiservers are kept until
+ * their certificates expire.
  */
 export function authenticationData(
   existing: Data,

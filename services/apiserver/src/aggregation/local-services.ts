@@ -50,7 +50,8 @@ export function isBuiltIn(name: string): boolean {
 }
 
 /**
- * The APIServices of everything that this server serves itself. There is none for the group of APIServices.
+ * The APIServices of everything that this server serves itself. The apiregistration.k8s.io group itself has
+ * no APIService.
  */
 export function localServices(served: readonly GroupVersion[]): APIService[] {
   return served

@@ -9,7 +9,7 @@ import { hasHeaderSafeNames, identityHeaders } from './front-proxy.js';
 /** Responses up to this length are passed on as a whole, so that no client needs to read a stream. */
 const bufferedBytesMax = 128 * 1024;
 
-/** Headers that concern one connection, or contain credentials. */
+/** Hop-by-hop headers and credentials, which are not forwarded. */
 const withheldHeaders = new Set([
   ...hopByHop,
   // The response is compressed for the client by this server.
@@ -23,9 +23,9 @@ const isForwarded = (name: string) =>
   !withheldHeaders.has(name) && !isIdentityHeader(name) && !name.startsWith('impersonate-');
 
 /**
- * Whether the server may read another name or namespace in the path than the one that was authorized: it may
- * take an encoded slash for a separator, keep empty parts, and resolve dots. Over the wire port, a path may
- * also contain the beginning of a query.
+ * Whether the extension server might parse the path into a different name or namespace than the one that was
+ * authorized. It could treat %2F as a separator, keep empty segments, or resolve dot segments. A path
+ * received over kubelab's wire protocol can also contain `?` or `#`.
  */
 const isAmbiguous = (path: string) => /[?#]|%2f|\/\/|\/(\.|%2e){1,2}(\/|$)/i.test(path);
 
@@ -59,8 +59,8 @@ export async function relay(server: ExtensionServer, call: ApiCall, long: boolea
   }
   const { code, body, upgrade } = response;
   if (upgrade !== undefined) return { code: 101, headers: {}, body: new Uint8Array(0), upgrade };
-  // A client would follow a redirect with its credentials (CVE-2022-3172), so
-  // kube-aggregator rejects them too.
+  // A client would follow a redirect with its credentials (CVE-2022-3172), so kube-aggregator also rejects
+  // redirects.
   if (code >= 300 && code <= 399 && response.headers.location !== undefined) {
     void discard(body);
     return textReply(502, 'the backend attempted to redirect this request, which is not permitted\n');

@@ -20,7 +20,7 @@ import { matchesRule } from './match.js';
 
 const userAgentLengthMax = 1024;
 
-/** Writes the audit log. It exists only if the server has a policy. */
+/** Writes the audit log. Created only if an audit policy is configured. */
 export class Auditor {
   readonly #clock: World['clock'];
   readonly #config: AuditConfig;
@@ -98,8 +98,8 @@ export class RequestAudit {
   };
 
   /**
-   * Records the response before the client gets it. `call` has the impersonated user and the body. The last
-   * event of a `long` request follows when its stream ends.
+   * Records the response before the client gets it. `call` has the impersonated user and the body. For a
+   * long-running request, ResponseComplete is written when the stream ends.
    */
   async answered(call: ApiCall, reply: ApiReply, long: boolean): Promise<ApiReply> {
     const outcome = this.#outcome(call, reply);

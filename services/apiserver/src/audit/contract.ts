@@ -11,7 +11,10 @@ export interface GroupResources {
   readonly resourceNames: readonly string[];
 }
 
-/** A rule of a Policy, which includes the Policy's own settings. An empty list matches every request. */
+/**
+ * A rule of an audit Policy, with the Policy-level omitStages and omitManagedFields merged in. An empty list
+ * matches every request.
+ */
 export interface AuditRule {
   readonly level: (typeof levels)[number];
   readonly users: readonly string[];

@@ -13,7 +13,10 @@ import type { RequestInfo } from '../request/request-info.js';
 import type { UserInfo } from '../request/scope.js';
 import { servedForm } from '../storage/stored-object.js';
 
-/** The client's own Audit-ID, or else a UUID from half of the trace's id and the request's span. */
+/**
+ * Returns the Audit-ID header if the client sent one. Otherwise builds a UUID from the first half of the
+ * trace ID and the span ID.
+ */
 export function auditIdOf({ headers, trace }: CallHead): string {
   const sent = headers['audit-id'];
   if (sent !== undefined && sent !== '') return sent;
@@ -24,7 +27,10 @@ export function userPart(user: UserInfo | undefined): JsonObject {
   return { username: user?.name, uid: user?.uid, groups: user?.groups, extra: user?.extra };
 }
 
-/** The addresses that proxies claim, and then that of the connection. Only the last one can be trusted. */
+/**
+ * Returns the addresses from the proxy headers, followed by the connection's peer address. Only the peer
+ * address can be trusted.
+ */
 export function sourceIps({ headers, remoteHost }: CallHead): string[] {
   const claimed = [...(headers['x-forwarded-for']?.split(',') ?? []), headers['x-real-ip'] ?? ''];
   const ips = [...new Set(claimed.map((text) => text.trim()))].filter((text) => parseIp(text) !== undefined);
@@ -32,7 +38,10 @@ export function sourceIps({ headers, remoteHost }: CallHead): string[] {
   return peerAddress === undefined || ips.at(-1) === peerAddress ? ips : [...ips, peerAddress];
 }
 
-/** Returns a patch as it was sent, and an object with its defaults. Undefined if the body is not valid. */
+/**
+ * Returns the audit event's `requestObject`: a patch as it was sent, or an object with defaults applied.
+ * Undefined if the body is not valid.
+ */
 export function requestObjectOf(call: ApiCall, info: RequestInfo): unknown {
   if (!info.resource || call.body.byteLength === 0) return undefined;
   try {

@@ -8,7 +8,9 @@ const sizeMiBDefault = 100;
 /** The values of kube-apiserver's flags `--audit-policy-file` and `--audit-log-*`. */
 export interface AuditFlags {
   readonly policyFile: string;
-  /** The Policy itself, for containers that see no files of the user. */
+  /**
+   * The Policy as inline text, for an apiserver that runs in a container and cannot read the user's files.
+   */
   readonly policyText?: string;
   readonly logPath: string;
   readonly maxSizeMiB?: number;
@@ -17,8 +19,8 @@ export interface AuditFlags {
 }
 
 /**
- * Returns undefined unless there is a policy and a path. `print` gets the lines if the path is `-`. Rejects
- * with DiskError or UserFileError.
+ * Builds the audit configuration, or returns undefined if the policy or the log path is missing. If the log
+ * path is `-`, events go to `print`. Rejects with DiskError or UserFileError.
  */
 export async function readAuditFlags(
   world: World,

@@ -4,7 +4,10 @@ import type { AuditRule, GroupResources } from './contract.js';
 
 const admits = (list: readonly string[], value: string) => list.length === 0 || list.includes(value);
 
-/** `user` is the authenticated user, and not an impersonated one. */
+/**
+ * Whether an audit policy rule applies to a request. `user` is the authenticated user, and not an
+ * impersonated one.
+ */
 export function matchesRule(rule: AuditRule, user: UserInfo | undefined, request: Attributes): boolean {
   const { userGroups, namespaces, resources, nonResourceURLs } = rule;
   if (!admits(rule.users, user?.name ?? '') || !admits(rule.verbs, request.verb)) return false;

@@ -7,7 +7,7 @@ const rulesMax = 1_000;
 const shared = ['omitStages', 'omitManagedFields'];
 const selectors = ['users', 'userGroups', 'verbs', 'resources', 'namespaces', 'nonResourceURLs'];
 
-/** Rejects with DiskError or UserFileError. */
+/** Reads and validates an audit Policy file. Rejects with DiskError or UserFileError. */
 export async function readAuditPolicy(disk: Disk, path: string): Promise<AuditRule[]> {
   return parseUserFile(path, await readUserBytes(disk, path), parseRules);
 }
@@ -65,7 +65,10 @@ function parseResources(node: YamlNode): GroupResources {
   return { group, resources, resourceNames };
 }
 
-/** The fields of a map. Unknown ones are refused, because a misspelled selector would select everything. */
+/**
+ * Typed access to the fields of a YAML map. Unknown fields are rejected, because a misspelled selector would
+ * select everything.
+ */
 class Fields {
   readonly #node: YamlNode;
   readonly #values = new Map<string, YamlNode>();

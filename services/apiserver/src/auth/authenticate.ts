@@ -21,7 +21,7 @@ export interface Credentials {
    * The user of a verified client certificate, or 'invalid' if this cluster did not issue the certificate.
    */
   readonly certificate: UserInfo | 'invalid' | undefined;
-  /** Value of the Authorization header, or an empty text. */
+  /** Value of the Authorization header, or an empty string. */
   readonly authorization: string;
   /** Sec-WebSocket-Protocol. Browsers send a token in it: `base64url.bearer.authorization.k8s.io.TOKEN`. */
   readonly webSocketProtocols?: string | undefined;

@@ -17,7 +17,7 @@ export function authorizeRequest(
 ): void {
   let attributes = resourceAttributes(query, info);
   let decision = authorizer.authorize(user, attributes);
-  // A WebSocket request is a GET but runs a command, so the right to `get` alone is not enough.
+  // A WebSocket request is a GET but runs a command, so the `get` permission alone is not enough.
   if (decision.allowed && info.verb === 'get' && commandSubresources.includes(info.subresource)) {
     attributes = { ...attributes, verb: 'create' };
     decision = authorizer.authorize(user, attributes);

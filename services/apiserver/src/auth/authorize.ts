@@ -18,7 +18,8 @@ export type AuthorizationMode = (typeof authorizationModes)[number];
 
 /**
  * Checks `system:masters`, then the authorization modes in order. The first mode that allows a request
- * decides, and none of them can deny it. If none allows it, the client sees their reasons.
+ * decides, and none of them can deny it. If no mode allows the request, the client gets the reasons of all
+ * modes.
  */
 export class Authorizer {
   readonly #node: NodeAuthorizer;
@@ -29,7 +30,7 @@ export class Authorizer {
 
   readonly #onAllowed: (by: 'Node' | 'RBAC') => void;
 
-  /** `allowed` is called for each allowed request. */
+  /** `onAllowed` is called whenever the Node or RBAC authorizer allows a request. */
   constructor(
     storage: Storage,
     onAllowed: (by: 'Node' | 'RBAC') => void,
@@ -91,7 +92,9 @@ export class Authorizer {
     return (role.rules ?? []).every((rule) => aggregated.some((known) => deepEqual(known, rule)));
   }
 
-  /** Returns the rules of a role, or undefined if it does not exist. `namespace` is that of a Role. */
+  /**
+   * Returns the rules of a role, or undefined if it does not exist. `namespace` is ignored for a ClusterRole.
+   */
   rulesOf(
     ref: { readonly kind: string; readonly name: string },
     namespace: string,

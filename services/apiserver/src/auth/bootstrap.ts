@@ -69,10 +69,10 @@ const listedRoles: readonly ClusterRole[] = [
 ];
 
 /**
- * Controllers that need fewer permissions than in Kubernetes. The right to update every object, or
- * to `escalate`, is almost as strong as cluster-admin. The garbage collector here patches owners
- * and finalizers instead of updating objects, and filling in an aggregated role does not count as
- * an escalation (escalation.ts).
+ * Controllers that need fewer permissions than in Kubernetes. Permission to update every object, or to
+ * `escalate`, is almost as strong as cluster-admin. The garbage collector here patches owners and finalizers
+ * instead of updating objects, and filling in an aggregated role does not count as an escalation
+ * (escalation.ts).
  */
 const narrowedRoles: RoleTable = {
   'clusterrole-aggregation-controller': ['read update | rbac.authorization.k8s.io | clusterroles'],
@@ -82,11 +82,11 @@ const narrowedRoles: RoleTable = {
 /**
  * Roles that only kubelab has:
  * - `controllers`: the controller-manager runs all controllers with one identity, so it needs the rules of
- *   all of them. Kubernetes' documentation demands the same without `--use-service-account-credentials`.
+ *   all of them. Kubernetes needs the same when it runs without `--use-service-account-credentials`.
  * - `cloud-controller-manager`: Kubernetes leaves this role to the cloud providers.
  * - `node-routes`: in a network of containers, kubelets set the routes that a CNI plugin sets elsewhere, so
  *   they read the podCIDRs of all nodes.
- * - `network-policies`: kube-proxy enforces NetworkPolicies, for which clusters elsewhere have an
+ * - `network-policies`: kube-proxy enforces NetworkPolicies, which other clusters leave to an
  *   agent of their network plugin. The ingress controller checks its own connections.
  * - `hollow-nodes`: a hollow kubelet represents many nodes, while the Node authorizer expects one node per
  *   user. This role allows for every node what a kubelet may do for its own.
@@ -94,8 +94,8 @@ const narrowedRoles: RoleTable = {
  *   includes reading all Secrets, because certificates are in any namespace.
  * - `disks`: the cloud-controller-manager does the work of a CSI driver's sidecars.
  * - `dashboard`: the dashboard does nothing as itself. It impersonates the user who is signed in.
- * - `history`: history-0 asks whether a reader may see logs and objects, and looks for the causes of
- *   outages. It reads neither Secrets nor ConfigMaps.
+ * - `history`: the history service checks whether a user may see logs and objects, and looks for the causes
+ *   of outages. It reads neither Secrets nor ConfigMaps.
  */
 const kubelabRoles: readonly ClusterRole[] = [
   clusterRole('kubelab:controllers', [
@@ -183,7 +183,8 @@ const kubelabRoles: readonly ClusterRole[] = [
       writesEvents,
     ].map(parseRule),
   ),
-  // chaos-0 needs its own kind, and deletes pods. It injects all other faults through the debug services.
+  // The chaos service (chaos-0) manages the Fault custom resource, and deletes pods. It injects all other
+  // faults through the debug services.
   clusterRole(
     'kubelab:chaos',
     [
@@ -194,8 +195,8 @@ const kubelabRoles: readonly ClusterRole[] = [
       writesEvents,
     ].map(parseRule),
   ),
-  // Scenarios and the live verdict apply workloads in any namespace, but cannot access Secrets or
-  // change accounts and permissions.
+  // Chaos scenarios and the live guarantee checks apply workloads in any namespace, but cannot access Secrets
+  // or change accounts and permissions.
   clusterRole(
     'kubelab:scenarios',
     [
@@ -212,8 +213,8 @@ const kubelabRoles: readonly ClusterRole[] = [
       `delete | rbac.authorization.k8s.io | clusterrolebindings clusterroles rolebindings roles | ${temporaryGrantName}`,
     ].map(parseRule),
   ),
-  // The live verdict, which chaos-0 runs too, creates its own namespace and reads the
-  // objects that controllers manage.
+  // The live guarantee checker (the verdict), which also runs in chaos-0, creates its own namespace and reads
+  // the objects that controllers manage.
   clusterRole(
     'kubelab:verdict',
     [
@@ -228,7 +229,8 @@ const kubelabRoles: readonly ClusterRole[] = [
 /**
  * Permissions that an earlier release granted by mistake. They are removed from the roles of older clusters,
  * while additions by users are kept. Through `admin`, chaos-0 could impersonate service accounts, create
- * their tokens and read Secrets. Each of these makes it an administrator if any account is one.
+ * their tokens and read Secrets. Any of these permissions would make chaos-0 an administrator if some
+ * ServiceAccount has admin privileges.
  */
 export const withdrawnRules: Readonly<Record<string, readonly PolicyRule[]>> = {
   'kubelab:chaos': [parseRule('create get update | apiextensions.k8s.io | customresourcedefinitions')],

@@ -20,7 +20,7 @@ const everything: readonly PolicyRule[] = [
 
 /**
  * Prevents users from granting permissions that they do not have. To write a role, a user needs all of its
- * rules or the verb `escalate`; to bind one, all of its rules or the verb `bind`
+ * rules or the verb `escalate`; to bind a role, all of its rules or the verb `bind`
  * (https://kubernetes.io/docs/reference/access-authn-authz/rbac/#privilege-escalation-prevention-and-bootstrapping).
  */
 export function checkEscalation(
@@ -44,8 +44,8 @@ function checkRole(
   old: ClusterRole | undefined,
 ): void {
   const { name, namespace = '' } = role.metadata;
-  // The rules of the selected roles were checked when those were written. Copying exactly
-  // these rules grants nothing new.
+  // Copying the rules that an aggregationRule selects grants nothing new, because they were checked when the
+  // selected roles were written.
   const isFilledIn = deepEqual(role.aggregationRule, old?.aggregationRule) && authorizer.gathers(role);
   if (isFilledIn) return;
   const attributes = { verb: 'escalate', group: rbacGroup, resource: kind.resource, subresource: '' };

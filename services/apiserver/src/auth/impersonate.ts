@@ -15,7 +15,8 @@ const authentication = 'authentication.k8s.io';
  * Returns the call with the user that its Impersonate-* headers name.
  * The caller needs the verb `impersonate` for each part of that identity
  * (https://kubernetes.io/docs/reference/access-authn-authz/authentication/#user-impersonation).
- * Narrower verbs can stand in for it (`isGranted`). Throws Forbidden (403).
+ * Alternatively, the caller may have the narrower verbs of constrained impersonation (see `isGranted`).
+ * Throws Forbidden (403).
  */
 export function asImpersonated(
   cluster: Versioned,

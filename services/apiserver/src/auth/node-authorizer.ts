@@ -13,8 +13,8 @@ const abstain = (reason: string): Decision => ({ allowed: false, reason });
 const leaseNamespace = 'kube-node-lease';
 
 /**
- * Returns the node of a kubelet, an empty text for members of `system:nodes` with another name,
- * and undefined for other users.
+ * Returns the node name of a kubelet user, an empty string for a member of `system:nodes` whose name lacks
+ * the `system:node:` prefix, and undefined for other users.
  */
 export function nodeNameOf(user: UserInfo): string | undefined {
   if (!user.groups.includes('system:nodes')) return undefined;

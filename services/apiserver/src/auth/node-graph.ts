@@ -29,8 +29,7 @@ export type Vertex =
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
 
 /**
- * The objects that a node needs: its pods, the objects that these name, the volumes of their claims, and the
- * secrets of those volumes (https://kubernetes.io/docs/reference/access-authn-authz/node/). References of
+ * The objects that a node needs: its pods, the objects that those pods reference, the PVs of their PVCs, and the Secrets of those PVs (https://kubernetes.io/docs/reference/access-authn-authz/node/). References of
  * mirror pods are ignored, because kubelets create these pods themselves.
  *
  * Each request scans all pods for those of its node. Only the names that a pod refers to are cached.
@@ -76,7 +75,10 @@ export class NodeGraph {
     return this.#lookUp('', 'Node', '', name);
   }
 
-  /** Whether a volume of the pod needs a token with this audience. An empty text stands for this API. */
+  /**
+   * Whether a volume of the pod needs a token with this audience. An empty audience means the apiserver
+   * itself.
+   */
   requestsAudience({ metadata, spec }: Pod, audience: string): boolean {
     for (const { name, projected, csi, persistentVolumeClaim, ephemeral } of spec?.volumes ?? []) {
       const tokens = (projected?.sources ?? []).flatMap((source) => source.serviceAccountToken ?? []);
@@ -101,7 +103,10 @@ export class NodeGraph {
     return references;
   }
 
-  /** Whether a claim (`persistentvolumeclaims/ns/name`) leads to a volume, or to a secret of that volume. */
+  /**
+   * Whether a PVC (`persistentvolumeclaims/ns/name`) is bound to the target PV, or to a PV that references
+   * the target Secret.
+   */
   #claimReferences(claim: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
     const [, namespace = '', name = ''] = claim.split('/');
     const volume = this.#volumeOf(namespace, name);
@@ -110,7 +115,7 @@ export class NodeGraph {
     return volumeSecrets(volume, namespace).includes(`${to.namespace}/${to.name}`);
   }
 
-  /** Returns the volume of a claim if both refer to each other. */
+  /** Returns the PV of a PVC, provided that the PV's claimRef points back to the PVC. */
   #volumeOf(namespace: string, name: string): PersistentVolume | undefined {
     const claim = this.#lookUp('', 'PersistentVolumeClaim', namespace, name) as
       | PersistentVolumeClaim

@@ -27,7 +27,7 @@ type Index = ReadonlyMap<string, readonly BoundSubject[]>;
 /**
  * RBAC allows the rules of bound roles, and has no opinion on other requests
  * (https://kubernetes.io/docs/reference/access-authn-authz/rbac/). Bindings are indexed by subject, so a
- * request checks only those of its user and groups. The index is rebuilt after a binding has changed.
+ * request checks only the bindings of its user and groups. The index is rebuilt after a binding has changed.
  */
 export class Rbac {
   readonly #storage: Storage;
@@ -58,7 +58,9 @@ export class Rbac {
     return { rules, errors };
   }
 
-  /** Returns the rules of a role, or undefined if it does not exist. `namespace` is that of a Role. */
+  /**
+   * Returns the rules of a role, or undefined if it does not exist. `namespace` is ignored for a ClusterRole.
+   */
   role(
     ref: { readonly kind: string; readonly name: string },
     namespace: string,

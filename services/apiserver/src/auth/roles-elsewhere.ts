@@ -3,10 +3,15 @@ import { bootstrapBindings, bootstrapRoles } from './bootstrap.js';
 import { parseRule } from './roles/rules.js';
 
 const users = ['system:kube-scheduler', 'system:kube-controller-manager'];
-/** Kubernetes counts it as an escalation when a controller fills in an aggregated role. */
+/**
+ * Upstream Kubernetes requires `escalate` from the controller that copies rules into aggregated ClusterRoles.
+ */
 const escalateRule = parseRule('escalate | rbac.authorization.k8s.io | clusterroles');
 
-/** Returns the roles and bindings that kubelab's scheduler and controllers need beyond Kubernetes' own. */
+/**
+ * Returns the extra roles and bindings that kubelab's scheduler and controllers need to run against an
+ * upstream kube-apiserver.
+ */
 export function rolesForExternalCluster(): KubeObject[] {
   return bootstrapBindings({}).flatMap((binding): KubeObject[] => {
     const { name } = binding.metadata;

@@ -4,7 +4,7 @@ import type { Timer, World } from '@kubelab/world';
 import { slowRequests } from './slow-requests.js';
 import { Stall } from './stall.js';
 
-/** An apiserver without traffic reads a key after this time. */
+/** An idle apiserver probes etcd with a read after this time. */
 const quietMs = 2_000;
 /** While requests wait, a probe starts this often, or half as often once they have waited for `longMs`. */
 const probeEveryMs = 200;
@@ -21,7 +21,10 @@ const outageCodes: ReadonlySet<StoreError['code']> = new Set([
 ] as const);
 
 const key = new TextEncoder().encode('/kubelab/probe');
-/** The key never exists. So this passes through Raft, but makes no revision and no event for watches. */
+/**
+ * The probe key never exists, so the comparison always fails. The transaction goes through Raft, but creates
+ * no revision and no watch event.
+ */
 const emptyWrite: TxnRequest = {
   compare: [{ key, target: 'version', result: 'greater', number: 0 }],
   success: [{ type: 'put', key, value: new Uint8Array(0) }],
@@ -29,9 +32,10 @@ const emptyWrite: TxnRequest = {
 };
 
 /**
- * Finds out when this apiserver cannot write or read, from the requests that it sends to the store anyway.
- * Probes are reads, which add nothing to Raft's log. A write is only probed after a stall, once a read has
- * succeeded, so a leader without a majority collects no entries from probes.
+ * Detects the periods in which this apiserver cannot read from or write to etcd, for incident reports. It
+ * observes regular requests, and sends probes when idle or stalled. Probes are normally reads, which add
+ * nothing to the Raft log. A write probe is sent only after a stall, once a read has succeeded, so that probe
+ * entries do not pile up on a leader without a quorum.
  */
 export class AvailabilityMeter {
   readonly #world: Pick<World, 'timers'>;
@@ -55,7 +59,7 @@ export class AvailabilityMeter {
     this.#checkWithin(probeEveryMs, telemetry.tracer.nowMs());
   }
 
-  /** Returns the store whose requests are measured. Closing it ends the probes. */
+  /** Returns the store whose requests are measured. Closing that store stops the probes. */
   measured(): Store {
     const store = this.#store;
     return {
@@ -83,7 +87,10 @@ export class AvailabilityMeter {
     };
   }
 
-  /** Call it when the connection to a member closes. The election may be over before the next request. */
+  /**
+   * Called when the connection to an etcd member closes. Probes immediately, because a short leader election
+   * could otherwise go unnoticed between two requests.
+   */
   memberLost(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#reads.suspect(nowMs);
@@ -145,7 +152,7 @@ export class AvailabilityMeter {
         this.#isProbingWrite = false;
       });
     } catch (error) {
-      // A failed probe leaves the stall open, which is its result.
+      // A failed probe needs no handling: the stall continues until a request succeeds.
       if (!(error instanceof StoreError)) throw error;
     }
   }

@@ -3,8 +3,8 @@ import type { Telemetry } from '@kubelab/telemetry';
 const slowMs = 1_000;
 
 /**
- * Returns a function that takes the duration of each finished request, and records the slow ones. They can
- * hang on an unresponsive etcd member while newer requests succeed.
+ * Returns a function that takes the duration of each finished request, and records slow requests in the
+ * incident timeline. A single request can hang on an unresponsive etcd member while newer requests succeed.
  */
 export function slowRequests(
   { tracer, instance }: Telemetry,

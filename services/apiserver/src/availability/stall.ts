@@ -6,7 +6,10 @@ import type { Subject, Tracer } from '@kubelab/telemetry';
 const stallMinMs = 300;
 const afterLossMinMs = 25;
 
-/** Records the periods in which reads or writes wait or fail, and none succeeds. */
+/**
+ * Tracks stalls: periods in which all of this apiserver's etcd reads (or writes) hang or fail. The start and
+ * end of each stall are recorded in the incident timeline.
+ */
 export class Stall {
   readonly #tracer: Tracer;
   readonly #subject: Subject<'api'>;
@@ -17,7 +20,10 @@ export class Stall {
   #minMs = stallMinMs;
   #isRecorded = true;
 
-  /** It begins as a stall without a first step, so that the first success after a start is recorded. */
+  /**
+   * Starts in the stalled state, without recording `api.stalled`, so that the first success after startup is
+   * recorded.
+   */
   constructor(tracer: Tracer, instance: string, what: 'writes' | 'reads') {
     this.#tracer = tracer;
     this.#subject = `api/${instance}/${what}`;
@@ -31,16 +37,20 @@ export class Stall {
     return this.#isRecorded || this.#minMs === afterLossMinMs;
   }
 
+  /** Notes that a request has started. */
   begin(atMs: number): void {
     this.sinceMs = Math.min(this.sinceMs ?? atMs, Math.max(atMs, this.succeededMs));
   }
 
+  /** Lowers the stall threshold after the connection to an etcd member was lost. */
   suspect(nowMs: number): void {
     this.begin(nowMs);
     this.#minMs = afterLossMinMs;
   }
 
-  /** Records the beginning once the wait is long enough. Returns whether it is. */
+  /**
+   * Records the start of a stall once the wait reaches the threshold. Returns whether a stall is in progress.
+   */
   look(nowMs: number): boolean {
     if (this.#isRecorded) return true;
     if (this.sinceMs === undefined || nowMs - this.sinceMs < this.#minMs) return false;

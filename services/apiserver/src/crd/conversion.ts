@@ -29,8 +29,8 @@ const reviewGroup = 'apiextensions.k8s.io';
  * Returns the converter of a CRD with the strategy Webhook
  * (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/#webhook-conversion).
  * Objects are pruned and get defaults by the schema of their own version before the conversion, and are
- * pruned by the wanted one after it. The webhook can change everything but the metadata, of which only
- * labels and annotations are taken.
+ * pruned by the target version's schema afterwards. The webhook can change everything but the metadata, of
+ * which only labels and annotations are taken.
  */
 export function webhookConverter(
   world: World,
@@ -56,7 +56,7 @@ export function webhookConverter(
     const sent = objects.map((object) => {
       const copy = deepClone(object);
       const schema = schemas.get(copy.apiVersion);
-      if (schema === undefined) return copy; // The webhook may still know a removed version.
+      if (schema === undefined) return copy; // The CRD no longer has this version, but the webhook may still convert it.
       prune(schema, copy, true);
       applySchemaDefaults(schema, copy);
       return copy;
@@ -98,7 +98,10 @@ function splitIntoBatches(objects: readonly KubeObject[]): KubeObject[][] {
   return parts;
 }
 
-/** Returns the objects in the response to the review `uid`. Only v1 has to repeat its uid and version. */
+/**
+ * Returns the objects in the response to the review `uid`. Only a v1 response must echo the request's UID and
+ * version.
+ */
 function convertedObjects(text: string, { uid, version }: { uid: string; version: string }): unknown[] {
   const { typeFault, response } = decodeReview(text, {
     group: reviewGroup,

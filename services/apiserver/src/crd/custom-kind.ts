@@ -36,7 +36,7 @@ export interface ServedVersion {
   dispose(): void;
 }
 
-/** Runs a step of validation rules, and measures it. */
+/** Runs the compilation or evaluation of CEL validation rules, and records its duration. */
 export type TimeRules = <T>(step: 'compilation' | 'evaluation', work: () => T) => T;
 
 const allVerbs = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
@@ -58,9 +58,12 @@ const rulesSkippedError: FieldError = {
     'Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation',
 };
 
-/** Makes type names unique for each CRD and each of its states. */
+/** Makes type names unique across CRDs and across updates of one CRD. */
 let typeSerial = 0;
 
+/**
+ * Builds the KindInfo, schema types and printer columns with which the apiserver serves one version of a CRD.
+ */
 export function serveVersion(
   definition: CustomResourceDefinition,
   version: CustomResourceDefinitionVersion,
@@ -141,10 +144,10 @@ function customKind(
         ...schemaValueErrors(isStatus ? statusSchema : schema, object, old),
         ...(scale === undefined ? [] : scaleErrors(scale, object, isStatus)),
         ...(isStatus || !hasEmbeddedResources ? [] : embeddedErrors(schema, object, '')),
-        // One repeated item in the old object turns this check off for all lists.
+        // If the old object already had a duplicate list item, duplicates are accepted in all lists.
         ...(repeated.length > 0 && listTypeErrors(schema, old, '').length > 0 ? [] : repeated),
       ];
-      // Rules are compiled for the first validation, so that listing kinds does not need them.
+      // Rules are compiled lazily, on the first validation, so that listing kinds does not need them.
       rules ??= timeRules('compilation', () => compileRules(schema, ''));
       const { isEmpty, validate } = rules;
       if (isEmpty) return errors;

@@ -31,7 +31,7 @@ import type { ScalePaths } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
 
 export const cleanupFinalizer = 'customresourcecleanup.apiextensions.k8s.io';
-/** Discovery lists only these while a CRD is being deleted, although updates still work. */
+/** Discovery lists only these verbs while a CRD is being deleted, although updates still work. */
 const terminatingVerbs = ['delete', 'deletecollection', 'get', 'list', 'watch'];
 const retryMs = 500;
 const terminatingCondition = {
@@ -44,14 +44,14 @@ const terminatingCondition = {
 interface Entry {
   readonly definition: CustomResourceDefinition;
   /**
-   * In the order of the definition. Versions that are not served are included, because
-   * cleaning up needs the stored one.
+   * In the order of the definition. Versions that are not served are included, because cleaning up needs the
+   * storage version.
    */
   readonly versions: readonly ServedVersion[];
 }
 
 /**
- * Serves the custom resources of all CustomResourceDefinitions. Each instance follows its own cache of CRDs,
+ * Serves the custom resources of all CustomResourceDefinitions. Each apiserver watches its own cache of CRDs,
  * so kinds appear and disappear without a restart. Each instance also does the work of Kubernetes' CRD
  * controllers: it accepts names, establishes CRDs and cleans up. Its decisions depend only on the content of
  * the store, so all instances reach the same result.
@@ -337,8 +337,8 @@ export class CustomResources {
 
   /**
    * Returns the number of objects that remain because of their own finalizers. As in Kubernetes, webhooks and
-   * policies are not called, because their programs may already be deleted. An object that cannot be deleted
-   * does not block the deletion of the others.
+   * policies are not called, because the webhook servers may already be gone. An object that cannot be
+   * deleted does not block the deletion of the others.
    */
   async #deleteAll(kind: KindInfo): Promise<number> {
     const { storage } = this.#apiObjects;

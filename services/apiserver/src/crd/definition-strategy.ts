@@ -12,14 +12,14 @@ import { compileRules } from './cel/rules.js';
 import { cleanupFinalizer } from './custom-resources.js';
 
 /**
- * status.storedVersions lists every version in which objects may be stored, until a client removes it after
- * a migration. A finalizer keeps a deleted CRD until its objects are deleted
- * (crd/custom-resources.ts removes it).
+ * The create, update and delete logic for CustomResourceDefinitions. status.storedVersions lists every
+ * version in which objects may be stored, until a client removes it after a migration. A finalizer keeps a
+ * deleted CRD until its objects are deleted (crd/custom-resources.ts removes it).
  */
 export const definitionStrategy: Strategy = {
   prepareCreate: (object) => recordStorage(object),
   prepareUpdate: (object, _old, subresource) => {
-    // An empty list gets the storage version as its default.
+    // An empty status.storedVersions gets the storage version as its default.
     if (subresource === '' || !(object as CustomResourceDefinition).status?.storedVersions?.length)
       recordStorage(object);
   },
@@ -44,7 +44,10 @@ export const definitionStrategy: Strategy = {
   },
 };
 
-/** Rejects validation rules that do not compile, could take too long, or refuse a default. */
+/**
+ * Rejects validation rules that do not compile, could take too long, or fail for a default value in the
+ * schema.
+ */
 function ruleErrors({ spec }: CustomResourceDefinition): FieldError[] {
   return versionSchemas(spec?.versions ?? []).flatMap(({ schema, path }) => {
     const { errors, costErrors, defaultErrors } = compileRules(schema, path);

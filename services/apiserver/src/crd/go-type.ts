@@ -1,4 +1,4 @@
-/** The name of a JSON value's type in messages of Go programs. */
+/** Returns the Go type name of a decoded JSON value, so that error messages match those of Kubernetes. */
 export function goType(value: unknown): string {
   if (value === null) return '<nil>';
   if (Array.isArray(value)) return '[]interface {}';

@@ -17,8 +17,8 @@ import { openApiName, type ServedVersion } from './custom-kind.js';
 const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 const listMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ListMeta';
 /**
- * The texts begin like those of Kubernetes, because programs look for these words in
- * the output of `kubectl explain`.
+ * These descriptions begin like those of Kubernetes, because programs look for these words in the output of
+ * `kubectl explain`.
  */
 const metadataText =
   "Standard object's metadata: name, namespace, labels and the other fields that all kinds share.";
@@ -83,9 +83,9 @@ export function customSwagger(served: readonly ServedVersion[]): SwaggerPart {
 const alternatives = ['allOf', 'anyOf', 'oneOf', 'not', 'nullable'];
 
 /**
- * Converts a structural schema to OpenAPI v2 like Kubernetes. Version 2 has neither alternatives nor null.
- * Values that may be null, or an integer or string, get no type, so that clients do not reject what the
- * server accepts. The same applies to objects with unknown fields.
+ * Converts a structural schema to OpenAPI v2 like Kubernetes. Version 2 has no `anyOf`, `oneOf` or
+ * `nullable`. Values that may be null, or an integer or string, get no type, so that clients do not reject
+ * what the server accepts. The same applies to objects with unknown fields.
  */
 function toV2Schema(schema: Schema): Record<string, unknown> {
   const { description } = schema;

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/api';
 import { goType } from './go-type.js';
 
-/** The fields of an object that /scale shows. */
+/** The paths of the custom resource fields that its /scale subresource maps to. */
 export interface ScalePaths {
   readonly spec: readonly string[];
   readonly status: readonly string[];
@@ -30,7 +30,10 @@ export function scaleOf({ subresources }: CustomResourceDefinitionVersion): Scal
   };
 }
 
-/** Every write must leave values in these fields that a Scale can hold, whatever the schema allows. */
+/**
+ * Checks that the replica counts and the selector are valid for a Scale object, even if the CRD's schema
+ * allows other values.
+ */
 export function scaleErrors(paths: ScalePaths, object: KubeObject, isStatus: boolean): FieldError[] {
   return [
     ...(isStatus ? [] : valueErrors(object, paths.spec, 'int64')),

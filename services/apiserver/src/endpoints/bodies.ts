@@ -1,3 +1,5 @@
+// Decodes and checks the bodies of create, update and patch requests, with Kubernetes' error messages.
+
 import {
   ApiError,
   apiError,
@@ -36,7 +38,7 @@ import {
   protobufType,
 } from './negotiate.js';
 
-/** A request whose body has this kind. */
+/** A request, and the kind that its body must have. */
 interface BodyRequest {
   readonly call: ApiCall;
   readonly kind: KindInfo;
@@ -84,7 +86,8 @@ export function decodeBody(request: BodyRequest): KubeObject {
     unrecognized(request, `couldn't get version/kind; json parse error: ${why}`),
   );
   checkCustomType(request, value);
-  // Protobuf has no unknown fields. Fields of later versions are dropped silently, like disabled ones.
+  // Unknown fields are never reported for protobuf. Fields from later Kubernetes versions are dropped
+  // silently, like the fields of disabled features.
   const cluster = contentType(call) === protobufType ? undefined : scope.world;
   const { object, unknownFields } = decodeObject(kind, value, cluster);
   validateObjectFields(

@@ -8,7 +8,7 @@ import { jsonForm, preferences, reply, taggedReply } from './negotiate.js';
 export interface RemoteVersion {
   readonly group: string;
   readonly version: string;
-  /** The server does not respond. The resources are those that it reported before. */
+  /** True if the extension server is unavailable, so `resources` holds its last known list. */
   readonly isStale: boolean;
   /** In the form of aggregated discovery. */
   readonly resources: readonly object[];

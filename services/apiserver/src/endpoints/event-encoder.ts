@@ -97,7 +97,7 @@ export class EventEncoder {
     return this.#encode('ERROR', error.status);
   }
 
-  /** The name under which an encoded event is kept for other watchers that want the same form. */
+  /** The key under which an encoded event is cached for other watchers that want the same form. */
   #cacheKey(event: string): string {
     const { form, version, type } = this.#form;
     return `${event} ${form} ${version}${type === protobufType ? ' protobuf' : ''}`;

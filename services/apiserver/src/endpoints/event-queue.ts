@@ -20,12 +20,15 @@ export class EventQueue {
   #finished = false;
   /** Called after the queue has exceeded a limit and dropped its events. */
   overflow: () => void = () => {};
-  /** Is offered each new event while drain() waits; see `ApiReply.offerChunks`. */
+  /**
+   * Fast path: while drain() is idle, each new event is passed here first, and is queued only if this returns
+   * false. See `ApiReply.offerChunks`.
+   */
   take: (chunk: StreamChunk) => boolean = () => false;
 
   /**
-   * `span` lasts until the event is taken. If it is given, the chunk carries its
-   * trace context instead of `trace`.
+   * `span` ends when the event leaves the queue. If it is given, the chunk carries its trace context instead
+   * of `trace`.
    */
   push(bytes: Uint8Array, trace: string | undefined, span?: Span): void {
     if (this.#finished) return;

@@ -40,8 +40,8 @@ export function invalidPatch(why: string, badValue: unknown): ApiError {
 }
 
 /**
- * Kubernetes does not decode the outcome of a strategic merge patch from JSON, so it reports a value of a
- * wrong type in other words, such as `cannot restore slice from map`.
+ * Rewords a type mismatch as Kubernetes reports it for a strategic merge patch, whose result does not pass
+ * through the JSON decoder. An example is `cannot restore slice from map`.
  */
 export function strategicPatchErrorText(decodingError: string): string {
   const found = /cannot unmarshal (\w+) .*into Go struct field .* of type (\S+)$/.exec(decodingError);
@@ -69,7 +69,7 @@ export function validatePatchFields(
     throw invalidPatch(`strict decoding error: ${findings.join(', ')}`, badValue());
 }
 
-/** `findings` are the repeated keys in an apply. */
+/** `findings` are the duplicate keys in a server-side apply patch. */
 export function validateApplyFields(call: ApiCall, findings: readonly string[], scope: RequestScope): void {
   if (isRefused(call, findings, scope))
     throw statusErrors.badRequest(
@@ -77,6 +77,7 @@ export function validateApplyFields(call: ApiCall, findings: readonly string[], 
     );
 }
 
+/** Returns true if the findings must fail the request. In Warn mode, adds them as warnings instead. */
 function isRefused(call: ApiCall, findings: readonly string[], scope: RequestScope): boolean {
   const mode = call.query.fieldValidation?.[0] ?? 'Warn';
   if (findings.length === 0 || mode === 'Ignore') return false;

@@ -4,7 +4,7 @@ import type { StreamChunk, Upgrade } from '../request/contract.js';
 
 /**
  * Keeps the flow control seats of a request until its long response has been read, or the client has
- * disconnected, but at most for `timeoutMs`: clients that read slowly must not take the seats of others.
+ * disconnected, but at most for `timeoutMs`: clients that read slowly must not starve other requests.
  */
 export function holdSeatsUntilRead(
   { timers }: Pick<World, 'timers'>,
@@ -17,7 +17,7 @@ export function holdSeatsUntilRead(
     signal.removeEventListener('abort', end);
     release();
   };
-  // A client that goes away before the response begins never reads the body.
+  // Also release on abort, because a client that disconnects before the response starts never reads the body.
   if (signal.aborted) end();
   else signal.addEventListener('abort', end, { once: true });
   return held(body, () => end);

@@ -27,7 +27,8 @@ interface Writer {
 }
 
 /**
- * Writes the JSON of each object as the cache holds it, so that no second copy of the whole list is created.
+ * Builds the response to a list request. Reuses each object's cached JSON, so that no second copy of the
+ * whole list is created.
  */
 export async function listReply(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
   return { value: () => listValue(context, page), ...(await encodedList(context, page)) };
@@ -35,6 +36,7 @@ export async function listReply(context: ListContext, page: readonly StoredObjec
 
 const valueBytesMax = 10 * 2 ** 20;
 
+/** Returns the list as a value for the audit log, or undefined if it is too large. */
 function listValue(context: ListContext, page: readonly StoredObject[]): unknown {
   if (bytesOf(page) > valueBytesMax) return undefined;
   const form = { ...context.form, type: jsonForm.type };
@@ -120,7 +122,7 @@ function itemOf(kind: KindInfo, { object }: StoredObject): object {
   return kind.custom === undefined ? item : object;
 }
 
-/** Like itemOf(), for the cached JSON, which begins with these two fields. */
+/** Like itemOf(), for the cached JSON, which begins with `kind` and `apiVersion`. */
 function builtInItem({ json }: StoredObject, first: boolean): Uint8Array[] {
   const commaByte = 0x2c;
   const start = json.indexOf(commaByte, json.indexOf(commaByte) + 1) + 1;
@@ -152,7 +154,7 @@ function jsonWriter(
   };
 }
 
-/** Kubernetes sorts the keys of YAML, so `items` is the second one. */
+/** Kubernetes sorts the keys of YAML, so `items` comes between `apiVersion` and `kind`. */
 function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, empty: boolean): Writer {
   return {
     head: `${yamlText({ apiVersion })}items:${empty ? ' []' : ''}\n`,

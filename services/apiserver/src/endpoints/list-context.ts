@@ -3,13 +3,15 @@ import type { ApiCall } from '../request/contract.js';
 import type { EventLoop } from '../storage/pace.js';
 import type { AcceptedForm } from './negotiate.js';
 
-/** Longer lists are streamed in pieces of this size. Other requests are served between two pieces. */
+/** Longer lists are streamed in chunks of this size. The apiserver serves other requests between chunks. */
 export const pieceBytes = 128 * 1024;
 
+/** The inputs for encoding a list response (list-body.ts, protobuf-list.ts). */
 export interface ListContext extends EventLoop {
   readonly call: ApiCall;
   readonly kind: KindInfo;
   readonly form: AcceptedForm;
+  /** The list's metadata, such as `resourceVersion` and `continue`. */
   readonly metadata: object;
   readonly nowMs: number;
   readonly kubernetesVersion?: Versioned['kubernetesVersion'];

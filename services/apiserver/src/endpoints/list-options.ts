@@ -115,8 +115,8 @@ const tokenVersion = 'meta.k8s.io/v1';
 const latestRevision = -1;
 
 /**
- * Opaque to clients. Contains the key relative to the list's prefix, so that a token
- * cannot refer to other collections.
+ * Encodes a continue token, which is opaque to clients. It contains the key relative to the list's prefix, so
+ * that a token cannot refer to other collections.
  */
 export function encodeContinue(kind: KindInfo, namespace: string, next: Continuation): string {
   const start = next.after.slice(prefixOf(kind, namespace).length);

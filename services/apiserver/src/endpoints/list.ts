@@ -48,7 +48,7 @@ export function selection(
   const suffix = name === '' ? '' : `/${name}`;
   const matches: ObjectFilter = ({ object }) =>
     matchesAll(labels, object.metadata.labels) && matchesFields(fields, object, kind.custom !== undefined);
-  // The cache decodes an object only if a selector looks into it.
+  // The cache decodes an object only if a label or field selector must inspect it.
   const selects: ObjectFilter = (stored) =>
     stored.key.startsWith(prefix) && stored.key.endsWith(suffix) && (!filtered || matches(stored));
   return { selects, filtered };
@@ -58,7 +58,7 @@ const undecodableNamedMax = 5;
 /** Maximum of keys per request to the store, used if a selector skips most objects. */
 const storePageMax = 1_000;
 
-/** Lets a fault choose an earlier state for a request that allows it. */
+/** A fault injection hook that serves an older revision to requests that accept stale data. */
 export interface StaleReads {
   /** Undefined for the current state. */
   staleRevision(cache: WatchCache): number | undefined;
@@ -98,7 +98,10 @@ export async function listPage(request: ListRequest) {
   return { objects, metadata };
 }
 
-/** The clock and pauses for long responses, and the time to which ages in them refer. */
+/**
+ * Returns the clock and yield function for encoding a long response, and the current time for its Age
+ * columns.
+ */
 export function pacingContext(storage: Storage): EventLoop & Versioned & { readonly nowMs: number } {
   return {
     turn: storage.beginWork(),

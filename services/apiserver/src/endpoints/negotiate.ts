@@ -1,3 +1,5 @@
+// Content negotiation: parses request bodies, and encodes responses in a format that the client accepts.
+
 import { createHash } from 'node:crypto';
 import {
   apiError,
@@ -23,7 +25,7 @@ import { servedForm } from '../storage/stored-object.js';
 const encoder = new TextEncoder();
 const jsonType = 'application/json';
 const yamlType = 'application/yaml';
-/** Parsing YAML blocks all other requests, so it is limited to etcd's size of one object. */
+/** Parsing YAML blocks all other requests, so it is limited to etcd's maximum object size. */
 const yamlLengthMax = 1.5 * 2 ** 20;
 export const protobufType = 'application/vnd.kubernetes.protobuf';
 const accepted = [jsonType, yamlType];
@@ -130,7 +132,10 @@ function parsedPreference(text: string): Preference {
   return { type, values, quality: Number.isNaN(quality) ? 1 : quality };
 }
 
-/** The part of its object that a table row contains. Throws 400 for other values. */
+/**
+ * Reads the `includeObject` parameter: how much of the object each table row includes. Throws 400 for an
+ * invalid value.
+ */
 export function includeObjectOf(call: ApiCall): string {
   const wanted = call.query.includeObject?.[0] ?? '';
   if (wanted === '') return 'Metadata';
@@ -201,7 +206,7 @@ export function reply(
   };
 }
 
-/** Like reply(), for an object of a stored kind. Its JSON is usually known already. */
+/** Like reply(), for an object of a stored kind. Reuses the object's already encoded JSON if possible. */
 export function kindReply(
   call: ApiCall,
   code: number,

@@ -161,13 +161,16 @@ export async function deleteCollection(request: ObjectCall): Promise<ApiReply> {
   };
   const isTerminating =
     apiObjects.storage.cached(namespaceKind, '', namespace)?.metadata.deletionTimestamp !== undefined;
-  // Like Kubernetes, stop at the first refusal, unless the whole namespace is being deleted.
+  // Like Kubernetes, stop at the first error, unless the whole namespace is being deleted.
   if (isTerminating) await removeInBatches(chosen, remove);
   else for (const stored of chosen) await remove(stored);
   return listReply({ call, kind, form, metadata, ...pacingContext(apiObjects.storage) }, chosen);
 }
 
-/** The deletions of a batch share the store's flushes. Tries all objects, then throws the first error. */
+/**
+ * Deletes in concurrent batches, so that the deletions share etcd's disk syncs. Tries all objects, then
+ * throws the first error.
+ */
 async function removeInBatches(
   objects: readonly StoredObject[],
   remove: (stored: StoredObject) => Promise<void>,
@@ -201,7 +204,7 @@ function readDeleteOptions(call: ApiCall): DeleteOptions {
   return deleteOptionsOf(sentDeleteOptions(call));
 }
 
-/** The options are those of the body. The query counts only if there is no body. */
+/** Reads DeleteOptions from the body. Query parameters are used only if there is no body. */
 function sentDeleteOptions(call: ApiCall): Record<string, unknown> {
   if (call.body.byteLength > 0)
     return decodeAs(deleteOptionsType, optionalBody(call), 'DeleteOptions').object;
@@ -246,7 +249,7 @@ export function deleteOptionsOf(body: Record<string, unknown>): DeleteOptions {
   const conditions = isObject(body.preconditions) ? body.preconditions : {};
   const text = (value: unknown) => (typeof value === 'string' ? value : undefined);
   return {
-    // Kubernetes takes a negative period as one second.
+    // Kubernetes treats a negative grace period as one second.
     gracePeriodSeconds: typeof grace !== 'number' ? undefined : grace < 0 ? 1 : grace,
     propagationPolicy,
     preconditions: { uid: text(conditions.uid), resourceVersion: text(conditions.resourceVersion) },

@@ -8,11 +8,17 @@ import {
 
 interface ReviewSelectors {
   readonly fieldSelector: FieldRequirement[];
-  /** Names the selectors that were not understood. Ignoring them only widens the access that is checked. */
+  /**
+   * Describes the selectors that could not be parsed. Ignoring a selector is safe, because the review then
+   * checks broader access.
+   */
   readonly evaluationError: string;
 }
 
-/** Reads the valid selectors of an access review. No authorizer looks at labels. */
+/**
+ * Parses the selectors of a SubjectAccessReview. The label selector is only validated, because no authorizer
+ * uses it.
+ */
 export function reviewSelectors({
   fieldSelector: fields = {},
   labelSelector: labels = {},
@@ -39,7 +45,7 @@ export function reviewSelectors({
   };
 }
 
-/** A malformed text counts as one requirement that is not understood. */
+/** Returns `[undefined]`, which stands for one invalid requirement, if the selector is malformed. */
 function parsed<T>(parse: (text: string) => T[], text = ''): (T | undefined)[] {
   try {
     return parse(text);

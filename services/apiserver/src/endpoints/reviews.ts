@@ -120,7 +120,7 @@ function userStatus({ name, groups, uid, extra }: UserInfo): object {
   };
 }
 
-/** Authenticates a token for the requested audiences, or for those of this API if there are none. */
+/** Authenticates a token for the requested audiences, which default to the apiserver's audiences. */
 async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
   const { token } = spec;
   if (typeof token !== 'string' || token === '')
@@ -157,7 +157,7 @@ function subjectOf(spec: Spec): UserInfo {
   return { name: stringField(spec, 'user'), groups };
 }
 
-/** Kubernetes' message names no kind. */
+/** The error has an empty kind, as in Kubernetes. */
 function assertValid(errors: readonly FieldError[]): void {
   if (errors.length > 0) throw statusErrors.invalid({ group: authorization, kind: '' }, '', errors);
 }
@@ -183,7 +183,10 @@ function attributeErrors(spec: Spec): FieldError[] {
   ];
 }
 
-/** Kubernetes clears or ignores the other fields. */
+/**
+ * A review must have empty metadata. The fields that are not checked here are cleared or ignored by
+ * Kubernetes.
+ */
 function metadataErrors(metadata: ObjectMeta, detail = 'must be empty'): FieldError[] {
   const {
     name,

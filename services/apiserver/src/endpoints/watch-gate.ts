@@ -8,7 +8,7 @@ export interface WatchChange {
   readonly trace: string | undefined;
 }
 
-/** The client's side of a watch. */
+/** Delivers the events of one watch to its client. */
 export interface WatchOutlet {
   send(change: WatchChange): void;
   /** Ends the watch after the optional `last` event. */
@@ -18,14 +18,14 @@ export interface WatchOutlet {
 }
 
 /**
- * Sits between the cache and a WatchOutlet, so that faults can act on open watches. It keeps the order of all
- * calls. Without faults it passes them on immediately.
+ * Sits between the cache and a WatchOutlet, so that injected faults can act on open watches. The gate
+ * preserves the order of all calls, and forwards them immediately if no fault is active.
  */
 export interface WatchGate {
   change(change: WatchChange): void;
-  /** Calls `send` after all earlier changes were sent, or never. */
+  /** Calls `send` after all earlier changes have been sent. The bookmark may also be dropped. */
   bookmark(send: () => void): void;
-  /** Ends the watch. `last` is only sent if all earlier changes were. */
+  /** Ends the watch. The final event `last` is sent only if all earlier changes have been sent. */
   end(last: Uint8Array | undefined): void;
   /** Called when the watch has ended. Idempotent. */
   close(): void;

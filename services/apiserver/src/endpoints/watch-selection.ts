@@ -2,15 +2,16 @@ import type { KindInfo } from '@kubelab/api';
 import type { ApiCall } from '../request/contract.js';
 import { type ObjectFilter, selection } from './list.js';
 
-/** When a kind has this many selections, all are forgotten. Open watches keep theirs. */
+/** A kind's filter cache is cleared when it reaches this size. Open watches keep using their filters. */
 const selectionsMax = 32;
-/** Longer selections are not shared. */
+/** Filters with a longer cache key are not cached. */
 const textLengthMax = 512;
 const selections = new WeakMap<KindInfo, Map<string, ObjectFilter>>();
 
 /**
- * Returns the same function for watches that select the same objects. Its selectors then stay in the
- * CPU cache while an event passes all watches. Throws 400 for an invalid selector.
+ * Returns the object filter of a watch. Watches with the same selectors share one filter function, which
+ * improves CPU cache locality when an event is matched against many watches. Throws 400 for an invalid
+ * selector.
  */
 export function watchSelection(
   kind: KindInfo,

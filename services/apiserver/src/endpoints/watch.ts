@@ -18,7 +18,7 @@ import { watchSelection } from './watch-selection.js';
 const bookmarkEveryMs = 60_000;
 const timeoutSecondsDefault = 1_800;
 const initialEventsEnd = 'k8s.io/initial-events-end';
-/** Number of objects of the initial state that are encoded before other requests get a turn. */
+/** Number of objects of the initial state that are encoded before yielding to the event loop. */
 const initialPerTurn = 100;
 /**
  * Only this many watchers of one change get a span, and the others get the trace context of the write. A

@@ -26,8 +26,8 @@ export function checkWriteOptions(call: ApiCall): void {
 }
 
 /**
- * The writer's name in managedFields: the parameter, or else the name of the
- * program, shortened like in Kubernetes.
+ * Returns the field manager name: the `fieldManager` parameter, or else the User-Agent up to the first slash,
+ * truncated as in Kubernetes.
  */
 export function managerOf({ headers, query }: ApiCall): string {
   const [sent = ''] = query.fieldManager ?? [];

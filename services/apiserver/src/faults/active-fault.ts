@@ -14,11 +14,16 @@ interface ActiveFaultOptions extends DesiredFault<ApiFault> {
   readonly telemetry: Telemetry;
   /** The store's revision at the injection. */
   readonly revision: number;
-  /** Undefined: the count is local to this apiserver. */
+  /**
+   * The match counter that all apiservers share in etcd. Undefined if this apiserver counts matches locally.
+   */
   readonly shared: SharedCount | undefined;
 }
 
-/** A fault from its injection to its end. It decides which matches are hit, and records the hits. */
+/**
+ * An injected API fault, until it is healed. A match is a request that the fault selects. A hit is a match
+ * that the fault actually affects, according to its `skip` and `count`.
+ */
 export class ActiveFault {
   readonly id: string;
   readonly fault: ApiFault;
@@ -43,7 +48,10 @@ export class ActiveFault {
     return this.#hits;
   }
 
-  /** Counts a match, and returns whether it is hit. Only a count in the store needs a promise. */
+  /**
+   * Counts a match, and returns whether it is hit. The result is a promise only if the shared counter must be
+   * incremented.
+   */
   match(call: ApiCall, request: ObservedRequest): boolean | Promise<boolean> {
     const { skip = 0, count } = this.fault;
     const decide = (number: number | undefined) => {
@@ -53,7 +61,8 @@ export class ActiveFault {
       if (isHit) this.#record(call, request);
       return isHit;
     };
-    // After `skip` plus `count` matches, all have the same outcome, so the store need not number them.
+    // After `skip` plus `count` matches, every further match has the same outcome, so the shared counter is
+    // no longer needed.
     const isSettled = this.#matches >= skip + (count ?? 0);
     return this.shared === undefined || isSettled
       ? decide(this.#matches + 1)
@@ -62,7 +71,7 @@ export class ActiveFault {
 
   /**
    * Calls `listener` when the fault is healed, or immediately if it is already healed. The returned function
-   * cancels that.
+   * removes the listener.
    */
   onHeal(listener: () => void): () => void {
     if (this.#isHealed) listener();

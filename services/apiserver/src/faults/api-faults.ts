@@ -16,10 +16,16 @@ import { observedRequest } from './observed.js';
 import { selectsResource } from './selection.js';
 import { SharedCount } from './shared-count.js';
 
-/** A healed fault's count stays for this time, because other apiservers may still have the fault. */
+/**
+ * A healed fault's shared match counter stays in etcd for this long, because other apiservers may still have
+ * the fault.
+ */
 const countRetentionMs = 30_000;
 
-/** The faults and observers of one apiserver, and the open watches on which they can act. */
+/**
+ * Fault injection for one apiserver. Holds the active faults and the request observers, and applies them to
+ * requests and open watches.
+ */
 export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   readonly #context: WireContext;
   readonly #storage: Storage;
@@ -88,7 +94,10 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     return new FaultyRequest(dependencies, call, observedRequest(call, info));
   }
 
-  /** `known` is the description that observers got when the watch was requested. */
+  /**
+   * Returns the gate through which faults act on a watch. `known` is the ObservedRequest that observers
+   * already received for this watch, if any.
+   */
   watch(
     call: ApiCall,
     info: ResourceInfo,

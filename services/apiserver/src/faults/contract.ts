@@ -1,7 +1,9 @@
+// The in-process interface for injecting faults into an apiserver, and for observing one client's requests.
+
 import type { KubeObject } from '@kubelab/api';
 import type { ApiFault, FaultActivity } from '@kubelab/chaos';
 
-/** An authorized request for a resource. Parts that it lacks are empty. */
+/** An authorized request for a resource. Fields that do not apply are empty strings. */
 export interface ObservedRequest {
   readonly verb: string;
   readonly group: string;
@@ -41,7 +43,10 @@ export interface ObservedEvent {
 export interface ClientObserver {
   /** Called before faults are chosen, so a fault that is added here can hit this request. */
   request?(request: ObservedRequest): void;
-  /** Called after the request was applied or has failed. The response waits for the result. */
+  /**
+   * Called after the request was applied or has failed. The response is held until this method finishes, and
+   * is dropped if it returns 'lose'.
+   */
   answer?(
     request: ObservedRequest,
     response: ObservedResponse,
@@ -60,7 +65,7 @@ export interface ApiFaultHandle extends FaultActivity {
 
 /** The faults of one apiserver, for code in its process. All changes take effect immediately. */
 export interface ApiFaultControl {
-  /** The fault must be valid. Its `durationMs` is left to the caller. */
+  /** The fault must be valid. `durationMs` is ignored: the caller must heal the fault. */
   add(id: string, fault: ApiFault): ApiFaultHandle;
   /** Observes the user's requests and watches until the returned function is called. */
   observe(user: string, observer: ClientObserver): () => void;

@@ -22,7 +22,9 @@ export interface FaultyRequestDependencies {
   readonly delayed: Set<FaultyRequest>;
 }
 
-/** Applies `delay`, `fail`, `staleList` and `loseAnswer` to one request, in this order. */
+/**
+ * Applies the injected faults `delay`, `fail`, `staleList` and `loseAnswer` to one request, in this order.
+ */
 export class FaultyRequest {
   readonly request: ObservedRequest;
   readonly #dependencies: FaultyRequestDependencies;
@@ -101,7 +103,10 @@ export class FaultyRequest {
     return undefined;
   }
 
-  /** Healing ends the wait. Rejects with 504 if the request's time is up first, or if its client leaves. */
+  /**
+   * Delays the request until `delayMs` has passed or the fault is healed. Rejects with 504 if the request
+   * times out or the client disconnects first.
+   */
   async #delay(active: ActiveFault): Promise<void> {
     const { world, delayed } = this.#dependencies;
     const { signal, query } = this.#call;

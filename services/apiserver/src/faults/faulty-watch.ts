@@ -22,8 +22,9 @@ interface QueuedEvent {
 }
 
 /**
- * Applies `holdWatch` and `lagWatch` to one watch. Changes, bookmarks and the end wait in one queue, so
- * nothing overtakes a change. A held watch keeps nothing, because it never continues.
+ * Applies the injected faults `holdWatch` (withhold events) and `lagWatch` (delay events) to one watch.
+ * Changes, bookmarks and the end of the watch share one queue, so they stay in order. A held watch discards
+ * its events, because it is terminated instead of resumed.
  */
 export class FaultyWatch implements WatchGate {
   readonly #options: FaultyWatchOptions;
@@ -33,7 +34,7 @@ export class FaultyWatch implements WatchGate {
   #armed: ActiveFault[] = [];
   #holds: ActiveFault[] = [];
   #lagMs = 0;
-  /** The number of faults that wait for their count from the store. */
+  /** The number of faults whose hit decision is still waiting for the shared counter in etcd. */
   #undecided = 0;
   #waiting: QueuedEvent[] = [];
   #waitingBytes = 0;
@@ -144,7 +145,10 @@ export class FaultyWatch implements WatchGate {
     this.#onHeal(active, () => this.#release(active));
   }
 
-  /** The client relists after a 410, and would then see the changes that another fault still holds back. */
+  /**
+   * Expires the watch only when the last hold is released. An earlier 410 would make the client relist, and
+   * see changes that another fault still withholds.
+   */
   #release(active: ActiveFault): void {
     this.#holds = this.#holds.filter((hold) => hold !== active);
     if (this.#holds.length === 0) this.#expire();

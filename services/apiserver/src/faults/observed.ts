@@ -5,7 +5,7 @@ import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { ResourceInfo } from '../request/request-info.js';
 import type { ObservedRequest, ObservedResponse } from './contract.js';
 
-/** Describes a request whose body has been read. */
+/** Summarizes a request for fault matching and for ClientObservers. The body must already have been read. */
 export function observedRequest(call: ApiCall, info: ResourceInfo): ObservedRequest {
   const { verb, group, version, subresource, namespace } = info;
   const created = verb === 'create' && info.name === '' ? parseObject(call)?.metadata : undefined;

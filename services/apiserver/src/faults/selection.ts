@@ -3,7 +3,7 @@ import { type ApiFault, apiFaultExemptions, possibleVerbs } from '@kubelab/chaos
 import type { ApiCall } from '../request/contract.js';
 import type { ObservedRequest } from './contract.js';
 
-/** Whether the fault selects the client, the verb and the resource. Pure, like all of this file. */
+/** Whether an injected API fault applies to the request's client, verb and resource. */
 export function selectsRequest(fault: ApiFault, call: ApiCall, request: ObservedRequest): boolean {
   const verbs: readonly string[] = fault.verbs ?? possibleVerbs(fault);
   return (
@@ -52,7 +52,10 @@ export function selectsObject({ namespace, name }: ApiFault, object: Named): boo
   );
 }
 
-/** Our components are also selected by their own names: `scheduler` for `kube-scheduler/kubelab`. */
+/**
+ * kubelab's components also match by their short names: `scheduler` matches the user agent
+ * `kube-scheduler/kubelab`.
+ */
 function matchesUserAgent(agent: string, prefix: string): boolean {
   return agent.startsWith(prefix) || agent === `${programName(prefix.split('/')[0] ?? '')}/kubelab`;
 }

@@ -5,8 +5,9 @@ import type { Logger } from '@kubelab/telemetry';
 import { bytesOf, internalPrefix } from '../storage/keys.js';
 
 /**
- * Numbers the matches of a fault over all apiservers and their restarts. The count is the version of a key in
- * the store, which each write increments.
+ * Counts the requests that match an injected fault, across all apiservers and their restarts, so that `skip`
+ * and `count` apply cluster-wide. The count is the version of a key in the store, which each write
+ * increments.
  */
 export class SharedCount {
   readonly #store: Store;
@@ -22,7 +23,9 @@ export class SharedCount {
     this.#key = `${internalPrefix}/faults/${id}-${hash}`;
   }
 
-  /** Returns the number of a new match, from 1. Undefined if the store does not respond. */
+  /**
+   * Increments the counter and returns its new value, starting at 1. Undefined if the store does not respond.
+   */
   async next(): Promise<number | undefined> {
     const written = await this.#write({
       type: 'put',

@@ -21,7 +21,7 @@ interface Candidate<T> {
 
 /**
  * Finds the FlowSchema of a request: the one with the lowest `matchingPrecedence` that has a rule for the
- * user and the request. `T` carries whatever belongs to a schema.
+ * user and the request. `T` lets the caller attach data, such as the priority level, to each schema.
  */
 export class Classifier<T extends { readonly schema: FlowSchema }> {
   readonly #sorted: readonly T[];
@@ -108,7 +108,10 @@ function namespaceOf({ resourceName, name, namespace }: RequestInfo & { readonly
   return resourceName === 'namespaces' && name !== '' ? name : namespace;
 }
 
-/** Requests of one flow compete with each other, and share the level fairly with other flows. */
+/**
+ * Returns the flow distinguisher. Requests of one flow compete with each other, and share the level fairly
+ * with other flows.
+ */
 export function distinguisherOf({ spec }: FlowSchema, user: UserInfo, info: RequestInfo): string {
   switch (spec?.distinguisherMethod?.type) {
     case 'ByUser':

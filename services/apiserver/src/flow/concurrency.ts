@@ -1,12 +1,15 @@
 import type { PriorityLevelConfiguration } from '@kubelab/api';
 
-/** The seats of a priority level (KEP-1040, "Dispatching"). */
+/**
+ * The concurrency limits of a priority level, in seats, for API Priority and Fairness (KEP-1040,
+ * "Dispatching").
+ */
 export interface LevelLimits {
   /** The level's share of all seats. */
   readonly nominal: number;
-  /** Seats that others cannot borrow. */
+  /** Seats that other levels cannot borrow. */
   readonly lower: number;
-  /** Seats that the level can have with those that it borrows. */
+  /** The maximum number of seats, including borrowed seats. */
   readonly upper: number;
 }
 
@@ -49,6 +52,7 @@ export function borrowedLimits(demands: ReadonlyMap<string, Demand>, seats: numb
   const seatsAt = (proportion: number) =>
     bounds.map(({ least, upper, target }) => Math.min(upper, Math.max(least, proportion * target)));
   const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
+  // Binary search for the largest proportion whose allocations fit into `seats`.
   let [low, high] = [0, Math.max(1, seats)];
   for (let step = 0; step < 40; step += 1) {
     const middle = (low + high) / 2;

@@ -6,7 +6,7 @@ import { type CheckDependencies, CheckOnChange } from '../objects/check-on-chang
 
 /**
  * Reports in each FlowSchema whether its priority level is missing (condition `Dangling`, column MISSINGPL).
- * The result depends only on the content of the store, so all instances write the same.
+ * The result depends only on the content of the store, so all apiservers write the same condition.
  */
 export function flowSchemaStatusController(
   dependencies: CheckDependencies,

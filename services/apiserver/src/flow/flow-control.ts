@@ -14,7 +14,7 @@ import { seatsOf } from './seats.js';
 
 /** kube-apiserver's --max-requests-inflight and --max-mutating-requests-inflight together. */
 export const seatsTotal = 600;
-/** Watches, followed logs, upgraded and proxied connections. */
+/** The maximum number of open streams: watches, followed logs, upgraded and proxied connections. */
 export const streamsMax = 20_000;
 /** Interval in which levels lend and borrow seats. */
 const borrowEveryMs = 10_000;
@@ -29,7 +29,7 @@ export interface Flow {
   readonly level: PriorityLevel;
   /** Headers of the response that name the schema and the level. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Stays the same object when schemas change, because running requests count in it. */
+  /** Stays the same object when schemas change, because running requests still update it. */
   readonly counts: { executing: number; seats: number; dispatched: number };
 }
 
@@ -50,9 +50,9 @@ const defaults = {
 };
 
 /**
- * API priority and fairness (KEP-1040): FlowSchemas assign requests to priority levels, which
- * have a limited number of seats and queues for requests that wait. Until the objects are
- * loaded, those of a new cluster apply.
+ * API priority and fairness (KEP-1040): FlowSchemas assign requests to priority levels, which have a limited
+ * number of seats and queues for requests that wait. Until the FlowSchemas and priority levels are loaded,
+ * the built-in defaults apply.
  */
 export class FlowControl {
   readonly #world: World;
@@ -166,7 +166,7 @@ export class FlowControl {
     return info.resource && info.kind !== undefined ? this.#storage.sizeOf(info.kind) : 0;
   }
 
-  /** Applies the objects in the cache. Running and waiting requests keep their seats and places. */
+  /** Applies the objects in the cache. Running and waiting requests keep their seats and queue positions. */
   #apply(): void {
     const schemas = this.#all<FlowSchema>(flowSchemaKind, defaults.schemas);
     const levels = this.#all<PriorityLevelConfiguration>(priorityLevelKind, defaults.levels);

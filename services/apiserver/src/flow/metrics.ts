@@ -39,7 +39,9 @@ export class FlowMetrics {
       ),
   });
 
-  /** Computes the other metrics when /metrics is read, so that they cost requests nothing. */
+  /**
+   * Registers the metrics that are computed when /metrics is scraped, so that they add no work to requests.
+   */
   collect(flow: FlowControl): void {
     const gauge = (name: string, help: string, labels: readonly string[]) =>
       this.#metrics.gauge(`apiserver_flowcontrol_${name}`, help, labels);

@@ -30,7 +30,7 @@ interface QueuedRequest {
   readonly start: () => void;
 }
 
-/** Requests of the flows that were dealt this queue. */
+/** One of the level's queues. Shuffle sharding assigns each flow to several queues. */
 interface Queue {
   waiting: QueuedRequest[];
   executing: number;
@@ -51,7 +51,7 @@ export interface LevelObserver {
  */
 export class PriorityLevel {
   config: PriorityLevelConfiguration;
-  /** Seats that the level may use now, with borrowed ones and without lent ones. */
+  /** Seats that the level may use now, including borrowed seats and excluding lent seats. */
   limit = 1;
   /** The most seats that were wanted at a time since the last reset. */
   peak = 0;
@@ -185,8 +185,8 @@ export class PriorityLevel {
   }
 
   /**
-   * Starts waiting requests while there are seats. The next one is not overtaken by
-   * smaller ones, which would starve it.
+   * Starts waiting requests while there are seats. If the next request does not fit, smaller requests wait
+   * too, so that they cannot starve it.
    */
   dispatch(): void {
     for (;;) {

@@ -1,6 +1,6 @@
 import type { Query, RequestInfo } from '../request/request-info.js';
 
-/** The same values as in kube-apiserver (request/config.go). */
+/** The same value as in kube-apiserver (request/config.go). */
 const objectsPerSeat = 100;
 /**
  * One request takes at most this share of its priority level. Kubernetes also limits it to 10 seats. Here it
@@ -9,8 +9,8 @@ const objectsPerSeat = 100;
 const shareMax = 0.15;
 
 /**
- * The number of seats that a request takes. Lists take more than one, depending on how many objects are read
- * for them. `count` returns the number of stored objects.
+ * Estimates a request's cost in seats, the concurrency unit of API Priority and Fairness. Lists take more
+ * than one, depending on how many objects are read for them. `count` returns the number of stored objects.
  */
 export function seatsOf(
   info: RequestInfo,

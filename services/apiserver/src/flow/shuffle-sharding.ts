@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto';
 
 /**
- * Deals `handSize` of `queues` queues to a flow, always the same ones. Two flows seldom get the same hand, so
- * a flow that fills its queues leaves others at least one that it does not use
- * (https://kubernetes.io/docs/concepts/cluster-administration/flow-control/#queuing).
+ * Shuffle sharding: deterministically picks `handSize` of the `queues` queues for a flow. Two flows rarely
+ * get the same set, so if one flow fills its queues, every other flow most likely still has a free queue (https://kubernetes.io/docs/concepts/cluster-administration/flow-control/#queuing).
  */
 export function dealtQueues(
   schema: string,
@@ -17,7 +16,7 @@ export function dealtQueues(
   for (let left = queues; hand.length < Math.min(handSize, queues); left -= 1) {
     let card = Number(hash % BigInt(left));
     hash /= BigInt(left);
-    // Counts only the queues that are not in the hand yet.
+    // Skips the queues that have already been picked.
     for (const taken of [...hand].sort((a, b) => a - b)) if (card >= taken) card += 1;
     hand.push(card);
   }

@@ -12,11 +12,14 @@ import type { CommandStreamsWanted } from '../request/contract.js';
 export interface KubeletLink {
   /** `options` are the query parameters of pods/NAME/log. */
   logs(container: ContainerOfPod, options: Readonly<Record<string, string>>): AsyncIterable<Message>;
-  /** Messages have their channel, in the format of streams.ts in packages/api. */
+  /**
+   * Opens an exec or attach stream. Each message names its channel, such as stdout, in the format of
+   * streams.ts in packages/api.
+   */
   command(type: 'exec' | 'attach', request: CommandRequest): WireStream;
   /** Opens one TCP connection to a port of the pod. */
   port(pod: PodOfNode, port: number): WireStream;
-  /** Reads a page of the kubelet itself. `path` may have a query. */
+  /** Reads one of the kubelet's HTTP endpoints, such as /metrics. `path` may have a query. */
   page(path: string): Promise<KubeletPage>;
   /** Returns the usage of the node and its pods, in the format of stats/snapshot.ts in services/kubelet. */
   usage(deadlineMs: number): Promise<unknown>;
@@ -30,7 +33,7 @@ export interface LinkOptions {
   readonly tls: TlsMaterial;
   readonly nodeName: string;
   readonly address: Address;
-  /** The request for which the link is opened. Its end cancels the link's calls. */
+  /** The request for which the link is opened. Aborting that request cancels the link's calls. */
   readonly call?: { readonly signal: AbortSignal; readonly trace: Traceparent } | undefined;
 }
 

@@ -10,12 +10,12 @@ import { KubeletHttps } from './https.adapter.js';
 import { commandStream, portStream } from './spdy-streams.adapter.js';
 import { usageOfSummary } from './summary.js';
 
-/** Pages such as /metrics/cadvisor have a few MiB on a full node. */
+/** Responses from endpoints such as /metrics/cadvisor have a few MiB on a full node. */
 const pageBytesMax = 32 * 2 ** 20;
 
 /**
- * Connects to Kubernetes' own kubelet. Commands and ports use SPDY, which every container runtime serves. The
- * apiserver translates, so clients may still use WebSocket.
+ * Connects to an upstream Kubernetes kubelet. Exec, attach and port forwarding use SPDY, which every
+ * container runtime serves. The apiserver translates, so clients may still use WebSocket.
  */
 export function httpsLink(options: LinkOptions): KubeletLink {
   const kubelet = new KubeletHttps(options);
@@ -45,7 +45,7 @@ export function httpsLink(options: LinkOptions): KubeletLink {
   };
 }
 
-/** The kubelet has other names for the streams than the API. */
+/** The kubelet's API calls the stdin, stdout and stderr parameters `input`, `output` and `error`. */
 function commandQuery({ command, stdin, stdout, stderr, tty }: CommandRequest): URLSearchParams {
   const query = new URLSearchParams(command.map((word): [string, string] => ['command', word]));
   for (const [name, isWanted] of Object.entries({ input: stdin, output: stdout, error: stderr, tty }))

@@ -19,11 +19,11 @@ interface Exchange {
   readonly socket: TLSSocket;
   /** The bytes after the head of the response, if the kubelet has upgraded the connection. */
   readonly upgraded?: Buffer;
-  /** Removes the deadline. */
+  /** Cancels the deadline, so that the connection can stay open. */
   keep(): void;
 }
 
-/** Sends requests to Kubernetes' kubelet, each on a connection of its own. Redirects are not followed. */
+/** Sends requests to an upstream Kubernetes kubelet, each on a new connection. Redirects are not followed. */
 export class KubeletHttps {
   readonly #options: LinkOptions;
   readonly #sockets = new Set<TLSSocket>();
@@ -92,7 +92,8 @@ export class KubeletHttps {
   async #connect(deadlineMs: number): Promise<Pick<Exchange, 'socket' | 'keep'>> {
     const { context, address, tls, call } = this.#options;
     if (this.#isClosed || call?.signal.aborted === true) throw new Error('the client has gone');
-    // A kubelet of kubeadm signs its own certificate. Kubernetes does not verify it by default, either.
+    // A kubelet set up by kubeadm has a self-signed certificate. Kubernetes does not verify it by default,
+    // either.
     const socket = connect({ ...address, cert: tls.certPem, key: tls.keyPem, rejectUnauthorized: false });
     const limit = (limitMs: number, what: string) =>
       context.world.timers.setTimeout(

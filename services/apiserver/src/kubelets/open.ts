@@ -3,7 +3,10 @@ import type { Address } from '@kubelab/world';
 import type { KubeletLink, LinkOptions, PodOfNode } from './contract.js';
 import { wireLink } from './wire-link.js';
 
-/** Returns a link to the node's kubelet, in the protocol that it speaks. The caller must close() it. */
+/**
+ * Returns a link to the node's kubelet, over the wire protocol for a kubelab kubelet, or over HTTPS for an
+ * upstream kubelet. The caller must close() the link.
+ */
 export async function openKubelet(
   node: Node,
   dependencies: Omit<LinkOptions, 'nodeName' | 'address'>,

@@ -44,8 +44,8 @@ export function commandStream(transport: Promise<ByteTransport>, wanted: Command
 }
 
 /**
- * Forwards one connection with the protocol portforward.k8s.io. If the port refuses, the stream opens and
- * then fails.
+ * Forwards one connection with the protocol portforward.k8s.io. If the connection to the port is refused, the
+ * stream opens and then fails.
  */
 export function portStream(transport: Promise<ByteTransport>, port: number): WireStream {
   return new SessionStream(transport, async (connection) => {
@@ -86,7 +86,10 @@ async function readErrorStream(stream: ClientStream | undefined): Promise<Uint8A
   return text;
 }
 
-/** Presents a session like a stream to one of kubelab's kubelets. Messages wait until the session is open. */
+/**
+ * Adapts a SPDY session with an upstream kubelet to the WireStream interface that kubelab's kubelets use.
+ * Outgoing messages are queued until the session is open.
+ */
 class SessionStream implements WireStream {
   readonly #abort = new AbortController();
   readonly #session: Promise<Session>;

@@ -5,8 +5,8 @@ import { WireError } from '@kubelab/wire';
 const windowMs = 10_000;
 
 /**
- * Translates the Summary API of Kubernetes' kubelet (k8s.io/kubelet, stats/v1alpha1) to the report of
- * kubelab's. The node has the given name, whatever the summary says.
+ * Translates the Summary API of Kubernetes' kubelet (k8s.io/kubelet, stats/v1alpha1) to the usage report
+ * format of kubelab's kubelet. The report uses `nodeName`, and ignores the node name in the summary.
  */
 export function usageOfSummary(nodeName: string, text: string): object {
   const { node, pods } = fieldsOf(parsed(text));

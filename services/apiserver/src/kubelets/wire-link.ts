@@ -2,7 +2,10 @@ import { dialWire, noBytes } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { type KubeletLink, type LinkOptions, responseDeadlineMs } from './contract.js';
 
-/** Connects to one of kubelab's kubelets. */
+/**
+ * Connects the apiserver to a kubelab kubelet over the internal wire protocol. https-link.ts does the same
+ * for upstream kubelets.
+ */
 export function wireLink({ context, tls, nodeName, address, call }: LinkOptions): KubeletLink {
   const client = dialWire(context, { addresses: [address], tls, to: nodeName });
   const ofCall = call === undefined ? {} : { signal: call.signal, trace: call.trace };

@@ -96,7 +96,7 @@ export class ApiObjects {
         if (!(error instanceof RacedError)) throw error;
         const taken = await this.storage.get(kind, namespace, object.metadata.name);
         // The name is free, so the conflict concerned a reservation, such as an address.
-        // The next attempt makes a new one.
+        // The next attempt makes a new reservation.
         if (taken === undefined && attempt < raceTries) {
           await backOff(scope, attempt);
           continue;
@@ -367,7 +367,7 @@ export class ApiObjects {
     return { body: object, scope: { ...scope, isReviewed: true } };
   }
 
-  /** Applies a change of the server itself, such as a binding. */
+  /** Applies a change that the apiserver itself makes, such as a binding. */
   async mutate(
     scope: RequestScope,
     ref: ObjectRef,
@@ -386,8 +386,9 @@ export class ApiObjects {
 }
 
 /**
- * Ends the retries of a write whose client has given up. Such writes pile up during an etcd outage.
- * Afterwards they would compete with those of waiting clients, and overwrite newer values.
+ * Ends the retries of a write whose client has disconnected. Such writes pile up during an etcd outage.
+ * Afterwards they would compete with the writes of clients that are still waiting, and overwrite newer
+ * values.
  */
 function throwIfCanceled({ signal }: RequestScope): void {
   if (signal?.aborted === true) throw statusErrors.timeout('the client has canceled the request', 0);

@@ -5,7 +5,11 @@ import type { ApiObjects } from './api-objects.js';
 import { statusAspect } from './aspects.js';
 import { ifExists } from './check-on-change.js';
 
-/** Applies a part of a cluster-wide object's status, under the name of Kubernetes' controller for it. */
+/**
+ * Updates status fields of a cluster-scoped object with server-side apply, unless the object has been
+ * deleted. Used by the controllers inside the apiserver, which pass the same `fieldManager` as their
+ * Kubernetes counterparts.
+ */
 export function applyStatus(
   { world, apiObjects }: { readonly world: World; readonly apiObjects: ApiObjects },
   fieldManager: string,

@@ -1,19 +1,22 @@
 import type { KindInfo, KubeObject } from '@kubelab/api';
 import { deploymentKind } from '@kubelab/api';
 
-/** The part of an object that a request may change, such as the status. */
+/** Defines which part of an object an endpoint may change. For example, /status cannot change the spec. */
 export interface Aspect {
   /** Empty for the object itself. */
   readonly subresource: string;
-  /** Combines the stored object with the sent one. */
+  /** Takes the writable fields from the request's object, and all other fields from the stored object. */
   readonly merge: (kind: KindInfo, old: KubeObject, sent: KubeObject) => KubeObject;
-  /** Returns the part of a server-side apply that counts. The rest gets no owner and causes no conflict. */
+  /**
+   * Reduces a server-side apply patch to the fields that this endpoint writes. The other fields get no field
+   * manager and cause no conflicts.
+   */
   readonly applied?: (kind: KindInfo, intent: KubeObject) => KubeObject;
   /** The server itself makes the change, so the status needs no validation. */
   readonly byServer?: boolean;
 }
 
-/** Leaves out the fields that an update of the main endpoint ignores. They get no owner. */
+/** Leaves out the fields that an update of the main endpoint ignores. Those fields get no field manager. */
 export function ownedPart(kind: KindInfo, object: KubeObject): KubeObject {
   if (!kind.hasStatus) return object;
   const { status: _status, ...rest } = object;

@@ -40,7 +40,10 @@ export const admissionObjects: DesiredObjects = [
   priorityClass('system-node-critical', 2_000_001_000, 'For what each node needs, and cannot be moved.'),
 ];
 
-/** kube-apiserver does not create these. The service account controller would create the accounts later. */
+/**
+ * Objects that kube-apiserver does not create: kubelab's RuntimeClasses, and the default ServiceAccounts, so
+ * that the first pods need not wait for the service account controller.
+ */
 export const objectsForPods: DesiredObjects = [
   runtimeClass('process'),
   runtimeClass('namespace'),
@@ -72,8 +75,8 @@ export function readyStatus(
 }
 
 /**
- * Created only once, in a new cluster, so that users can delete it or make another class the default. Charts
- * with claims need a default class, and kind, k3s and minikube also have one of this name.
+ * Created only once, in a new cluster, so that users can delete it or make another class the default. Helm
+ * charts with PVCs need a default class, and kind, k3s and minikube also provide one.
  */
 export const defaultStorageClass: DesiredObjects = [
   [

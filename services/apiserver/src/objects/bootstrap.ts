@@ -145,7 +145,8 @@ export class Bootstrap {
     this.#stopped = true;
     for (const timer of this.#timers) timer.cancel();
     this.#endPending();
-    // Announce the exit, so that other instances remove this one's endpoint now instead of after its timeout.
+    // Announce the exit, so that other instances remove this apiserver's endpoint now instead of after its
+    // timeout.
     await this.#runLoggingErrors('leave', () => this.#instances.leave());
   }
 
@@ -218,7 +219,10 @@ export class Bootstrap {
     }
   }
 
-  /** Instances that create the same objects only slow each other down. The Service is the last of them. */
+  /**
+   * Waits for the apiserver that initialized the store to create the system objects, because creating them
+   * concurrently is slower. The `kubernetes` Service is created last, so it marks completion.
+   */
   async #waitForInitializer(): Promise<void> {
     const { clock, timers } = this.#dependencies.world;
     const services = this.#dependencies.apiObjects.storage.cache(serviceKind);
@@ -292,7 +296,7 @@ export class Bootstrap {
     await this.#objects.createMissing(wanted.filter(isMissing));
   }
 
-  /** Creates objects for which a new cluster does not wait. */
+  /** Creates the objects that are not needed for the apiserver to become ready. */
   async #createDeferredObjects(): Promise<void> {
     const { apiObjects, world, serviceCidrs: cidrs } = this.#dependencies;
     await this.#objects.createMissing([...flowControlObjects, ...defaultServiceCidr(cidrs)]);

@@ -33,7 +33,10 @@ export async function ifExists(write: Promise<unknown>): Promise<void> {
   }
 }
 
-/** Runs a check of stored objects soon after each change. */
+/**
+ * A minimal controller inside the apiserver: runs a function shortly after any object of the given kinds
+ * changes. Used, for example, to maintain the status of FlowSchemas.
+ */
 export class CheckOnChange {
   readonly #dependencies: CheckDependencies;
   readonly #check: Check;
@@ -54,7 +57,7 @@ export class CheckOnChange {
       followCache(world, cache, () => this.#queue.addAfter(everything, settleMs)),
     );
     const work = async () => {
-      // The cache that is still loading adds the key again when it is complete.
+      // Skipping is safe: a cache that is still loading queues another check when it finishes.
       if (caches.every(({ loaded }) => loaded)) await run();
       return undefined;
     };

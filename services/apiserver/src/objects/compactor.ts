@@ -8,8 +8,8 @@ import type { Storage } from '../storage/storage.js';
 /** kube-apiserver's default of --etcd-compaction-interval. */
 export const compactionIntervalMsDefault = 300_000;
 /**
- * History that triggers an early compaction. It counts written keys and values, as
- * reported by the store's events.
+ * The history size that triggers an early compaction. It counts written keys and values, as reported by the
+ * store's events.
  */
 const historyBytesMax = 64 * 2 ** 20;
 /**

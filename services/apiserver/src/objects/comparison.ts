@@ -1,3 +1,5 @@
+// Compares an updated object with the stored object, to detect no-op writes and generation changes.
+
 import {
   deepEqual,
   deploymentKind,
@@ -47,7 +49,10 @@ export function isNewGeneration(
   return !deepEqual(desiredState(next), desiredState(old));
 }
 
-/** Kinds whose generation Kubernetes derives from an exact comparison of Go values, with that field. */
+/**
+ * Kinds whose generation Kubernetes derives from an exact comparison of Go values, mapped to the field that
+ * is compared.
+ */
 const exactlyCompared = new Map([
   ['NetworkPolicy', 'spec'],
   ['MutatingWebhookConfiguration', 'webhooks'],

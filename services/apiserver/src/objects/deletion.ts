@@ -4,7 +4,10 @@ import type { RequestScope } from '../request/scope.js';
 import type { Strategy } from './strategy.js';
 
 const policyFinalizers = { Orphan: 'orphan', Foreground: 'foregroundDeletion', Background: undefined };
-/** These kinds get no finalizer for a policy. The garbage collector would never remove that of an Event. */
+/**
+ * These kinds ignore the propagation policy, and get no `orphan` or `foregroundDeletion` finalizer. The
+ * garbage collector would never remove such a finalizer from an Event.
+ */
 const ignoresPolicy = new Set([
   'v1 Event',
   'events.k8s.io/v1 Event',
@@ -63,7 +66,8 @@ function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: nu
   const before = metadata.deletionGracePeriodSeconds;
   // A second deletion takes effect only if its grace period is shorter than the stored one.
   if (metadata.deletionTimestamp === undefined || (before !== undefined && graceSeconds < before)) {
-    // The period counts from the first deletion. If it is over, the kubelet still gets a second.
+    // The grace period counts from the first delete request. If it has already expired, the kubelet still
+    // gets one second.
     const { deletionTimestamp } = metadata;
     const beganMs =
       deletionTimestamp === undefined ? nowMs : Date.parse(deletionTimestamp) - (before ?? 0) * 1000;

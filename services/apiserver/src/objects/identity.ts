@@ -1,3 +1,5 @@
+// Manages the metadata fields that only the server may set, such as uid, generation and the timestamps.
+
 import {
   equalityText,
   type FieldError,

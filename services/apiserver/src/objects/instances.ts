@@ -19,7 +19,10 @@ interface Dependencies {
   readonly advertise: Address;
 }
 
-/** The apiservers that are alive: their heartbeats, and the endpoints of the Service `kubernetes`. */
+/**
+ * Keeps the endpoints of the `kubernetes` Service in sync with the running apiservers. Each apiserver writes
+ * a heartbeat to etcd.
+ */
 export class Instances {
   readonly #dependencies: Dependencies;
   readonly #objects: SystemObjects;

@@ -7,7 +7,7 @@ import {
   type KubeObject,
 } from '@kubelab/api';
 
-/** Thrown by `work` when it needs objects in a version that the webhook has not made yet. */
+/** Thrown by `work` when it needs objects in a version that the conversion webhook has not produced yet. */
 class ConversionNeeded extends Error {
   readonly objects: readonly KubeObject[];
   readonly to: KindInfo;
@@ -20,9 +20,9 @@ class ConversionNeeded extends Error {
 }
 
 /**
- * Runs `work`, which finds out who owns the fields of an object. If they were written in different versions,
- * it needs the object in each of them. `work` is restarted after each response of the conversion webhook, so
- * it can remain a pure function.
+ * Runs `work`, which computes the managedFields of an object. If field managers wrote a custom resource in
+ * different API versions, `work` needs the object converted to each of those versions. `work` is restarted
+ * after each response of the conversion webhook, so it can remain a pure function.
  */
 export async function withVersions<T>(kind: KindInfo, work: (convert: ConvertVersion) => T): Promise<T> {
   const known = new Map<string, readonly KubeObject[]>();
@@ -44,8 +44,8 @@ export async function withVersions<T>(kind: KindInfo, work: (convert: ConvertVer
 }
 
 /**
- * Like withVersions, but does not fail if the webhook does: as in Kubernetes, only an apply depends on the
- * field managers. Fields of other versions are then compared by their names in this one.
+ * Like withVersions, but tolerates a failing conversion webhook, because, as in Kubernetes, only server-side
+ * apply needs accurate managedFields. After a failure, `work` runs on the unconverted objects.
  */
 export async function withVersionsIfPossible<T>(
   kind: KindInfo,

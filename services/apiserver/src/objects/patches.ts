@@ -11,6 +11,7 @@ import {
   withNulls,
 } from '@kubelab/api';
 
+/** The parsed body of a PATCH request. */
 export type Patch =
   | {
       readonly type: 'json' | 'merge' | 'strategic';
@@ -22,6 +23,7 @@ export type Patch =
     }
   | {
       readonly type: 'apply';
+      /** The decoded apply configuration. */
       readonly intent: KubeObject;
       /** The applied configuration as it was sent, if decoding has changed it. */
       readonly sent?: KubeObject | undefined;

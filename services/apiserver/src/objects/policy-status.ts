@@ -7,8 +7,9 @@ import { applyStatus } from './apply-status.js';
 import { type CheckDependencies, CheckOnChange } from './check-on-change.js';
 
 /**
- * Checks the types in the expressions of each new version of a ValidatingAdmissionPolicy, and writes the
- * result to its status. The result depends only on the content of the store, so all instances write the same.
+ * Type-checks the CEL expressions of each new generation of a ValidatingAdmissionPolicy, and writes the
+ * result to its status. The result depends only on the content of the store, so all apiservers write the same
+ * status.
  */
 export function policyStatusController(
   dependencies: CheckDependencies,

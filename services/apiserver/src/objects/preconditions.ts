@@ -38,7 +38,9 @@ export function checkNamespace({ kind, namespace }: Omit<ObjectRef, 'name'>, { m
     );
 }
 
-/** `actual` is empty if the object does not exist. The message has the usual form of Kubernetes' keys. */
+/**
+ * `actual` is empty if the object does not exist. The error message includes the etcd key, as in Kubernetes.
+ */
 export function checkUid({ kind, namespace, name }: ObjectRef, actual: string, wanted = ''): void {
   if (wanted === '' || wanted === actual) return;
   const key = ['/registry', kind.custom && kind.group, kind.resource, namespace, name]
@@ -70,7 +72,7 @@ export function checkPreconditions(
     throw statusErrors.modified(ref.kind, ref.name);
 }
 
-/** "0" and the empty text match every version of an object. */
+/** "0" and the empty string match every version of an object. */
 function isVersion(text = ''): boolean {
   return text !== '' && text !== '0';
 }

@@ -38,7 +38,10 @@ export interface Tracking {
   readonly tracked?: boolean;
 }
 
-/** Turns a sent object into the one to store: defaults, managed fields, admission and validation. */
+/**
+ * Prepares the object of a create or update request for storage: defaults, managed fields, admission and
+ * validation.
+ */
 export class Preparation {
   readonly #admission: Admission;
   readonly #strategyOf: (kind: KindInfo) => Strategy;
@@ -114,7 +117,7 @@ export class Preparation {
     }
     const request = { scope, operation: 'UPDATE', kind, subresource, old } as const;
     await this.#admit({ object: next, ...request });
-    // Webhooks may change no more than the client may.
+    // Merges again, so that webhooks can change only the fields that this endpoint lets the client change.
     next = aspect.merge(kind, old, next);
     if (metadataErrors.length === 0) metadataErrors = identityErrors(next, old);
     keepIdentity(kind, next, old);
@@ -139,7 +142,10 @@ export class Preparation {
     return attributes;
   }
 
-  /** Runs mutating admission, and repairs the metadata that it leaves. */
+  /**
+   * Runs mutating admission, then repairs invalid managedFields and duplicate owner references that webhooks
+   * may have introduced.
+   */
   async #admit(attributes: Attributes): Promise<void> {
     const { scope, object } = attributes;
     const { managedFields } = object.metadata;

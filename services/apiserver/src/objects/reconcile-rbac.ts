@@ -11,9 +11,9 @@ import { uncovered } from '../auth/escalation.js';
 const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
 
 /**
- * Adds missing rules to a role. Rules that users added are kept; only `withdrawn` rules, which an earlier
- * release created, are removed. Objects with `autoupdate: "false"` are not changed
- * (https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation). Returns
+ * Adds missing rules to a default role when the apiserver starts. Rules that users added are kept; only
+ * `withdrawn` rules, which an earlier release created, are removed. Objects with `autoupdate: "false"` are
+ * not changed (https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation). Returns
  * `found` itself if nothing changes.
  */
 export function reconciledRole(

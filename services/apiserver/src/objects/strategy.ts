@@ -9,13 +9,16 @@ export interface DeleteDecision {
   readonly held: boolean;
 }
 
-/** The differences of a kind from the common behaviour. All members are optional. */
+/**
+ * Per-kind hooks that ApiObjects calls when it creates, updates or deletes an object, like Kubernetes' REST
+ * strategies. All members are optional.
+ */
 export interface Strategy {
   /** The status is kept when an object is created. */
   readonly keepsStatus?: true;
   /** Sets fields of a new object, in place. As with defaults, the creator becomes their field manager. */
   defaultCreate?(object: KubeObject): void;
-  /** Completes a status that a client sends, like defaults, in place. */
+  /** Applies defaults to a status that a client sends, in place. */
   defaultStatus?(object: KubeObject): void;
   /** Sets fields that clients cannot set, in place. */
   prepareCreate?(object: KubeObject, user: UserInfo): void;
@@ -28,15 +31,16 @@ export interface Strategy {
   checkDelete?(name: string): void;
   /** Decides how an object is deleted. If absent, it is deleted immediately. */
   decideDelete?(object: KubeObject, requestedGraceSeconds: number | undefined): DeleteDecision;
-  /** Propagation policy for deletions that name none. The default is Background. */
+  /** Propagation policy for delete requests that specify none. The default is Background. */
   readonly defaultPropagation?: 'Orphan';
-  /** The warning for such deletions. */
+  /** The warning for delete requests that specify no propagation policy. */
   readonly defaultPropagationWarning?: string;
   /** Sets further fields of an object that is being deleted, in place. */
   markDeleted?(object: KubeObject): void;
   /**
-   * Returns conditions and writes for the transaction that writes the object, and may store allocations in
-   * the object, in place. `before` is undefined for a creation, `after` for a deletion.
+   * Returns extra comparisons and operations for the etcd transaction that writes the object, for example to
+   * reserve a ClusterIP. May also store allocations in the object, in place. `before` is undefined for a
+   * creation, `after` for a deletion.
    */
   companions?(
     before: KubeObject | undefined,

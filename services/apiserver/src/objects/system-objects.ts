@@ -29,7 +29,10 @@ interface Dependencies {
   readonly log: Logger;
 }
 
-/** Writes the objects that apiservers maintain. Other instances may write the same ones at the same time. */
+/**
+ * Creates and repairs the objects that apiservers maintain, such as system namespaces and default roles. Safe
+ * to run on several apiservers concurrently.
+ */
 export class SystemObjects {
   readonly #dependencies: Dependencies;
 
@@ -62,12 +65,18 @@ export class SystemObjects {
     );
   }
 
-  /** Webhooks are not called: they may run in this cluster, and nothing runs before this work is done. */
+  /**
+   * Webhooks are not called: they may run in this cluster, and no pod can run before the system objects
+   * exist.
+   */
   #scope(): RequestScope {
     return { ...serverScope(this.#dependencies.world), isReviewed: true };
   }
 
-  /** A damaged value must not prevent the server from starting. It is logged and left unchanged. */
+  /**
+   * Reads an object from the store. A damaged value must not prevent the server from starting. It is logged
+   * and left unchanged.
+   */
   async find(
     kind: KindInfo,
     namespace: string,

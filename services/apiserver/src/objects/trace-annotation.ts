@@ -14,8 +14,8 @@ export function annotateTrace({ annotation }: RequestScope, object: KubeObject):
 }
 
 /**
- * If a creation is not sampled but the sent object has a sampled trace context, the creation continues that
- * trace. It gets a span of its own, because the annotation names a request that has already finished.
+ * If a create request is not sampled but its object carries a trace annotation, starts a span that continues
+ * the annotated trace. A new span is needed because the annotated request has already finished.
  */
 export function continueTrace(scope: RequestScope, kind: KindInfo, sent: KubeObject): Span | undefined {
   const sentTrace = sent.metadata.annotations?.[traceAnnotation];

@@ -1,13 +1,15 @@
 import type { Schemas } from './schemas.js';
 
+/** An encoded OpenAPI document. Its hash serves as the ETag. */
 export interface Document {
   readonly body: Uint8Array;
   readonly hash: string;
 }
 
-/** Lets other requests proceed. Building a document can take 50 ms. */
+/** Called between the steps of building a document, which can take 50 ms, so that other requests can run. */
 export type Turn = () => Promise<void>;
 
+/** The paths and definitions that CRDs or an extension server add to the OpenAPI v2 (Swagger) document. */
 export interface SwaggerPart {
   readonly paths: Readonly<Record<string, object>>;
   readonly definitions: Schemas;

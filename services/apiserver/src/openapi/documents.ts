@@ -14,6 +14,7 @@ import { encodeSwagger, encodeSwaggerPart } from './gnostic.js';
 import { commonTypes, listSchema, patchSchema, pathsFor, subresourceBody } from './paths.js';
 import { collectSchemas, type Dialect, gvk, type Schemas } from './schemas.js';
 
+/** The OpenAPI documents that the apiserver serves. They are built on first use, and then cached. */
 export interface Documents {
   /** Names such as `apis/apps/v1`. */
   readonly names: readonly string[];
@@ -85,6 +86,7 @@ export interface CustomDocuments {
 /** Cache of v2 documents that contain built-in and custom kinds. */
 const mergedDocuments = new WeakMap<SwaggerPart, Map<string, Promise<Document>>>();
 
+/** Combines the documents of the built-in kinds with those of custom resources. */
 export function documentsWith(cluster: Versioned, custom: CustomDocuments): Documents {
   const builtIn = builtInDocuments(cluster);
   if (custom.v3.size === 0 && Object.keys(custom.v2.paths).length === 0) return builtIn;

@@ -2,13 +2,13 @@ import { isObject, jsonText } from '@kubelab/api';
 import { boolField, type EncodedField, messageField, textField } from '../protobuf/pieces.js';
 import type { Swagger, SwaggerPart, Turn } from './contract.js';
 
-/** Number of paths or definitions that are encoded before other requests get a turn. */
+/** Number of paths or definitions that are encoded before yielding to the event loop. */
 const entriesPerTurn = 4;
 
 /**
  * Encodes a Swagger document in gnostic's protobuf format (openapi.v2, OpenAPIv2.proto of
  * google/gnostic-models), the only format that kubectl up to 1.28 requests. It supports the parts of the
- * format that these documents use.
+ * format that kubelab's documents use. The numbers in this file are the field numbers of OpenAPIv2.proto.
  */
 export async function encodeSwagger(document: Swagger, turn: Turn): Promise<Uint8Array> {
   const { info } = document;
@@ -137,7 +137,7 @@ function extensions(field: number, value: Record<string, unknown>): EncodedField
     .map(([name, extension]) => named(field, name, any(extension)));
 }
 
-/** Any { yaml = 2 }: JSON is YAML. */
+/** Any { yaml = 2 }: the value is written as JSON, which is valid YAML. */
 function any(value: unknown): EncodedField[] {
   return [textField(2, `${jsonText(value)}\n`)];
 }

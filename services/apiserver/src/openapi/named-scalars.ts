@@ -1,7 +1,7 @@
 /**
- * Details of scalar types in Kubernetes' documents: the values of Go types marked with `+enum`, and the
- * two types that have their own name, which `kubectl explain` prints. Values that are validated come from
- * the validation's tables instead.
+ * Extra data for the OpenAPI schemas, which `kubectl explain` prints: the values of enum fields, and the
+ * schema names of IntOrString and Quantity. Enums that the validation tables define take precedence over the
+ * ones here.
  */
 const protocols = ['SCTP', 'TCP', 'UDP'];
 const clusterOrLocal = ['Cluster', 'Local'];
@@ -68,7 +68,7 @@ const enums: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
   },
 };
 
-/** The published values of a type's fields. */
+/** Returns the enum values of a type's fields, by field name. */
 export function publishedEnums(typeName: string): Readonly<Record<string, readonly string[]>> {
   return enums[typeName.replace('io.k8s.api.', '')] ?? {};
 }

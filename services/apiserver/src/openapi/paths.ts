@@ -1,3 +1,5 @@
+// Builds the `paths` section of the OpenAPI v2 and v3 documents.
+
 import { groupVersionOf, hasType, type KindInfo, type SubresourceInfo } from '@kubelab/api';
 import { type Dialect, gvk, reference } from './schemas.js';
 

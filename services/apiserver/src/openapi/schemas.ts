@@ -111,7 +111,7 @@ const scalarSchemas: Readonly<Record<string, object>> = {
   intOrString: { format: 'int-or-string', oneOf: [{ type: 'integer' }, { type: 'string' }] },
   any: { type: 'object' },
 };
-/** OpenAPI v2 does not support alternatives. */
+/** OpenAPI v2 does not support `oneOf`. */
 const scalarSchemasV2: Readonly<Record<string, object>> = {
   ...scalarSchemas,
   quantity: { type: 'string' },

@@ -3,7 +3,7 @@ import type { Column } from '@kubelab/api/printing';
 
 const columnsOf = new WeakMap<KindInfo, readonly Column[]>();
 
-/** Sets the columns that a CustomResourceDefinition declares. */
+/** Registers the `kubectl get` columns that a CustomResourceDefinition declares. */
 export function setCustomColumns(kind: KindInfo, columns: readonly Column[]): void {
   columnsOf.set(kind, columns);
 }

@@ -1,3 +1,6 @@
+// Encodes API objects in Kubernetes' protobuf format. The shared `writer` fills its buffer backwards, so each
+// function writes its last field first.
+
 import { isObject } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';
 import { bytesWrittenBy, compiled, requireObject, writeMessage, writer, writeText } from './fields.js';
@@ -6,7 +9,7 @@ import { lookUp, type MessageSpec, messageOf } from './tables.js';
 const magic = new TextEncoder().encode('k8s\0');
 
 /**
- * Encodes a whole body: `k8s\0`, then runtime.Unknown. A list type without its own table is
+ * Encodes a whole body: `k8s\0`, then runtime.Unknown. A list type without a generated message definition is
  * encoded as a list of its items' kind.
  */
 export function encodeProtobuf(object: object): Uint8Array {
@@ -56,6 +59,7 @@ export function listFrame(
   const head = bytesWrittenBy(() => {
     if (!metadataLast) writer.bytes(listMeta);
     writer.varint(raw);
+    // The tag of `raw`: field 2, with wire type 2 (length-delimited).
     writer.varint(2 * 8 + 2);
     writeTypeMeta(apiVersion, kind);
     writer.bytes(magic);

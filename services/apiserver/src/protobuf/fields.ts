@@ -99,7 +99,7 @@ export function writeMessage(
   }
 }
 
-/** Writes a field of any shape. */
+/** Writes a single-valued, list or map field. */
 export function writeMember(field: FieldEncoding, value: unknown, depth: number): void {
   if (field.shape === 'list') writeList(field, value, depth);
   else if (field.shape === 'map') writeMap(field, value, depth);
@@ -190,7 +190,7 @@ const scalars: Readonly<Record<string, Encoding>> = {
   },
   Time: { wireType: 2, write: (value, name) => writeTime(value, name, 'seconds') },
   MicroTime: { wireType: 2, write: (value, name) => writeTime(value, name, 'microseconds') },
-  // Go's zero value is "0". JSON may contain a number instead of a text.
+  // Go's zero value is "0". JSON may contain a number instead of a string.
   Quantity: {
     wireType: 2,
     write: (value = '0', name) =>

@@ -1,3 +1,6 @@
+// A minimal JSON tokenizer, with which transcode.ts converts JSON to protobuf without parsing it into
+// objects.
+
 export const quote = 0x22;
 export const openBrace = 0x7b;
 export const openBracket = 0x5b;
@@ -16,7 +19,7 @@ export interface Token {
   hasEscapes: boolean;
   /** The last item of an array, or the last value of an object. */
   last: Token | undefined;
-  /** The token before it in the same array or object. The token before an object's value is its key. */
+  /** The preceding token in the same array or object. The token before an object's value is its key. */
   readonly previous: Token | undefined;
 }
 

@@ -1,9 +1,15 @@
 import { ProtobufWriter } from '@kubelab/wire/protobuf';
 
-/** An encoded field. A message is built from its encoded fields. */
+/**
+ * One encoded protobuf field. openapi/gnostic.ts builds the protobuf form of the OpenAPI v2 document from
+ * such fields.
+ */
 export type EncodedField = Uint8Array;
 
-/** All functions are synchronous, so they can share one writer. */
+/**
+ * All functions are synchronous, so they can share one writer. The writer fills its buffer backwards: a value
+ * is written before its length and tag.
+ */
 const writer = new ProtobufWriter();
 
 export function textField(number: number, text: string): EncodedField {

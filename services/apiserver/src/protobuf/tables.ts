@@ -1,3 +1,6 @@
+// Looks up and parses the generated protobuf message definitions of the built-in kinds
+// (generated/messages.ts).
+
 import { messages } from './generated/messages.js';
 
 export interface FieldSpec {
@@ -40,6 +43,7 @@ export function messageOf(apiVersion: string, kind: string): MessageSpec | undef
   return lookUp(kind, `${group.split('.')[0] ?? group}/${version}`);
 }
 
+/** Parses a row such as `1name:string 2^:Embedded 3list:[]T 4map:{T} 5pointer:*T`. */
 function parseFields(text: string): Map<number, FieldSpec> {
   const fields = [...text.matchAll(/(\d+)([^\s:]+):(\S+)/g)].map(([, number, name = '', full = '']) => {
     const pointer = full.startsWith('*');

@@ -12,7 +12,7 @@ import { hasText, openBrace, openBracket, parseToken, quote, type Token, tokenAt
 import { type MessageSpec, messageOf } from './tables.js';
 
 /**
- * Returns the same bytes as encodeMessage(), from the JSON that this server has written for an object.
+ * Converts JSON that this apiserver wrote directly to protobuf. The result equals that of encodeMessage().
  * Strings and managed fields make up most of an object, and are copied without being decoded. All other
  * values go through fields.ts. Returns undefined for kinds that must be decoded first.
  */
@@ -80,6 +80,7 @@ function layoutOf(spec: MessageSpec): Layout {
   return layout;
 }
 
+/** The letter `n`, which begins the literal `null`. */
 const startOfNull = 0x6e;
 
 function writeObject(layout: Layout, json: Buffer, object: Token): void {

@@ -9,7 +9,10 @@ const uncountedMax = 16 * 2 ** 10;
 
 /** The memory of one request's body. */
 export interface BodyShare {
-  /** Counts bytes that were received. Throws TooManyRequests, and frees the share, if the memory is full. */
+  /**
+   * Counts bytes that were received. Throws TooManyRequests, and releases the reservation, if the memory
+   * limit is exceeded.
+   */
   take(bytes: number): void;
   /** Idempotent. */
   release(): void;

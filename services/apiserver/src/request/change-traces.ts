@@ -25,9 +25,9 @@ export interface RequestHead {
 }
 
 /**
- * Selects the requests whose traces are kept regardless of the sampling rate: changes by clients that are not
- * components. So `kubelab trace KIND/NAME` can explain each apply, scale and delete. `perSecond` limits the
- * cost when clients write a lot.
+ * Selects the requests whose traces are kept regardless of the sampling rate: writes by users, as opposed to
+ * cluster components. As a result, `kubelab trace KIND/NAME` can explain each apply, scale and delete.
+ * `perSecond` limits the cost when clients write a lot.
  */
 export class ChangeTraces {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -60,7 +60,7 @@ export class ChangeTraces {
 function isUserWrite({ method, path, query, headers, user }: RequestHead): boolean {
   if (user === undefined || !changingMethods.includes(method)) return false;
   if (query.dryRun !== undefined || routinePaths.test(path)) return false;
-  // The dashboard's server impersonates the user who clicked.
+  // An impersonated write counts as a user's write, because the dashboard impersonates the signed-in user.
   if (headers['impersonate-user'] !== undefined) return true;
   return !componentNames.test(user.name) && !user.groups.some((group) => componentGroups.includes(group));
 }

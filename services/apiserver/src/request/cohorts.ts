@@ -1,15 +1,15 @@
 import type { Timers } from '@kubelab/world';
 
 /**
- * The size of a group of requests. Larger groups save little more, and the store would have to wait longer
- * for its first transaction.
+ * The maximum number of requests per batch. Larger batches save little more CPU time, and the store would
+ * have to wait longer for its first transaction.
  */
 const batchSize = 8;
 
 /**
- * Lets requests that arrive in one turn of the event loop begin together. They then pass each step one
- * after the other, while its code is in the CPU cache, and their transactions reach the store in
- * one message. Under load, that saves a quarter of the CPU time. No request waits for a later turn.
+ * Batches the requests that arrive in one turn of the event loop, so that they start together. Each handler
+ * step then runs for the whole batch while its code is in the CPU cache, and the batch's transactions reach
+ * etcd in one message. Under load, that saves a quarter of the CPU time. No request waits for a later turn.
  */
 export class RequestBatcher {
   readonly #timers: Pick<Timers, 'setImmediate'>;

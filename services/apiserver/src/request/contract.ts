@@ -31,7 +31,7 @@ export interface ApiCall {
    */
   readonly bodyStream?: AsyncIterable<Uint8Array>;
   readonly user: UserInfo;
-  /** The other end of the connection. Absent within the process. */
+  /** The client's IP address. Absent for in-process calls. */
   readonly remoteHost?: string | undefined;
   /** Trace context of this request. Its effects continue this trace. */
   readonly trace: Traceparent;
@@ -40,7 +40,7 @@ export interface ApiCall {
   readonly signal: AbortSignal;
   /**
    * The protocol to which the client wants to upgrade this connection. Other protocols than WebSocket and
-   * SPDY are only for proxied programs; their name is in the header `upgrade`.
+   * SPDY are only for the proxy subresource; their name is in the header `upgrade`.
    */
   readonly upgrade?: 'websocket' | 'spdy' | 'other';
 }
@@ -69,7 +69,7 @@ export interface ApiReply {
   readonly body: Uint8Array | AsyncIterable<StreamChunk>;
   /**
    * A shortcut for the reader of a streamed body. While the reader waits for the next chunk, new chunks are
-   * passed to `take` without any promise. The body yields those for which `take` returns false.
+   * passed to `take` without any promise. The body still yields the chunks for which `take` returns false.
    */
   readonly offerChunks?: (take: (chunk: StreamChunk) => boolean) => void;
   /** Returns the object in the body for the audit log, or undefined if it is too large. */
@@ -89,7 +89,10 @@ export interface ApiReply {
    * anything.
    */
   readonly lost?: true;
-  /** The request with its body, if that was read, and its first writes. */
+  /**
+   * Details for message inspection: the request, including its body if it was read, and the first few store
+   * writes that it caused.
+   */
   readonly served?: { readonly call: ApiCall; readonly writes: readonly AcceptedWrite[] };
   /** Set only with code 101, and only for calls that can be upgraded. The receiver must close() it. */
   readonly upgrade?: Upgrade;
@@ -113,11 +116,11 @@ export type Upgrade =
       close(): void;
     }
   | {
-      /** A proxied program has upgraded its connection. */
+      /** The target of a proxy request has upgraded the connection. */
       readonly type: 'connection';
-      /** The program's status line and headers. */
+      /** The target's status line and headers. */
       readonly head: string;
-      /** Bytes that the program sent after them. */
+      /** Bytes that the target sent after the headers. */
       readonly received: Uint8Array;
       readonly socket: Duplex;
       close(): void;

@@ -16,7 +16,10 @@ export const hopByHop: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** Whether a header claims an identity. If a client sent it, it must never reach an extension server. */
+/**
+ * Whether this is an X-Remote-* header. Extension servers trust these headers for authentication, so a
+ * client's values must never be forwarded.
+ */
 export function isIdentityHeader(name: string): boolean {
   return name.toLowerCase().startsWith('x-remote-');
 }

@@ -30,7 +30,8 @@ const collectionVerbs: Readonly<Record<Method, string>> = {
   PUT: 'update',
   PATCH: 'patch',
   DELETE: 'deletecollection',
-  // Kubernetes has no verb for OPTIONS, so only rules for all verbs allow it. Proxied programs may serve it.
+  // Kubernetes has no verb for OPTIONS, so only rules for all verbs allow it. The target of a proxy request
+  // may support the method.
   OPTIONS: '',
 };
 const objectVerbs: Readonly<Record<Method, string>> = {
@@ -51,7 +52,9 @@ export function readBoolean(query: Query, name: string): boolean {
   return text !== undefined && text.toLowerCase() !== 'false' && text !== '0';
 }
 
-/** Writes the query for another server: with a question mark, or empty. */
+/**
+ * Formats a query string with its leading question mark. Returns an empty string if there are no parameters.
+ */
 export function searchOf(query: Query): string {
   const parameters = new URLSearchParams();
   for (const [key, values] of Object.entries(query))
@@ -98,7 +101,7 @@ export function requestInfo(method: Method, path: string, query: Query): Request
 }
 
 /**
- * Splits the path of a request for a proxied program: `rest` is the path that the program gets. Counts
+ * Splits the path of a proxy subresource request: `rest` is the path that is sent to the target. Counts
  * segments instead of searching for `proxy`, because a namespace, pod or node may have that name.
  */
 export function splitProxyPath(

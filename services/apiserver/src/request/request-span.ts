@@ -53,9 +53,12 @@ interface TracedRequest {
   readonly writes: readonly AcceptedWrite[];
 }
 
-/** The path of a creation has no name. The stored object has it, or the Status of a refusal. */
+/**
+ * The URL of a create request contains no name, so the name is taken from the stored object or from the
+ * error's Status.
+ */
 function createdName({ kind, writes }: TracedRequest, reply: ApiReply): string {
-  // NotFound names the missing namespace.
+  // A 404 is skipped, because its Status names the missing namespace instead of the object.
   const status = reply.code >= 400 && reply.code !== 404 ? reply.value?.() : undefined;
   if (isObject(status) && isObject(status.details)) return String(status.details.name ?? '');
   return writes.findLast((write) => write.kind.kind === kind?.kind)?.object.metadata.name ?? '';

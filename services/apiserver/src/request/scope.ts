@@ -14,8 +14,8 @@ export interface UserInfo {
 }
 
 /**
- * Adds an annotation to a request's audit events, if they have at least this level. The first value of a key
- * stays.
+ * Adds an annotation to a request's audit events, if they have at least this level. An existing key is not
+ * overwritten.
  */
 export type Annotate = (key: string, value: string, level?: 'Metadata' | 'Request') => void;
 
@@ -37,7 +37,10 @@ export interface RequestScope {
   readonly user: UserInfo;
   /** Absent for writes of the server itself. */
   readonly request?: { readonly verb: string; readonly subresource: string };
-  /** Collects the first writes of a request, for its span and for operators who open its message. */
+  /**
+   * Collects the first few store writes of a request. They appear in the request's span, and when an operator
+   * inspects the recorded request.
+   */
   readonly writes?: AcceptedWrite[] | undefined;
   readonly trace: string | undefined;
   /** Absent if the request is not traced. */
@@ -53,8 +56,8 @@ export interface RequestScope {
   /** Options of a write as the client sent them. Webhooks and policies see them. */
   readonly sentOptions?: { readonly fieldManager?: string; readonly fieldValidation?: string };
   /**
-   * Set for changes that webhooks and policies do not see: those that follow from a request which they have
-   * seen, such as the deletion after an Eviction, and some of the server's own writes.
+   * Skips admission webhooks and policies. Set for writes caused by a request that they have already
+   * admitted, such as the deletion after an Eviction, and some of the server's own writes.
    */
   readonly isReviewed?: true;
   readonly signal: AbortSignal | undefined;

@@ -29,7 +29,10 @@ export interface Write extends AcceptedWrite {
 
 type FindPod = (namespace: string, name: string) => KubeObject | undefined;
 
-/** Reports this server's writes to history-0, in the journal's lane `changes`. */
+/**
+ * Records this apiserver's writes under `changes` in the telemetry journal, from which the history service
+ * (history-0) builds the change history of objects.
+ */
 export class ChangeJournal {
   readonly #telemetry: Telemetry;
   readonly #findPod: FindPod | undefined;
@@ -67,7 +70,10 @@ export class ChangeJournal {
     );
   }
 
-  /** How much of an Event's message is kept depends on whether its pod uses Secrets. */
+  /**
+   * Returns the pod that a Warning Event refers to. How much of the Event's message is redacted depends on
+   * whether that pod uses Secrets.
+   */
   #involvedPod({ type, involvedObject, regarding }: KubeObject): KubeObject | undefined {
     const reference = involvedObject ?? regarding;
     if (type !== 'Warning' || !isObject(reference) || reference.kind !== 'Pod') return undefined;

@@ -4,10 +4,16 @@ import type { WatchCache } from './watch-cache.js';
 export const packEveryMs = 1_000;
 /** Smaller blocks compress badly. */
 const blockBytesMin = 32 * 1024;
-/** Limit of the JSON that one call packs, because requests wait meanwhile. The rest waits for later calls. */
+/**
+ * The most JSON that one call compresses, because compression blocks the event loop. Later calls handle the
+ * remaining objects.
+ */
 const bytesPerCallMax = 2 ** 20;
 
-/** Compresses the rarely read objects of each cache into a block. */
+/**
+ * Saves memory by compressing the rarely read objects of each watch cache into one block. Called every
+ * `packEveryMs`.
+ */
 export function packColdObjects(caches: Iterable<Pick<WatchCache, 'coldObjects'>>): void {
   let bytesLeft = bytesPerCallMax;
   for (const cache of caches) {

@@ -15,9 +15,9 @@ export interface ConvertedValue extends KeyValue {
 }
 
 /**
- * Converts the values whose version is not that of `kind`, all in one call. Values of kinds without a
- * conversion webhook, and those that are not objects, are returned as they are. Rejects with an ApiError if
- * the webhook fails.
+ * Converts stored custom resources to the API version of `kind`, in one call of the CRD's converter. Values
+ * of kinds without a conversion webhook, and those that are not objects, are returned as they are. Rejects
+ * with an ApiError if the webhook fails.
  */
 export async function convertValues(
   kind: KindInfo,

@@ -9,8 +9,9 @@ import {
 } from '@kubelab/api';
 
 /**
- * Brings an object that an earlier release stored into the present form, in place. The store keeps its
- * value until the next change, so an upgrade writes nothing and changes no resourceVersion.
+ * Converts an object that an earlier kubelab release stored to the current format, in place. The value in
+ * etcd stays unchanged until the object's next update, so an upgrade writes nothing and changes no
+ * resourceVersion.
  */
 export function upgradeObject(kind: KindInfo, object: KubeObject): void {
   normalizeObject(kind, object);
@@ -18,8 +19,8 @@ export function upgradeObject(kind: KindInfo, object: KubeObject): void {
   for (const entry of Array.isArray(managedFields) ? managedFields : []) {
     if (!isObject(entry)) continue;
     if (isObject(entry.fieldsV1)) entry.fieldsV1 = withAtomicItems(entry.fieldsV1, kind.custom === undefined);
-    // Earlier releases of our components used their own names as field managers, only in updates of built-in
-    // kinds.
+    // In earlier releases, kubelab's components used short field manager names, such as `scheduler` for
+    // `kube-scheduler`, but only in updates of built-in kinds.
     const isOurs = kind.custom === undefined && entry.operation === 'Update';
     if (isOurs && typeof entry.manager === 'string') entry.manager = programName(entry.manager);
   }
@@ -37,13 +38,16 @@ function withAtomicItems(set: JsonObject, isBuiltIn: boolean): JsonObject {
   return set;
 }
 
-/** A custom object that was pruned by its storage version has a space before its final line feed. */
+/**
+ * Marks a stored custom resource as pruned to the schema of its storage version. The mark is a space before
+ * the value's final newline.
+ */
 export const prunedMark = ' ';
 
 /**
- * Whether a custom object was stored by an earlier release. Earlier releases kept the fields of other
- * versions and skipped the writes of a migration, so such a value is read by the schema of the requested
- * version alone.
+ * Whether a custom object was stored by an earlier release. Those releases did not prune to the storage
+ * version, and did not rewrite objects during a storage migration. Such a value may contain fields of other
+ * versions, so only the requested version's schema is applied to it.
  */
 export function isUnprunedValue({ custom }: KindInfo, value: Uint8Array): boolean {
   return custom !== undefined && custom.convert === undefined && value.at(-2) !== prunedMark.charCodeAt(0);

@@ -20,7 +20,10 @@ export interface CacheEvent {
   readonly trace: string | undefined;
 }
 
-/** The latest events of one kind, oldest first. They serve watches and lists of earlier revisions. */
+/**
+ * The watch cache's recent events for one kind, oldest first. They serve watches and lists of earlier
+ * revisions.
+ */
 export class EventWindow {
   #events: CacheEvent[] = [];
   #bytes = 0;

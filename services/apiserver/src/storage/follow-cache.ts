@@ -6,7 +6,8 @@ const loadCheckMs = 20;
 
 /**
  * Calls `changed` with undefined once the cache is loaded, and then with each object that was created,
- * changed or deleted. After the cache lost events it starts again. Returns a function that unsubscribes.
+ * changed or deleted. If the cache misses events and reloads, the sequence starts over with undefined.
+ * Returns a function that unsubscribes.
  */
 export function followCache(
   { timers }: Pick<World, 'timers'>,

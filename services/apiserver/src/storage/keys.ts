@@ -5,12 +5,12 @@ const decoder = new TextDecoder();
 
 /** Keys of everything except objects: allocations, heartbeats of apiservers, compaction. */
 export const internalPrefix = '/kubelab';
-/** Keys of objects. They follow those of `internalPrefix` in the store's order. */
+/** Keys of objects. They sort after the keys under `internalPrefix`. */
 export const objectsPrefix = '/registry/';
 
 /**
- * Keys look like `/registry/apps/deployments/default/web` and `/registry/core/nodes/node-1`. Their values
- * are JSON, which people can read.
+ * etcd keys look like `/registry/apps/deployments/default/web` and `/registry/core/nodes/node-1`. Their
+ * values are JSON, which people can read.
  */
 export function objectKey(kind: KindInfo, namespace: string, name: string): Uint8Array {
   return encoder.encode(objectKeyText(kind, namespace, name));

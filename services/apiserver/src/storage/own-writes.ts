@@ -8,7 +8,10 @@ const writesMax = 256;
 /** Larger values are not kept, because leftover entries would hold too much memory. */
 const valueBytesMax = 8 * 1024;
 
-/** The values of one kind that this server has sent to the store, and whose events have not arrived yet. */
+/**
+ * The values of one kind that this server has sent to the store, and whose watch events have not arrived yet.
+ * When the event arrives, the watch cache reuses the JSON that was written.
+ */
 export class OwnWrites {
   readonly #byKey = new Map<string, WrittenValue>();
 
@@ -18,7 +21,10 @@ export class OwnWrites {
     this.#byKey.set(key, value);
   }
 
-  /** Returns the JSON of an event's value, or undefined if it is not known to be this server's. */
+  /**
+   * Removes the entry for `key`. Returns its JSON if the event's value is the one that this apiserver wrote,
+   * and otherwise undefined.
+   */
   take(key: string, kv: KeyValue): Uint8Array | undefined {
     const written = this.#byKey.get(key);
     this.#byKey.delete(key);

@@ -1,4 +1,4 @@
-/** Longer work pauses after this time, so that other requests are served. */
+/** Long-running work yields after this time, so that other requests are served. */
 const turnMs = 8;
 
 export interface EventLoop {
@@ -8,8 +8,8 @@ export interface EventLoop {
 }
 
 /**
- * Splits long work into turns of the event loop. Call `if (pace.due) await
- * pace.rest()` after each short piece.
+ * Keeps long-running work, such as encoding a large list, from blocking the event loop. After each small
+ * step, the caller checks whether the time slice is used up, and pauses if so.
  */
 export class Pace {
   readonly #eventLoop: EventLoop;
@@ -20,12 +20,12 @@ export class Pace {
     this.#turnStartMs = eventLoop.monotonicMs();
   }
 
-  /** Whether the work has used up its turn and should yield. */
+  /** Whether the work has used up its time slice and should yield. */
   get due(): boolean {
     return this.#eventLoop.monotonicMs() - this.#turnStartMs >= turnMs;
   }
 
-  /** Yields to the event loop, then starts a new turn. */
+  /** Yields to the event loop, then starts a new time slice. */
   async rest(): Promise<void> {
     await this.#eventLoop.turn();
     this.#turnStartMs = this.#eventLoop.monotonicMs();

@@ -6,7 +6,10 @@ interface Change {
   readonly previous: StoredObject | undefined;
 }
 
-/** Returns the objects of a key range as they were before `events`, sorted by key like `objects`. */
+/**
+ * Returns the objects of a key range as they were before `events`, sorted by key like `objects`. This lets
+ * the watch cache serve a list at an earlier revision.
+ */
 export function undoEvents(
   objects: StoredObject[],
   events: readonly Change[],

@@ -1,8 +1,8 @@
 import { type RangeRequest, type RangeResponse, type Store, StoreError } from '@kubelab/store';
 
 /**
- * Reads at most `limit` keys, and fewer if their values do not fit into one message. The result has the limit
- * that worked, for the next page.
+ * Reads up to `limit` keys from etcd, and retries with a smaller limit if the response is too large. Returns
+ * the limit that succeeded, so that the caller can use it for the next page.
  */
 export async function rangePage(
   store: Pick<Store, 'range'>,

@@ -15,8 +15,8 @@ import {
 } from '@kubelab/api';
 
 /**
- * Kinds that the server itself reads. It is ready once their caches are loaded. Other caches load
- * afterwards or when first used.
+ * Kinds that the apiserver itself depends on. The apiserver becomes ready once their watch caches are loaded.
+ * Other caches load afterwards or when first used.
  */
 export const kindsReadByServer: readonly KindInfo[] = [
   clusterRoleBindingKind,
@@ -30,8 +30,8 @@ export const kindsReadByServer: readonly KindInfo[] = [
   roleBindingKind,
   roleKind,
   serviceKind,
-  // APIServices decide which server handles a request. The Node authorizer needs the others to find the
-  // objects that a node's pods use.
+  // APIServices decide which server handles a request. The Node authorizer needs the storage kinds to find
+  // the objects that a node's pods use.
   ...[
     { group: '', kind: 'PersistentVolume' },
     { group: '', kind: 'PersistentVolumeClaim' },

@@ -16,7 +16,10 @@ export interface LoadedState {
   readonly revision: number;
 }
 
-/** Reads a kind from the store at one revision, page by page. Returns undefined if it is cancelled. */
+/**
+ * Loads all objects of a kind from etcd at one revision, page by page, to fill its watch cache. Returns
+ * undefined if the load is cancelled.
+ */
 export async function readState(
   world: World,
   store: Store,

@@ -19,7 +19,7 @@ export class RevisionCheck {
   }
 
   async #fetchAfter(running: Promise<number>): Promise<number> {
-    await running.catch(() => undefined); // Its own callers handle the error.
+    await running.catch(() => undefined); // The callers of the earlier request handle its error.
     this.#next = undefined;
     return this.#startFetch();
   }

@@ -11,8 +11,8 @@ interface Waiter {
 }
 
 /**
- * Requests that wait until a watch cache has reached a revision. While any request waits, the feed reports
- * its progress to that cache.
+ * Requests that wait until a watch cache has reached a revision. While any request waits, the StoreFeed (the
+ * shared etcd watch) notifies that cache of each new revision.
  */
 export class RevisionWaiters {
   readonly #world: World;

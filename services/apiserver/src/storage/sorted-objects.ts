@@ -1,8 +1,8 @@
 import type { StoredObject } from './stored-object.js';
 
 /**
- * Objects, sorted by key. Each change is inserted at its position, which is cheaper than sorting
- * all objects for the next list.
+ * The objects of a watch cache, sorted by key. Each change is inserted at its position, which is cheaper than
+ * sorting all objects for the next list.
  */
 export class SortedObjects {
   readonly #byKey = new Map<string, StoredObject>();

@@ -68,7 +68,7 @@ export interface Listing {
 }
 
 export interface WriteOptions {
-  /** Its trace is stored with the revision that the write creates. */
+  /** The request's trace context is stored with the revision that the write creates. */
   readonly scope: RequestScope;
   readonly companions?: Companions;
 }
@@ -91,7 +91,7 @@ export class Storage {
   readonly #revision: RevisionCheck;
   readonly #turns: TurnQueue;
   readonly #changes: ChangeJournal;
-  /** Gets the time that each consistent read has waited for its cache. */
+  /** Called with the time that each consistent read has waited for its cache. */
   readonly #onReadWait: ((ms: number) => void) | undefined;
   #packTimer: Timer | undefined;
   #stopped = false;
@@ -258,8 +258,9 @@ export class Storage {
   }
 
   /**
-   * Whether writing back an object that was read would change nothing. False if it has changed since, and if
-   * its CRD has another storage version, other defaults or fewer fields than at its last write.
+   * Whether writing back a previously read object would leave the store unchanged. False if the object has
+   * changed since the read, or if its CRD's storage version, defaults or pruning would now produce a
+   * different value.
    */
   async holds(kind: KindInfo, object: KubeObject): Promise<boolean> {
     const key = objectKey(kind, object.metadata.namespace ?? '', object.metadata.name);
@@ -284,8 +285,8 @@ export class Storage {
   }
 
   /**
-   * Returns a copy of the object from the cache. Others may have changed or deleted it meanwhile. Returns
-   * undefined if the kind is not loaded or the cache does not contain the object.
+   * Returns a copy of the object from the cache. The copy may be stale. Returns undefined if the kind is not
+   * loaded or the cache does not contain the object.
    */
   cached(kind: KindInfo, namespace: string, name: string): KubeObject | undefined {
     const cache = this.#caches.get(kind.schema);
@@ -357,7 +358,10 @@ export class Storage {
     return revision;
   }
 
-  /** An object of an earlier release keeps the fields that its storage version lacks. */
+  /**
+   * Whether an earlier kubelab release stored this custom object without pruning. Such an object keeps the
+   * fields that its storage version lacks.
+   */
   async #isUnpruned(kind: KindInfo, { apiVersion, metadata }: KubeObject): Promise<boolean> {
     if (kind.custom?.convert !== undefined || apiVersion === kind.custom?.storedApiVersion) return false;
     const key = objectKey(kind, metadata.namespace ?? '', metadata.name);
@@ -400,7 +404,7 @@ export class Storage {
       },
     );
     this.#changes.add({ kind, scope: options.scope, revision, timeMs, before, object, value });
-    // The response is the stored object as it is read: converted back, and with the default of a status.
+    // Respond with the object as a GET would return it: converted back, and with a defaulted status.
     if (stored !== object || (kind.custom !== undefined && kind.hasStatus && object.status === undefined))
       return readBack(kind, value, revision);
     const result = withRevision(object, revision);
@@ -411,7 +415,7 @@ export class Storage {
   /**
    * Executes an operation and its companions exactly once, if the key still has the `expected` revision. If
    * the response is lost, for example because the leader failed, `findAppliedRevision` checks whether the
-   * write was applied. Returns the new revision, and when the attempt that made it began. Rejects with
+   * write was applied. Returns the new revision, and the start time of the successful attempt. Rejects with
    * RacedError if a condition fails.
    */
   async #execute(
@@ -444,7 +448,7 @@ export class Storage {
 }
 
 function withRevision(object: KubeObject, revision: number): KubeObject {
-  // A spread that adds a property would give each copy a hidden class of its own.
+  // A spread that adds a property would give each copy a separate V8 hidden class.
   const metadata = Object.assign({}, object.metadata);
   metadata.resourceVersion = String(revision);
   return { ...object, metadata };

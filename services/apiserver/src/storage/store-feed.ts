@@ -7,10 +7,13 @@ const restartDelayMs = 200;
 
 /** Receives changes of one kind. Implemented by watch caches. */
 export interface FeedListener {
-  /** From now on, all writes are reported. The listener must read the existing state again. */
+  /**
+   * Called when the feed starts or restarts to report writes to this listener. The listener must read the
+   * existing state again.
+   */
   begin(): void;
   event(type: 'put' | 'delete', key: string, kv: KeyValue): void;
-  /** Called when `revision` has increased, while the listener is in `waiting`. */
+  /** Called when the feed's revision has increased, but only on listeners in the feed's `waiting` set. */
   advanced(): void;
 }
 

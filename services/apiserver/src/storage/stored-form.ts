@@ -7,8 +7,8 @@ import { isCurrentValue } from './stored-json.js';
 import { decodeStored, encodeStored, storedText } from './stored-object.js';
 
 /*
- * A custom object is read in another form than it is stored in: converted, pruned and with defaults. These
- * functions may call a conversion webhook, and reject with its error.
+ * What a client reads of a custom object differs from the stored value: the object is converted, pruned and
+ * defaulted. These functions may call a conversion webhook, and reject with its error.
  */
 
 export function isReadAsStored({ custom, kind }: KindInfo): boolean {

@@ -1,3 +1,6 @@
+// Builds response JSON directly from stored values by inserting the resourceVersion, which avoids decoding
+// and encoding the object.
+
 import type { KindInfo, KubeObject } from '@kubelab/api';
 import type { KeyValue } from '@kubelab/store';
 
@@ -88,7 +91,7 @@ export class WrittenValue {
     return this.#line.bytes;
   }
 
-  /** Returns the JSON of a value in the store, or undefined if that is another value. */
+  /** Returns the shared JSON if the given stored value equals this written value, and undefined otherwise. */
   jsonOf({ value, modRevision }: Pick<KeyValue, 'value' | 'modRevision'>): Uint8Array | undefined {
     return this.bytes.equals(value) ? this.line(modRevision)?.subarray(0, -1) : undefined;
   }

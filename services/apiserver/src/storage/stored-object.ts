@@ -37,10 +37,11 @@ export class UndecodableError extends Error {
 }
 
 /**
- * Larger objects seldom resemble each other, and `lastRetained` would hold on to them after their deletion.
+ * Size limit for sharing equal parts between objects. Larger objects seldom resemble each other, and
+ * `lastRetained` would hold on to them after their deletion.
  */
 const sharingBytesMax = 32 * 1024;
-/** The object of each kind that was decoded for a cache last. */
+/** The most recently decoded object of each kind. The next object reuses its equal parts, to save memory. */
 const lastRetained = new WeakMap<KindInfo, KubeObject>();
 
 /** An object at one revision. All readers share it, so it must not be changed. */
@@ -134,7 +135,10 @@ export class StoredObject {
     return this.#object === undefined ? this.#json : undefined;
   }
 
-  /** Calls `work`, in which the object's JSON can be made from its value in the store. */
+  /**
+   * Runs `work` with the raw stored value attached, so that `json` can copy that value instead of encoding
+   * the object.
+   */
   withValue(value: Uint8Array, work: () => void): void {
     this.#value = value;
     try {
@@ -152,7 +156,7 @@ export class StoredObject {
     return this.#message;
   }
 
-  /** Until endDelivery(), all watchers share the events that encoded() returns. */
+  /** Until endDelivery(), all watchers share the encoded watch events. */
   beginDelivery(): void {
     this.#events = new Map();
   }
@@ -162,7 +166,7 @@ export class StoredObject {
     this.#events = undefined;
   }
 
-  /** Returns a watch event in one form. */
+  /** Returns the watch event in the encoding named by `form`. The result is cached during a delivery. */
   encoded(form: string, encode: () => Uint8Array): Uint8Array {
     const known = this.#events?.get(form);
     if (known !== undefined) return known;
@@ -202,7 +206,10 @@ function storedKind(kind: KindInfo): KindInfo {
   return (kind.storedAs && findKind({ kind: kind.kind, ...kind.storedAs })) ?? kind;
 }
 
-/** Returns the value to encode: with Go's nulls, and for built-in kinds with the kind and version first. */
+/**
+ * Returns the value to encode: with the null fields that Go's JSON encoder writes, and for built-in kinds
+ * with the kind and version first.
+ */
 export function servedForm(kind: KindInfo, object: KubeObject): KubeObject {
   if (kind.custom !== undefined) return object;
   const { apiVersion, metadata } = object;

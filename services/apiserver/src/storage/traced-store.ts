@@ -2,8 +2,8 @@ import type { Store, StoreCallOptions } from '@kubelab/store';
 import type { Tracer } from '@kubelab/telemetry';
 
 /**
- * Adds a span for each transaction of a sampled request. Its context is stored with the revision, so
- * watch events continue the trace.
+ * Adds a span for each transaction of a sampled request. The span's trace context is stored with the
+ * revision, so watch events continue the trace.
  */
 export function tracedStore(store: Store, tracer: Tracer): Store {
   return {

@@ -6,9 +6,9 @@ interface Waiter {
 }
 
 /**
- * Lets long work continue piece by piece, with one piece in each turn of the event loop. So a short
- * request waits for one piece, no matter how many long ones run. The oldest work goes first: with
- * round-robin, every task would finish late.
+ * Runs long tasks in steps, one step per turn of the event loop. A short request therefore waits for only one
+ * step, however many long tasks are running. The oldest work goes first: with round-robin, every task would
+ * finish late.
  */
 export class TurnQueue {
   readonly #timers: World['timers'];
@@ -20,7 +20,7 @@ export class TurnQueue {
     this.#timers = timers;
   }
 
-  /** Begins work. The returned function resolves when its next piece may run. */
+  /** Registers a task. The task awaits the returned function before each step. */
   begin(): () => Promise<void> {
     this.#startedCount += 1;
     const order = this.#startedCount;

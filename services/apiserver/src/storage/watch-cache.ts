@@ -18,9 +18,7 @@ const reloadDelayMs = 200;
 const freshWaitMs = 3_000;
 /** A conversion webhook may take 30 s to respond. */
 const convertedWaitMs = 32_000;
-/**
- * Maximum of events that arrive while a kind is loaded or converted. If there are more, it is loaded again.
- */
+/** Maximum of events that arrive while a kind is loaded or converted. If more arrive, the cache reloads. */
 const pendingMax = 20_000;
 
 export interface Subscriber {
@@ -60,11 +58,11 @@ export class WatchCache implements FeedListener {
   readonly #window = new EventWindow();
   /** All values from this revision on could be decoded, except those in `#undecodable`. */
   #decodableFrom = 0;
-  /** Events that arrived since begin(), while the state is being read. Undefined once the state is loaded. */
+  /** Events that arrive while the state is being read. Undefined once the state is loaded. */
   #pending: PendingEvent[] | undefined = [];
   /** Events that are being converted by a webhook, or wait for that. */
   #unconverted: PendingEvent[] = [];
-  /** The conversion error that ended the last load. The next use of the cache starts another one. */
+  /** The conversion error that ended the last load. The next use of the cache starts a new load. */
   #failure: ApiError | undefined;
   /** True from a conversion error until the cache is loaded again. */
   #hasFailed = false;
@@ -190,7 +188,10 @@ export class WatchCache implements FeedListener {
     throw statusErrors.tooLargeResourceVersion(revision, this.revision);
   }
 
-  /** Whether a conversion has failed. If no other attempt is in progress, this starts one. */
+  /**
+   * Whether a conversion has failed. After a failure, this call also starts a reload, unless a reload is in
+   * progress.
+   */
   failsToConvert(): boolean {
     if (this.#failure !== undefined) this.begin();
     return this.#hasFailed;
@@ -348,7 +349,7 @@ export class WatchCache implements FeedListener {
       this.#markUndecodable(current, before);
       return;
     }
-    // Watchers still have the object from before the damage. They receive the repair or
+    // Watchers still have the object from before its value became undecodable. They receive the repair or
     // deletion as a change of that object.
     if (this.#undecodable.delete(key)) {
       this.#decodableFrom = kv.modRevision;
@@ -367,7 +368,7 @@ export class WatchCache implements FeedListener {
     );
   }
 
-  /** Updates the object, keeps the event for later watches, and notifies the current ones. */
+  /** Updates the object, keeps the event for later watches, and notifies the current subscribers. */
   #apply(current: StoredObject | undefined, key: string, revision: number, trace: string | undefined): void {
     const previous = this.#objects.get(key);
     if (current === undefined) this.#objects.delete(key);

@@ -17,7 +17,8 @@ import { WireDuplex } from './wire-duplex.adapter.js';
 const connectTimeoutMs = 30_000;
 
 /**
- * Headers that allow pages of other origins to read the response, which a proxied program must not decide.
+ * CORS headers are removed from responses, because a proxied server must not decide which origins can read
+ * from the apiserver.
  */
 const corsHeaders: ReadonlySet<string> = new Set(
   ['credentials', 'headers', 'methods', 'origin'].map((name) => `access-control-allow-${name}`),
@@ -30,8 +31,8 @@ export interface ProxyTarget {
   /** Path and query for the target server. */
   readonly path: string;
   /**
-   * The part of the client's URL before `path`. Redirects and links in pages are prefixed with it. Without
-   * it, the response is passed on unchanged.
+   * The part of the client's URL before `path`. Redirects and links in pages are prefixed with it. Without a
+   * prefix, the response is passed on unchanged.
    */
   readonly prefix?: string;
   /** A stream to the target. If absent, the apiserver connects to it directly. */
@@ -135,7 +136,10 @@ function htmlDecoder(
   }
 }
 
-/** Latin-1 keeps each byte of a page, whatever its encoding. */
+/**
+ * Rewrites the links in an HTML body. The body is decoded as Latin-1, which preserves every byte in any
+ * encoding.
+ */
 async function* rewriteLinks(
   body: AsyncIterable<StreamChunk>,
   page: HtmlLinkRewriter,

@@ -13,7 +13,7 @@ export async function pipeBody(body: AsyncIterable<Uint8Array>, request: Writabl
   }
 }
 
-/** Leaves no listeners behind, because a large body waits thousands of times. */
+/** Removes both listeners after each wait, because this function runs thousands of times for a large body. */
 function waitForDrain(request: Writable): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {

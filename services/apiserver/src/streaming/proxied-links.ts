@@ -1,17 +1,17 @@
 import { getField } from '@kubelab/api';
 
 /**
- * Links in pages and redirects of a program behind `/proxy/` (apimachinery's util/proxy/transport.go). A link
- * such as `/style.css` would leave the program, so it gets the part of the URL before the program's own path.
- * Relative links work unchanged.
+ * What is needed to rewrite links in the HTML pages and redirects of a server behind `/proxy/`
+ * (apimachinery's util/proxy/transport.go). A link such as `/style.css` would point at the apiserver itself,
+ * so the proxy prefix is added to the link. Relative links work unchanged.
  */
 export interface LinkContext {
   /**
-   * The part of the client's URL before the program's path, such as
+   * The part of the client's URL before the proxied server's path, such as
    * `/api/v1/namespaces/default/pods/web/proxy`.
    */
   readonly prefix: string;
-  /** `HOST:PORT` of the program. */
+  /** `HOST:PORT` of the proxied server. */
   readonly targetHost: string;
   /** The Host header of the client's request. */
   readonly clientHost: string;

@@ -14,11 +14,12 @@ import {
 } from './websocket.adapter.js';
 import { portsOverWebSocket } from './websocket-ports.adapter.js';
 
+/** An HTTP upgrade request for exec, attach, port-forward or a proxy subresource. */
 export interface UpgradeRequest {
   readonly request: IncomingMessage;
   readonly socket: Duplex;
   readonly head: Buffer;
-  /** `other` protocols are only for proxied programs. */
+  /** `other` is supported only when the connection is passed through to a proxied server. */
   readonly protocol: 'websocket' | 'spdy' | 'other';
 }
 
@@ -53,7 +54,7 @@ export async function serveUpgrade(
     return negotiationFailure(client);
   }
   const { request, socket, head } = client;
-  // Errors of the client end only its own connection.
+  // An error closes only this client's connection and must not crash the server.
   const runDetached = (work: Promise<void>) => void work.catch(() => socket.destroy());
   if (client.protocol === 'spdy') {
     socket.write(
@@ -73,7 +74,8 @@ export async function serveUpgrade(
 }
 
 /**
- * Connects the client with a proxied program. Each side's end is passed on; if one breaks, so does the other.
+ * Connects the client with a proxied server. When either socket closes or fails, the other socket is closed
+ * too.
  */
 function pipeConnections(
   { socket, head }: UpgradeRequest,

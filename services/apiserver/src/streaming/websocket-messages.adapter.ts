@@ -22,7 +22,7 @@ const byteProtocols = ['binary.k8s.io', base64Protocol];
 
 /**
  * Sends a streamed response as messages. Resolves when the stream or the connection has ended. Sending waits
- * for a slow client; the body itself limits the data that queues up meanwhile.
+ * for a slow client; the producer of the body must limit how much data it buffers meanwhile.
  */
 export function messagesOverWebSocket(client: UpgradeRequest, response: StreamedReply): Promise<void> {
   const { request, socket, head } = client;

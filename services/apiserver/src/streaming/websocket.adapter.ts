@@ -33,7 +33,10 @@ export function isText(protocol: string): boolean {
 
 const tokenPrefix = 'base64url.bearer.authorization.k8s.io.';
 
-/** The protocols that the client offers. Browsers send their token as one of them, which is left out. */
+/**
+ * The protocols that the client offers. Browsers send their bearer token as a pseudo-protocol, which is
+ * omitted from the result.
+ */
 export function offeredProtocols({ headers }: IncomingMessage): string[] {
   return (headers['sec-websocket-protocol'] ?? '')
     .split(',')
@@ -119,7 +122,7 @@ export function readMessages(ws: WebSocket, handle: (raw: RawData) => Promise<vo
   });
 }
 
-/** Sends the data of a message to the kubelet in pieces, and waits while the kubelet is behind. */
+/** Sends the data of a message to the kubelet in pieces, and waits whenever the send queue is full. */
 export async function forwardToKubelet(
   stream: WireStream,
   head: unknown,

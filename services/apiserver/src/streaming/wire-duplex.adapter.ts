@@ -4,7 +4,8 @@ import { WireError, type WireStream } from '@kubelab/wire';
 const windowBytes = 256 * 1024;
 
 /**
- * Adapts a stream to a kubelet's forwarded port for Node.js' HTTP client. Like a socket, it emits `connect`.
+ * Wraps a port-forward stream from a kubelet as a Node.js Duplex, so that the HTTP client can use it as a
+ * socket. Emits `connect` when the port accepts the connection.
  */
 export class WireDuplex extends Duplex {
   readonly #stream: WireStream;

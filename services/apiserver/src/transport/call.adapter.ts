@@ -43,8 +43,8 @@ export async function replyTo(
   const { method, body } = request;
   const { path, query, search } = request.target;
   const remoteHost = options.auditor && remoteHostOf(request.socket);
-  // Authenticate before waiting for the cohort (the batch of concurrent requests): a socket that closes
-  // meanwhile loses its certificate.
+  // Authenticate before waiting for the next batch of concurrent requests: a socket that closes meanwhile
+  // loses its certificate.
   const user = await authenticateRequest(options, request.socket, request.headers);
   await cohorts.join();
   const { headers, repeated } = callHeaders(request.shownHeaders);
@@ -109,7 +109,10 @@ function remoteHostOf(socket: Duplex): string | undefined {
   return typeof host === 'string' ? host : undefined;
 }
 
-/** If the reader stops early, the rest is still received, because the client's next request follows it. */
+/**
+ * Yields the request body. If the consumer stops early, the remaining body is drained, so that the connection
+ * can serve the next request.
+ */
 async function* bodyStream(body: Readable): AsyncGenerator<Uint8Array> {
   try {
     yield* body.iterator({ destroyOnReturn: false });

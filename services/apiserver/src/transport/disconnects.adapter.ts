@@ -1,11 +1,15 @@
 import { type EventEmitter, getEventListeners } from 'node:events';
 
-/** The controller of each connection's previous request, if nothing listens to it. */
+/**
+ * For each connection, the AbortController of its previous request, provided that the signal has no listeners
+ * left.
+ */
 const reusableControllers = new WeakMap<object, AbortController>();
 
 /**
- * Returns a controller that is aborted if the response closes before it is complete. Consecutive requests of
- * a connection share one, because a new AbortSignal is expensive in Node.js, and few requests use theirs.
+ * Returns a controller that is aborted if the response closes before it is complete. Consecutive requests on
+ * a connection reuse the controller, because creating an AbortSignal is expensive in Node.js and few requests
+ * listen to the signal.
  */
 export function abortOnDisconnect(
   connection: object,

@@ -1,3 +1,6 @@
+// Request and response handling that the HTTP/1.1 and HTTP/2 servers share: authentication, reading bodies,
+// compression and streaming.
+
 import { type IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
@@ -36,7 +39,7 @@ const gzipBytesMin = 128 * 1024;
 const gzipLevel = constants.Z_BEST_SPEED;
 const compress = promisify(gzip);
 
-/** Options of the HTTPS server. This file has the functions that HTTP/1.1 and HTTP/2 share. */
+/** Options of the HTTPS server. */
 export interface HttpsOptions {
   readonly world: World;
   readonly address: Address;
@@ -125,8 +128,9 @@ export function splitTarget(target: string): Pick<ApiCall, 'path' | 'query' | 's
 }
 
 /**
- * Rejects with 413 or 429, and with 504 if the client needs too long. The rest is still read, and dropped, so
- * that the client receives the response.
+ * Reads a request body. Rejects with 413 if the body is too large, 429 if the memory budget (`share`) is
+ * exhausted, and 504 on a timeout. After a rejection, the remaining body is read and discarded, so that the
+ * client receives the response.
  */
 export async function readBody(
   { world }: { readonly world: Pick<World, 'timers'> },
@@ -190,7 +194,7 @@ export interface EncodedReply {
   readonly body: ApiReply['body'];
 }
 
-/** Returns what is sent of a reply. Large bodies are compressed if the client accepts that. */
+/** Returns the headers and the body to send. Large bodies are compressed if the client accepts that. */
 export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Promise<EncodedReply> {
   const all: Record<string, string | string[] | number> = {};
   for (const name in reply.headers) if (name !== 'transfer-encoding') all[name] = reply.headers[name] ?? '';
@@ -210,8 +214,8 @@ export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Pro
 }
 
 /**
- * Writes a streamed body at the client's speed, each chunk in the form that `frame` gives it. The body itself
- * limits the data that waits meanwhile.
+ * Writes a streamed body at the client's speed, passing each chunk through `frame`. The producer of the body
+ * must limit how much data it buffers meanwhile.
  */
 export async function writeStreamedBody(
   options: HttpsOptions,

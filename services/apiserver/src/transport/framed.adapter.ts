@@ -1,3 +1,6 @@
+// HTTP/1.1 chunked transfer encoding for watch responses, done by hand so that all watchers can share one
+// encoded chunk.
+
 import type { ServerResponse } from 'node:http';
 
 const framed = new WeakMap<Uint8Array, Uint8Array>();

@@ -5,7 +5,7 @@ import type { StreamChunk } from '../request/contract.js';
 /** Compresses a streamed body piece by piece, so that the whole body is never in memory. */
 export async function* gzipped(body: AsyncIterable<StreamChunk>, level: number): AsyncGenerator<StreamChunk> {
   const zip = createGzip({ level });
-  // Errors appear in the iteration below.
+  // The callback can ignore errors, because the loop below throws them.
   pipeline(Readable.from(bytesOf(body)), zip, () => {});
   for await (const bytes of zip) yield { bytes, trace: undefined };
 }

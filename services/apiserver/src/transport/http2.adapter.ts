@@ -23,11 +23,17 @@ import type { OpenStreams } from './open-streams.js';
 
 /** Parallel requests of a connection, like --http2-max-streams-per-connection of a kube-apiserver. */
 const streamsMax = 1_000;
-/** Most headers in a request, as for HTTP/1.1. Proxies that impersonate a user send one for each group. */
+/**
+ * Maximum number of headers in a request, the same as for HTTP/1.1. Proxies that impersonate a user send one
+ * header for each group.
+ */
 const headersMax = 2_000;
 /** Connections without a request are closed after this time, like idle ones of HTTP/1.1. */
 const idleMs = 60_000;
-/** Includes responses that the client has not read yet, so it is far above Node.js' default of 10 MB. */
+/**
+ * Memory limit of a connection. It includes responses that the client has not read yet, so it is far above
+ * Node.js' default of 10 MB.
+ */
 const sessionMegabytesMax = 1_000;
 /** Time for which a client may continue sending an unread body after it has received the response. */
 const unreadBodyMs = 30_000;
@@ -74,7 +80,8 @@ export function serveHttp2(
     const hasBody = (flags & constants.NGHTTP2_FLAG_END_STREAM) === 0;
     serve(options, stream, { headers, rawHeaders, hasBody, streams, cohorts }).catch((error: unknown) => {
       options.log.warn({ error }, 'a request could not be answered');
-      // Unlike close(), which ends the body first, this tells the client that a part of it is missing.
+      // Unlike close(), which ends the body first, destroy() signals to the client that the body is
+      // incomplete.
       stream.destroy(new Error('the response is incomplete'));
     });
   });
@@ -152,8 +159,8 @@ function receivedHeaders({ headers, rawHeaders }: Http2Request): ReceivedHeaders
 }
 
 /**
- * Node.js refuses to repeat some headers, such as X-Content-Type-Options, which proxied programs may do.
- * Joined values mean the same, except those of Set-Cookie (RFC 9110, 5.3).
+ * Node.js refuses to repeat some headers, such as X-Content-Type-Options, but a proxied server may send them
+ * repeatedly. Joined values mean the same, except those of Set-Cookie (RFC 9110, 5.3).
  */
 function joinHeaderValues(name: string, value: string | string[] | number): string | string[] | number {
   return Array.isArray(value) && name !== 'set-cookie' ? value.join(', ') : value;
@@ -182,7 +189,7 @@ async function send(
       stream.end();
     }
   }
-  // Without this, a client that has not sent its whole body keeps the stream open.
+  // Drain the request body. Otherwise, a client that has not sent its whole body keeps the stream open.
   stream.resume();
   if (stream.readableEnded || stream.destroyed) return;
   const timer = options.world.timers.setTimeout(() => stream.close(), unreadBodyMs);

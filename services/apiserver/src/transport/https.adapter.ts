@@ -109,7 +109,10 @@ export async function serveHttps(
   };
 }
 
-/** Closes HTTP/1.1 connections without a request, after the response that has just ended. */
+/**
+ * Closes idle HTTP/1.1 connections. Deferred, so that the connection whose response has just finished counts
+ * as idle too.
+ */
 function closeIdle(server: Server): void {
   setImmediate(() => server.closeIdleConnections());
 }

@@ -8,8 +8,8 @@ import type { UserInfo } from '../request/scope.js';
 
 const noBytes = new Uint8Array(0);
 /**
- * Maximum size of a streamed body that a request without streaming collects,
- * because the stream may be endless.
+ * Maximum number of bytes that a non-streaming request buffers from a streamed response, which may be
+ * endless.
  */
 const streamedBytesMax = 8 * 2 ** 20;
 

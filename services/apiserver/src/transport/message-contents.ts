@@ -1,3 +1,6 @@
+// Decodes API requests and responses into a readable form for people who inspect recorded messages, including
+// a diff of each write.
+
 import type { MessageContent, WriteDifference } from '@kubelab/telemetry';
 import {
   apiRequestContent,
@@ -48,7 +51,10 @@ interface Reply extends Pick<ApiReply, 'code' | 'body'> {
   readonly served?: ApiReply['served'];
 }
 
-/** Includes the request, because only the server decodes protobuf and YAML. */
+/**
+ * Returns the readable content of a response together with its decoded request, because only the server
+ * decodes protobuf and YAML.
+ */
 export function revealResponse(path: string, { code, contentType, body, served }: Reply): MessageContent {
   const parse = String(contentType).includes('protobuf') ? decodeProtobuf : undefined;
   const response =

@@ -2,9 +2,9 @@ import type { ApiReply } from '../request/contract.js';
 import { type Query, readBoolean } from '../request/request-info.js';
 
 /**
- * The watches and followed logs of a server. When the server stops, it ends them as if they had timed out, so
- * their clients continue with another instance without an error. Other responses are not cut off, because
- * clients would take them for complete.
+ * Tracks the apiserver's open watches and `logs --follow` streams. When the server stops, it ends them as if
+ * they had timed out, so their clients continue with another instance without an error. Other responses are
+ * not cut off, because clients would mistake a truncated response for a complete one.
  */
 export class OpenStreams {
   readonly #open = new Set<AbortController>();

@@ -1,3 +1,5 @@
+// Pod exec and attach over kubelab's internal wire protocol (the `api.command` method).
+
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
 import type { ApiReply } from '../request/contract.js';
 
@@ -7,8 +9,9 @@ export function requireCommand(path: string): void {
 }
 
 /**
- * Handles `api.command`. The first message has the status code, and the body of a refusal. After 101, the
- * messages of the client and of the kubelet pass unchanged (streams.ts in packages/api).
+ * Handles `api.command`. The first message has the HTTP status code and, if the request was rejected, the
+ * error body. After status 101 (Switching Protocols), the messages of the client and of the kubelet pass
+ * unchanged (streams.ts in packages/api).
  */
 export async function relayCommand(client: WireStream, { code, body, upgrade }: ApiReply): Promise<void> {
   try {

@@ -24,9 +24,9 @@ import { relayCommand, requireCommand } from './wire-command.js';
 const methods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE'];
 
 /**
- * Serves the same API to kubelab's components, with WebSocket and msgpack
- * (packages/wire/README.md). The user is that of the connection's certificate. A request with
- * the header Authorization comes from a program that the component runs, and has the user of its token.
+ * Serves the Kubernetes API to kubelab's components, with WebSocket and msgpack (packages/wire/README.md).
+ * The connection's client certificate identifies the user. A request with an Authorization header comes from
+ * a program that the component runs, and is authenticated by its token instead.
  */
 export function wireService(
   options: TraceStart & { readonly auditor?: Auditor | undefined },
@@ -89,7 +89,10 @@ export function wireService(
   };
 }
 
-/** Ends the request with the error that a broken connection causes. */
+/**
+ * Simulates a lost response for fault injection: fails the request with the error that a broken connection
+ * causes.
+ */
 function dropResponse(request: AbortController): never {
   request.abort();
   throw new WireError('unavailable', 'the answer was lost', { retryable: false, mayHaveExecuted: true });

@@ -1,3 +1,6 @@
+// Decodes the responses of admission and conversion webhooks, with the same error messages as Kubernetes' Go
+// decoder.
+
 import {
   base64Error,
   isObject,

@@ -5,7 +5,10 @@ import type { Duplex } from 'node:stream';
 const idleConnectionsMax = 25;
 const idleMs = 60_000;
 
-/** Reuses the connections that `dial` opens. They must all lead to the same server. */
+/**
+ * A keep-alive HTTP agent for webhook calls that opens its connections with a custom `dial` function. `dial`
+ * must always connect to the same server.
+ */
 export class DialingAgent extends Agent {
   readonly #dial: () => Promise<Duplex>;
 
@@ -14,7 +17,7 @@ export class DialingAgent extends Agent {
     this.#dial = dial;
   }
 
-  /** Closes the idle connections, and the others after their requests. */
+  /** Closes idle connections now. Busy connections close when their requests finish. */
   retire(): void {
     this.maxFreeSockets = 0;
     for (const socket of Object.values(this.freeSockets).flat()) socket?.destroy();
@@ -27,7 +30,7 @@ export class DialingAgent extends Agent {
     if (created === undefined) return;
     this.#dial().then(
       (socket) => created(null, socket),
-      // Without a connection there is no second argument, contrary to the callback's type.
+      // On failure, the callback takes only the error, although its type requires a stream too.
       (error: unknown) => Reflect.apply(created, undefined, [error]),
     );
   }

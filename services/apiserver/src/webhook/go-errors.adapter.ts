@@ -81,7 +81,10 @@ function hostnameError(leaf: X509Certificate, name: string): string | undefined 
     : `certificate is not valid for any names, but wanted to match ${name}`;
 }
 
-/** `code` is OpenSSL's. An authority with the issuer's name and another key was probably generated again. */
+/**
+ * Translates OpenSSL's verification `code` to Go's message. If the bundle has a CA with the issuer's name,
+ * the message names that CA, which was probably regenerated with a new key.
+ */
 function chainError(code: string, leaf: X509Certificate, caPem = ''): string {
   if (code === 'INVALID_PURPOSE') return 'certificate specifies an incompatible key usage';
   if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID')
@@ -105,7 +108,7 @@ function parseCertificates(pem: string): X509Certificate[] {
     try {
       return [new X509Certificate(block)];
     } catch {
-      return []; // A malformed block is no candidate.
+      return []; // Skip malformed PEM blocks.
     }
   });
 }

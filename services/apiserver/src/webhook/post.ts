@@ -36,8 +36,8 @@ export function caBundleError({ caBundle }: ClientConfig): string | undefined {
 }
 
 /**
- * Sends a review to a webhook and returns the response's text. Rejects with client-go's
- * message if there is no good response.
+ * Sends a review to a webhook and returns the response's text. Rejects with client-go's message if the call
+ * fails, or if the response is empty or has an error status.
  */
 export async function postReview(
   { callWebhook, lookup }: WebhookDependencies,
@@ -68,7 +68,10 @@ export async function postReview(
   return text;
 }
 
-/** Frameworks redirect to add or remove a final slash. A review is never sent on to another server. */
+/**
+ * Returns the target of a same-origin redirect, which web frameworks use to add or remove a trailing slash.
+ * Redirects to other servers are not followed.
+ */
 function redirectOf({ code, location }: WebhookReply, from: string): string | undefined {
   if ((code !== 307 && code !== 308) || !location || !URL.canParse(location, from)) return undefined;
   const { origin, href } = new URL(location, from);

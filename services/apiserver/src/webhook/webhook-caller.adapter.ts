@@ -21,7 +21,10 @@ const connectTimeoutMs = 30_000;
 /** Opens a connection without TLS. */
 export type OpenConnection = (address: Address) => Promise<Duplex>;
 
-/** The socket does not keep the process alive. The timer of a call does. */
+/**
+ * The socket is unref'd, so idle connections do not keep the process alive. During a call, the timeout timer
+ * keeps the process alive.
+ */
 export const openDirectly: OpenConnection = async ({ host, port }) =>
   connectTcp({ host, port, noDelay: true }).unref();
 
@@ -35,14 +38,11 @@ interface Pool {
 /** The server closed a connection just as it was reused. */
 class StaleConnectionError extends Error {}
 
-/**
- * Calls webhooks by HTTPS. Calls share connections if their server, endpoints and authorities are the
- * same.
- */
+/** Calls webhooks by HTTPS. Calls share connections if their server, endpoints and CA bundle are the same. */
 export class WebhookConnections {
   readonly #pools = new Set<Pool>();
   readonly #open: OpenConnection;
-  /** Requests whose responses arrive together also continue together. */
+  /** Resumes API requests in one batch if their webhook responses arrive at the same time. */
   readonly #cohorts: RequestBatcher;
 
   constructor(timers: Timers, open = openDirectly) {
@@ -96,14 +96,14 @@ export class WebhookConnections {
 
 function secureContextOf({ caPem }: WebhookTarget): SecureContext {
   return createSecureContext({
-    // As in Go, any certificate of the bundle is a trust anchor, even the webhook's own.
+    // As in Go, any certificate of the bundle is a trust anchor, even the webhook's serving certificate.
     ...(caPem === undefined ? {} : { ca: caPem, allowPartialTrustChain: true }),
     // The curves of Go's client. OpenSSL's default may begin with P-384, which is many times slower.
     ecdhCurve: 'X25519:P-256:P-384:P-521',
   });
 }
 
-/** The certificate must match the URL's host, even if `connectTo` is another one. */
+/** The certificate must match the URL's host, even if `connectTo` names a different host. */
 async function dial(
   open: OpenConnection,
   { hostname, port }: URL,

@@ -4,9 +4,12 @@ export interface WebhookTarget {
   readonly url: string;
   /** The address to connect to instead of the URL's host: the ClusterIP of a Service. */
   readonly connectTo: { readonly host: string; readonly port: number } | undefined;
-  /** Changes with the endpoints of the Service. A connection from before may lead to a pod that has left. */
+  /**
+   * Changes whenever the Service's endpoints change. Older connections are then not reused, because they may
+   * lead to a removed pod.
+   */
   readonly endpointsVersion?: string;
-  /** PEM of the accepted certificate authorities. If undefined, those of the machine are used. */
+  /** PEM of the accepted certificate authorities. If undefined, the system's root CAs are used. */
   readonly caPem: string | undefined;
   readonly timeoutMs: number;
 }

@@ -277,6 +277,7 @@ t.test('admission', async (t) => {
     const masters = 'system:masters';
     for (const [type, name] of Object.entries(inAllStringTypes(masters)))
       t.equal(refused.exec(await sendRequest(requestFor([[organization(name)]]).pem))?.[1], masters, type);
+    // 0x0c is the DER tag of a UTF8String.
     const group = (name: string) => organization(tlv(0x0c, Buffer.from(name)));
     for (const [subject, expected] of [
       [[[group('a')], [group(masters)]], masters],
@@ -297,6 +298,7 @@ t.test('admission', async (t) => {
       t.match(await sendRequest(requestFor([[group('developers')], [commonName(name)]]).pem), expected);
     const malformed = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
     t.match(await sendRequest(malformed), /^422 .* cannot read the certificate request/);
+    // 0x1a is the DER tag of a VisibleString, which is not accepted in a subject.
     const unreadable = requestFor([[organization(tlv(0x1a, Buffer.from(masters)))]]).pem;
     t.match(await sendRequest(unreadable), /^403 .* is forbidden: failed to parse CSR$/);
     const kubelets = await sendRequest(

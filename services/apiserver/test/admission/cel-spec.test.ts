@@ -23,8 +23,8 @@ const otherExtensions = new Set(['block_ext', 'encoders_ext']);
 const protobufMessages =
   /TestAllTypes|google\.protobuf\.(?!Timestamp|Duration)|proto\.|NestedEnum|TestRequired|GlobalEnum/;
 /**
- * Kubernetes formats texts like version 2 of cel-go's strings extension, and
- * the data expects a later version.
+ * Some of these tests are expected to fail: Kubernetes formats strings like version 2 of cel-go's strings
+ * extension, and cel-spec expects a later version.
  */
 const formatTests = /^string_ext\/format\//;
 const expectedFormatFailures = 17;
@@ -36,6 +36,7 @@ interface Suite {
   readonly tests?: readonly { readonly original: Json }[];
 }
 
+/** Thrown for a test case that needs a CEL feature that Kubernetes does not use. */
 class NotApplicable extends Error {}
 
 const primitives: Readonly<Record<string, Type>> = {

@@ -1,3 +1,5 @@
+// Tests CEL validation rules of CustomResourceDefinitions (`x-kubernetes-validations`).
+
 import type { Schema } from '@kubelab/api';
 import { CelEnvironment, CompileError, EvaluationError, types } from '@kubelab/api/cel';
 import t from 'tap';
@@ -46,6 +48,9 @@ function rulesFor(rule: string, more: Partial<Rule> = {}) {
   return compileRules({ type: 'object', properties: { spec } }, 'schema');
 }
 
+/**
+ * Compiles the rule and validates `spec` with it. Returns the errors, or an empty string if the rule passes.
+ */
 function errorText(rule: string, spec: unknown, old?: unknown, more?: Partial<Rule>): string {
   const compiled = rulesFor(rule, more);
   if (compiled.errors.length > 0)
@@ -324,7 +329,7 @@ t.test('transition rules compare with the old object', async (t) => {
   t.match(errorText('self.a < 3', { a: 6 }, { a: 5 }), /failed rule/);
 });
 
-t.test('rules for items of keyed lists can use oldSelf, others cannot', async (t) => {
+t.test('rules on list items can use oldSelf only if the list has keys', async (t) => {
   const item: Schema = {
     type: 'object',
     properties: { name: text, v: integer },
@@ -442,7 +447,7 @@ t.test('rules that could take too long are refused', async (t) => {
   t.match(costs({ items: item, maxItems: 1000 }, nested), [/ exceeds budget by factor of [\d.]+x /]);
 });
 
-t.test('short expressions and long texts take limited time and memory', async (t) => {
+t.test('exponentially growing expressions and long strings use bounded time and memory', async (t) => {
   const environment = new CelEnvironment({ variables: { x: types.string } });
   const evaluate = (expression: string, x = '') =>
     environment.compile(expression).evaluate((name) => (name === 'x' ? x : undefined), { limit: 1_000_000 });

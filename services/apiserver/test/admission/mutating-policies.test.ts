@@ -29,12 +29,15 @@ interface Row {
   readonly binding?: object;
   readonly path?: string;
   readonly body?: object;
-  /** The value at a path of the created object, or the error. */
+  /** The field of the created object that must equal `result`. If absent, `result` is the expected error. */
   readonly at?: string;
   readonly result: unknown;
 }
 
-/** Policies of each row apply only to the object of that row. */
+/**
+ * Each case creates an object with the label `row: <index of the case>`. The bindings select that label, so
+ * cases do not affect each other.
+ */
 const rows: readonly Row[] = [
   {
     name: 'policies run in the order of their names, and each sees the changes of the earlier ones',
@@ -260,7 +263,7 @@ t.test('invalid policies are rejected', async (t) => {
   }
 });
 
-t.test('updates of custom resources in another version', async (t) => {
+t.test('a policy for v1 of a custom resource also mutates updates through v2', async (t) => {
   const { server } = await withHooks();
   const { call } = server;
   const createObject = creatorFor(server);

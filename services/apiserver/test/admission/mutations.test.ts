@@ -5,7 +5,7 @@ import { ExpressionError } from '../../src/admission/dynamic/expressions.js';
 import { applyMutation } from '../../src/admission/dynamic/mutations.js';
 import { pick } from '../harness.js';
 
-/** MutatingAdmissionPolicy (KEP-3962). */
+/** Tests how the CEL expressions of a MutatingAdmissionPolicy (KEP-3962) change a Deployment. */
 function kindOf(group: string, kind: string): KindInfo {
   const found = findKind({ group, version: 'v1', kind });
   if (found === undefined) throw new Error(`no ${kind}`);
@@ -38,8 +38,8 @@ const conversionError = 'error applying patch: failed to convert patch object to
 const eleven = '[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]';
 
 /**
- * An expression, and either the value at a path of the result or the error. Expressions of
- * JSON patches begin with a list.
+ * Each case is [title, expression, path in the mutated object, expected value]. The path 'error' selects the
+ * error message instead.
  */
 const mutations: readonly (readonly [string, string, string, unknown])[] = [
   ['a calculated field', 'Object{spec: Object.spec{replicas: object.spec.replicas + 1}}', 'spec.replicas', 3],

@@ -13,7 +13,10 @@ const pod = (name: string, requests: object = {}, limits: object = {}, more: obj
 });
 const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 
-/** Creates a quota with a status, like its controller, and waits until every server has received it. */
+/**
+ * Creates a quota with a status, as the ResourceQuota controller would, and waits until every server has
+ * received it.
+ */
 async function createQuota(
   servers: readonly TestServer[],
   name: string,
@@ -136,8 +139,8 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   await createQuota(servers, 'q', { hard: { pods: '20' } }, { pods: '0' });
   let counting = true;
   const podsPath = `${base}/pods`;
-  // Work like the controller: read the quota, count the pods, and write the
-  // status of the quota as it was read.
+  // Simulates the ResourceQuota controller: reads the quota, counts the pods, and writes the status with the
+  // resourceVersion that it read.
   const runController = async () => {
     while (counting) {
       const read = await second.call('GET', `${base}/resourcequotas/q`);

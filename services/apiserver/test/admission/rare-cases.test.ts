@@ -10,7 +10,11 @@ t.teardown(() => server.stop());
 const core = '/api/v1/namespaces/default';
 const admission = '/apis/admissionregistration.k8s.io/v1';
 
-/** Returns the code, the warnings, and the message or else the body. `fields` is YAML without its braces. */
+/**
+ * Sends a request and returns one string: the status code, any warnings, and the error message or response
+ * body. `fields` is the request body as flow-style YAML without the outer braces. A path that ends in "?dry"
+ * makes the request a dry run.
+ */
 async function send(
   method: 'POST' | 'PATCH' | 'DELETE',
   target: string,
@@ -44,7 +48,7 @@ const pod = (spec: string, metadata = 'name: a') =>
 const tryPod = (spec: string, metadata?: string) => send('POST', `${core}/pods?dry`, pod(spec, metadata));
 const mirror = 'name: static, annotations: {kubernetes.io/config.mirror: a}';
 
-t.test("the system's objects are protected", async (t) => {
+t.test("built-in PriorityClasses and FlowSchemas are protected", async (t) => {
   t.match(
     await send('DELETE', '/apis/scheduling.k8s.io/v1/priorityclasses/system-node-critical'),
     /^403 .* cannot be deleted/,
@@ -67,7 +71,7 @@ t.test('the newest default IngressClass is used, and the name breaks a tie', asy
   }
 });
 
-t.test('a RuntimeClass compares overheads by value, and drops covered tolerations', async (t) => {
+t.test('a RuntimeClass compares overheads by value, and drops redundant tolerations', async (t) => {
   await create(
     '/apis/node.k8s.io/v1/runtimeclasses',
     'metadata: {name: a}, handler: a, overhead: {podFixed: {memory: 1Ki}}, scheduling: {tolerations: [{operator: Exists}]}',
@@ -206,7 +210,7 @@ t.test('a new policy may use only the parameters and variables that it declares'
   t.match(await tryPolicy('variables.a', variables), /^201/);
 });
 
-t.test('an access review has no metadata', async (t) => {
+t.test('an access review with a name is rejected, and its uid is dropped', async (t) => {
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
   const spec = 'spec: {resourceAttributes: {verb: get}}';
   t.match(await send('POST', path, `metadata: {name: a}, ${spec}`), /^422 .*must be empty/);

@@ -1,6 +1,9 @@
+// Tests requests that the apiserver must reject, mostly in admission plugins.
+
 import t from 'tap';
 import { eventually, readyServer } from '../harness.js';
 
+/** Admission plugins to enable (true) or disable (false). */
 const plugins = new Map([
   ['DenyPrivileged', true],
   ['OwnerReferencesPermissionEnforcement', true],

@@ -10,7 +10,7 @@ import t from 'tap';
 import { WebhookConnections } from '../../src/webhook/webhook-caller.adapter.js';
 import { eventually, readyServer } from '../harness.js';
 
-/** Calls a real HTTPS server, whose certificate is from its own authority. */
+/** Calls a real HTTPS server, whose certificate is signed by a CA that the test creates. */
 t.test('a webhook is called over HTTPS, and must have a valid certificate', async (t) => {
   const world = createRealWorld({ host: 'webhook-test' });
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-webhook-'));
@@ -75,7 +75,7 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     'a connection that was just closed is replaced',
   );
   await callWebhook(target('//check', { caPem: read(directory, 'hook.crt') }), '{}');
-  t.equal(seen.at(-1)?.path, '/check', 'as in envtest: two slashes, and the server certificate as CA');
+  t.equal(seen.at(-1)?.path, '/check', 'a double slash is collapsed, and the server certificate works as the CA (envtest needs both)');
   const untrusted = {
     message: /^tls: failed to verify certificate: x509: certificate signed by unknown authority/,
   };

@@ -2,8 +2,9 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 
 /**
- * An admission webhook: `node webhook-main.js KEY CERT`. /label adds an annotation to new objects, and /check
- * rejects objects with the label `refuse`. The first line of its output is its port.
+ * An admission webhook that webhook-https.test.ts runs as a separate process: `node webhook-main.js KEY
+ * CERT`. /label adds an annotation to new objects, and /check rejects objects with the label `refuse`. The
+ * first line of its output is its port.
  */
 const [, , key = '', cert = ''] = process.argv;
 

@@ -11,7 +11,10 @@ import {
   withHooks,
 } from './webhook-support.js';
 
-/** The requests that webhooks and policies see, and the version of their objects. */
+/**
+ * Tests the content of the admission requests that webhooks and policies receive, including the API version
+ * of the objects.
+ */
 
 const pods = '/api/v1/namespaces/default/pods';
 const registration = '/apis/admissionregistration.k8s.io/v1';
@@ -168,7 +171,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
     hooks.calls.length = 0;
     const response = await call(method, path, { body });
     t.ok(response.code < 300, `${path}: ${failed(response)}`);
-    t.strictSame(hooks.paths(), ['/changes', '/sees'], `${path}: each webhook is asked once`);
+    t.strictSame(hooks.paths(), ['/changes', '/sees'], `${path}: each webhook is called once`);
     t.match(hooks.calls[1]?.request, request, path);
   }
   t.equal((await call('GET', `${deployments}/web`)).at('spec.replicas'), 4);
@@ -178,7 +181,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   t.equal(failed(refused), '400 admission webhook "sees.example.com" denied the request: no');
 });
 
-t.test('writes use the options of the client', async (t) => {
+t.test('webhooks receive the client\'s create, update and delete options', async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   const maps = '/api/v1/namespaces/default/configmaps';

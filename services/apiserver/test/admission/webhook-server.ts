@@ -7,9 +7,9 @@ import { createRealWorld } from '@kubelab/world';
 
 export interface WebhookServer {
   readonly url: string;
-  /** Base64 of the authority's certificate. */
+  /** The CA certificate as base64-encoded PEM. */
   readonly caBundle: string;
-  /** Frees the port until open() listens on it again. */
+  /** Stops listening, to simulate an outage. open() listens on the same port again. */
   close(): Promise<void>;
   open(): Promise<void>;
   remove(): Promise<void>;

@@ -3,8 +3,8 @@ import type { WebhookCaller, WebhookTarget } from '../../src/webhook/webhook-cal
 import { type ApiResult, eventually, readyServer, type TestServer } from '../harness.js';
 
 /**
- * For tests of admission webhooks. The test handles their calls itself, and checks which webhooks are
- * called and how the responses are used.
+ * Fixtures for admission webhook tests. `FakeWebhooks` replaces the apiserver's HTTPS client: it records each
+ * call and returns the response that the test has set.
  */
 export const failed = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 const configurations = '/apis/admissionregistration.k8s.io/v1';
@@ -77,7 +77,8 @@ export async function withHooks(): Promise<{ server: TestServer; hooks: FakeWebh
 }
 
 /**
- * A webhook that matches only a probe object. A call shows that the server has received the configuration.
+ * A webhook that matches only a probe object. Once this webhook is called, the test knows that the server has
+ * received the configuration.
  */
 const probeWebhook = hook('heard', { objectSelector: { matchLabels: { heard: 'x' } } });
 

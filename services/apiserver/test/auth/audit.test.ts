@@ -10,7 +10,8 @@ import { matchesRule } from '../../src/audit/match.js';
 import { parseAuditPolicy } from '../../src/audit/policy.js';
 import { admin, startServer } from '../harness.js';
 
-// The scenario api-audit-log of compare/ checks the content of events against kube-apiserver's.
+// Tests audit policies and the audit log file. The content of audit events is compared with kube-apiserver's
+// elsewhere, in the api-audit-log scenario under compare/.
 
 const policy = (rules: string) =>
   parseAuditPolicy('p.yaml', `apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [${rules}]`);
@@ -47,7 +48,7 @@ t.test('rules select requests as in Kubernetes', async (t) => {
     t.notOk(selects(other), other);
 });
 
-t.test('both transports are audited, and a failing log fails no request', async (t) => {
+t.test('HTTPS and wire requests are audited, and requests succeed even if the audit log fails', async (t) => {
   const events: unknown[] = [];
   const sink = { write: async (line: string) => void events.push(JSON.parse(line)) };
   const server = await startServer(undefined, undefined, undefined, {

@@ -15,7 +15,7 @@ const pod = (name: string, more: object = {}) => ({
   spec: { containers: [{ name: 'c', image: 'nginx:1' }], ...more },
 });
 
-t.test('a ready apiserver knows the roles, even if the store reports its writes late', async (t) => {
+t.test('the default roles apply as soon as the apiserver is ready, even if watch events are delayed', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   // This delays each watch response, so the objects that are written at start arrive a second or two late.
   store.watchDelayMs = 5;
@@ -188,7 +188,7 @@ t.test('authorization', async (t) => {
     await eventually('bound', async () => (await write('all')).code !== 403);
     t.equal((await call('GET', `${rbac}/clusterroles/all`)).code, 200);
     t.equal((await bind('keeper-views', 'view', keeper)).code, 201);
-    t.equal((await bind('keeper-all', 'all', keeper)).code, 403, 'bind is for the role that it names');
+    t.equal((await bind('keeper-all', 'all', keeper)).code, 403, 'the bind verb applies only to the roles in resourceNames');
   });
 
   t.test('only administrators can write an aggregating role', async (t) => {
@@ -211,7 +211,7 @@ t.test('authorization', async (t) => {
     );
   });
 
-  t.test('the controller may write the rules of aggregating roles, and nothing else', async (t) => {
+  t.test('the controller manager may write only aggregated rules into ClusterRoles', async (t) => {
     const manager = { user: user('system:kube-controller-manager') };
     const aggregationLabels = { 'acme.com/gather': 'yes' };
     const rules = [{ apiGroups: ['acme.com'], resources: ['things'], verbs: ['get', 'frob'] }];

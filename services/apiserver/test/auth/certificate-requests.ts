@@ -1,6 +1,9 @@
+// Builds certificate signing requests byte by byte, so that tests can use unusual subjects and string
+// encodings.
+
 import { generateKeyPairSync, sign } from 'node:crypto';
 
-/** Encodes a value in DER. Lengths above 127 take an additional byte (X.690, 8.1.3). */
+/** Encodes a DER tag-length-value. Lengths above 127 use the long form (X.690, 8.1.3). */
 export function tlv(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const body = Buffer.concat(parts);
   const length = body.length < 128 ? [body.length] : [0x82, body.length >> 8, body.length & 0xff];

@@ -13,7 +13,7 @@ import { readyServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
 import { createServiceAccount, requestToken, sendRequest, whoami } from './token-support.js';
 
-t.test('apiservers accept tokens of each other, and those of a previous key', async (t) => {
+t.test('after a key rotation, an apiserver still accepts tokens signed with the previous key', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   const first = await readyServer(store, 'apiserver-0');
   t.teardown(() => first.stop());
@@ -68,7 +68,7 @@ t.test('a static token file authenticates users, and its errors do not reveal to
   }
 });
 
-t.test('a token is not passed on beyond the transport', async (t) => {
+t.test('the request handler never sees the bearer token', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const tls = server.identities['apiserver-0'];

@@ -18,12 +18,18 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
   const nowMs = server.world.clock.nowMs();
   const serialNumber = Uint8Array.of(1);
   const authority = await createAuthority('pods', { nowMs, days: 2, serialNumber });
-  /** Returns the uid. The list waits until the server's cache has the object. */
+  /**
+   * Creates an object and returns its uid. The list request that follows blocks until the watch cache has the
+   * object.
+   */
   const create = async (path: string, name: string, fields: object = {}) => {
     const made = await call('POST', path, { body: { metadata: { name }, ...fields } });
     await call('GET', path);
     return made.at('metadata.uid');
   };
+  /**
+   * Each rule has the form "verbs | API groups | resources | resource names", where "-" is the core group.
+   */
   const userWith = async (name: string, ...rules: string[]) => {
     const rbac = '/apis/rbac.authorization.k8s.io/v1';
     await create(`${rbac}/clusterroles`, name, { rules: rules.map(parseRule) });

@@ -4,9 +4,9 @@ import { bootstrapBindings, bootstrapRoles } from '../../src/auth/bootstrap.js';
 import { eventually, readyServer } from '../harness.js';
 
 /**
- * Permissions in a new cluster. Each line has the form `identity: verbs: resources: yes|no` and tests every
- * verb with every resource. A resource is `group/resource/subresource`, where `-` is the core group,
- * optionally with ` @namespace` or ` #name`. Paths begin with `/`.
+ * Tests the default permissions of a new cluster. Each line of `table` has the form `identity: verbs:
+ * resources: yes|no` and tests every verb with every resource. A resource is `group/resource/subresource`,
+ * where `-` is the core group, optionally with ` @namespace` or ` #name`. Paths begin with `/`.
  */
 const identities: Readonly<Record<string, { user: string; groups: readonly string[] }>> = {
   anybody: { user: 'ann', groups: ['system:authenticated'] },
@@ -303,7 +303,7 @@ t.test('permissions in a new cluster', async (t) => {
   }
 });
 
-t.test('no component is cluster-admin, or in such a group', (t) => {
+t.test('cluster-admin is the only wildcard role, and it is bound only to system:masters', (t) => {
   const wildcardRoles = bootstrapRoles({})
     .filter((role) =>
       (role.rules ?? []).some((rule) => rule.verbs.includes('*') && rule.resources?.includes('*')),

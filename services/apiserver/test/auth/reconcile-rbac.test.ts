@@ -1,3 +1,5 @@
+// Tests how an apiserver reconciles the default RBAC roles and bindings at startup.
+
 import type { ClusterRole, ClusterRoleBinding } from '@kubelab/api';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
@@ -10,6 +12,7 @@ import { openTestStore } from '../test-store.js';
 const rbac = '/apis/rbac.authorization.k8s.io/v1';
 const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
 
+/** Each rule has the form "verbs | API groups | resources | resource names", where "-" is the core group. */
 const role = (lines: readonly string[], annotations: Record<string, string> = {}): ClusterRole => ({
   apiVersion: 'rbac.authorization.k8s.io/v1',
   kind: 'ClusterRole',

@@ -1,12 +1,17 @@
+// Helpers for tests that create ServiceAccount tokens and authenticate with them.
+
 import { request } from 'node:https';
 import { pick, type TestServer } from '../harness.js';
 
 interface HttpsResponse {
   readonly code: number;
+  /** Returns the value at a dotted path of the JSON body, such as "status.userInfo". */
   at(path: string): unknown;
 }
 
-/** Sends a request over HTTPS, because tokens are not accepted on the wire port. */
+/**
+ * Sends a request over HTTPS without a client certificate, so that only the bearer token identifies the user.
+ */
 export function sendRequest(
   server: TestServer,
   path: string,
@@ -50,6 +55,7 @@ export const whoami = (server: TestServer, token?: string) =>
   sendRequest(server, whoamiPath, { method: 'POST', body: {}, ...(token === undefined ? {} : { token }) });
 export const accounts = '/api/v1/namespaces/default/serviceaccounts';
 
+/** Returns the uid of the new ServiceAccount. */
 export async function createServiceAccount(server: TestServer, name: string): Promise<string> {
   const created = await server.call('POST', accounts, { body: { metadata: { name } } });
   return String(created.at('metadata.uid'));

@@ -86,7 +86,7 @@ t.test('tokens of service accounts', async (t) => {
     t.equal((await call('GET', `${accounts}/robot/token`)).code, 405);
   });
 
-  t.test('a token that is bound to an object becomes invalid with it', async (t) => {
+  t.test('a pod-bound token becomes invalid when the pod is deleted', async (t) => {
     const pods = '/api/v1/namespaces/default/pods';
     const spec = { serviceAccountName: 'robot', containers: [{ name: 'c', image: 'nginx' }] };
     const makePod = async () => {
@@ -122,7 +122,7 @@ t.test('tokens of service accounts', async (t) => {
     t.equal((await whoami(server, token)).code, 401, 'a new pod of that name does not revive the token');
   });
 
-  t.test('a token becomes invalid with its Secret, node or account', async (t) => {
+  t.test('a token becomes invalid when its Secret, Node or ServiceAccount is deleted', async (t) => {
     await createServiceAccount(server, 'passing');
     await call('POST', '/api/v1/namespaces/default/secrets', { body: { metadata: { name: 'leash' } } });
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'short' } } });
@@ -144,7 +144,7 @@ t.test('tokens of service accounts', async (t) => {
     t.equal((await whoami(server, unbound)).code, 401, 'a new account does not revive the token');
   });
 
-  t.test('a token needs a signature of the cluster', async (t) => {
+  t.test('expired, forged and malformed tokens are rejected', async (t) => {
     const { signingKey } = server.tokens.keys;
     const nowSeconds = Math.floor(Date.now() / 1000);
     const claims: TokenClaims = {
@@ -276,7 +276,7 @@ t.test('tokens of service accounts', async (t) => {
       t.equal((await authenticateAs(id)).code, 401, id);
   });
 
-  t.test('others can verify tokens with the published keys', async (t) => {
+  t.test('OIDC discovery publishes the keys that verify tokens', async (t) => {
     const token = await requestToken(server, 'robot');
     const configuration = await sendRequest(server, '/.well-known/openid-configuration', { token });
     t.equal(configuration.code, 200);

@@ -1,6 +1,7 @@
 import t from 'tap';
 import { type CallOptions, eventually, readyServer } from '../harness.js';
 
+/** Above 2^53, so a JavaScript number cannot distinguish this integer from the next integer. */
 const large = '1234567890123456789';
 const next = '1234567890123456790';
 
@@ -102,7 +103,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
 
   const other = await readyServer(server.store, 'apiserver-1', server.tokens);
   t.teardown(() => other.stop());
-  t.match((await other.call('GET', `${path}/a`)).text, `"id":${large}`, 'exact in the store too');
+  t.match((await other.call('GET', `${path}/a`)).text, `"id":${large}`, 'a second apiserver reads the exact value from the store');
 });
 
 t.test('built-in kinds accept integers above 2^53', async (t) => {

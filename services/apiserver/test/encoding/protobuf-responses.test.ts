@@ -47,8 +47,8 @@ function sampleOf(kind: KindInfo): Record<string, unknown> {
 }
 
 /**
- * Expected bytes for an empty ObjectMeta. Go also writes fields that are not pointers, lists or
- * maps: name to creationTimestamp.
+ * Expected bytes for an empty ObjectMeta. Go writes non-pointer fields even if they are empty: here the eight
+ * fields from name to creationTimestamp.
  */
 const emptyMetadata = '0a10 0a00 1200 1a00 2200 2a00 3200 3800 4200';
 
@@ -94,7 +94,7 @@ t.test('objects are written as Go writes them', async (t) => {
     t.equal(hex(encodeMessage(object)), wanted.replaceAll(' ', ''), what);
 });
 
-t.test('a protobuf body is a prefix and an Unknown with empty encoding and type', async (t) => {
+t.test('a protobuf body is the k8s magic prefix followed by a runtime.Unknown envelope', async (t) => {
   const bytes = encodeProtobuf({
     apiVersion: 'v1',
     kind: 'Status',
@@ -222,7 +222,7 @@ t.test('a server responds in protobuf', async (t) => {
       const list = await call('GET', maps, { headers });
       t.equal(list.headers['content-type'], type);
       const items = decodeList(list.bytes);
-      // The server writes objects of its own meanwhile, which raise the revision.
+      // List at the same resourceVersion, because the apiserver's background writes keep raising it.
       const query = { resourceVersion: String(items.resourceVersion), resourceVersionMatch: 'Exact' };
       const inJson = await call('GET', maps, { query });
       t.strictSame([items.typeMeta.apiVersion, items.typeMeta.kind], ['v1', 'ConfigMapList']);

@@ -1,3 +1,6 @@
+// Tests protobuf decoding with hand-built messages. The field numbers come from Kubernetes' generated.proto
+// files.
+
 import {
   evictionKind,
   type FieldType,
@@ -19,6 +22,7 @@ const tag = (number: number, wireType: number) => {
   const value = number * 8 + wireType;
   return value < 128 ? [value] : [(value & 127) | 128, value >> 7];
 };
+/** Encodes a field: a number as a varint, and a string or buffer as length-delimited bytes. */
 const field = (number: number, value: string | Buffer | number): Buffer => {
   if (typeof value === 'number') return Buffer.from([...tag(number, 0), value]);
   const bytes = Buffer.from(value);
@@ -26,6 +30,7 @@ const field = (number: number, value: string | Buffer | number): Buffer => {
   return Buffer.concat([Buffer.from([...tag(number, 2), ...length]), bytes]);
 };
 const message = (...fields: Buffer[]) => Buffer.concat(fields);
+/** Wraps a message in Kubernetes' envelope: the magic prefix and a runtime.Unknown. */
 const body = (apiVersion: string, kind: string, raw: Buffer) =>
   message(Buffer.from('k8s\0'), field(1, message(field(1, apiVersion), field(2, kind))), field(2, raw));
 
@@ -44,7 +49,7 @@ t.test('a protobuf body is decoded to the same object as its JSON', async (t) =>
   });
 });
 
-t.test('pointers keep zero values, and embedded messages are part of their parent', async (t) => {
+t.test('Go pointer fields keep zero values, and embedded structs are inlined in their parent', async (t) => {
   const volume = message(field(1, 'v'), field(2, field(2, '')));
   const spec = field(2, field(1, volume));
   const pod = decodeProtobuf(body('v1', 'Pod', spec));
@@ -113,7 +118,7 @@ function objectTypeName(type: FieldType): string | undefined {
   return type.is === 'scalar' ? undefined : objectTypeName(type.of);
 }
 
-t.test('protobuf messages have the fields of their JSON at all levels', async (t) => {
+t.test('every protobuf message has the same fields as its JSON schema, recursively', async (t) => {
   const seen = new Set<string>();
   const wrong: string[] = [];
   const walk = (schema: string, key: string) => {

@@ -10,7 +10,7 @@ t.test('component statuses and bindings', async (t) => {
   const statuses = '/api/v1/componentstatuses';
   const conditionOf = async (name: string) => (await call('GET', `${statuses}/${name}`)).at('conditions.0');
 
-  t.test('component statuses show the leaders, and whether the store responds', async (t) => {
+  t.test('ComponentStatuses report health from the leader Leases and from etcd', async (t) => {
     t.match(await conditionOf('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
     t.match(await conditionOf('scheduler'), { status: 'Unknown', error: 'nobody leads' });
     const renewTime = new Date(world.clock.nowMs()).toISOString().replace('Z', '000Z');
@@ -60,7 +60,7 @@ t.test('component statuses and bindings', async (t) => {
     t.equal((await call('GET', statuses, { user: { name: 'reader', groups: [] } })).code, 403);
   });
 
-  t.test('a Binding names its pod in its body', async (t) => {
+  t.test('POST to /bindings binds the pod that the Binding\'s metadata names', async (t) => {
     const pods = '/api/v1/namespaces/default/pods';
     const containers = [{ name: 'c', image: 'i:1' }];
     t.equal(

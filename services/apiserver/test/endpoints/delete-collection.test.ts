@@ -23,10 +23,12 @@ t.test('deletecollection stops at a rejected object, except in a terminating nam
     policyName: 'keep',
     validationActions: ['Deny'],
   });
+  // Wait until the policy takes effect.
   while ((await call('DELETE', `${maps}/map-102`, { query: { dryRun: 'All' } })).code === 200)
     await sleep(10);
 
   t.equal((await call('DELETE', maps)).code, 422);
+  // Of the 70 ConfigMaps, only the two that sort before the protected map-102 are deleted.
   t.equal(await count(), 68);
 
   await call('DELETE', '/api/v1/namespaces/team');

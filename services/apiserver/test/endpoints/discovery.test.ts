@@ -44,7 +44,7 @@ t.test('discovery and schema', async (t) => {
         discovered.push(`${groupVersion} ${name} ${scope} ${pick(resource, 'kind')} ${verbs.join(',')}`);
       }
     }
-    // packages/api/test/kinds.test.ts covers kinds that are newer than this record.
+    // packages/api/test/kinds.test.ts covers kinds that are newer than `publishedResources`.
     const resourceOf = (entry: string) => /^\S+ \w+/.exec(entry)?.[0];
     const recorded = new Set(publishedResources.map(resourceOf));
     t.strictSame(
@@ -53,7 +53,7 @@ t.test('discovery and schema', async (t) => {
     );
   });
 
-  t.test('a client with a current document gets 304, by its ETag', async (t) => {
+  t.test('a request with the current ETag gets 304', async (t) => {
     const cases: readonly (readonly [string, string])[] = [
       ['/api', aggregated('v2')],
       ['/apis', aggregated('v2')],
@@ -132,7 +132,7 @@ t.test('discovery and schema', async (t) => {
     );
   });
 
-  t.test('all references exist', async (t) => {
+  t.test('every $ref in the OpenAPI documents resolves', async (t) => {
     const { text, json } = await call('GET', '/openapi/v2');
     const definitions = propertiesOf(pick(json, 'definitions'));
     const names = new Set([...text.matchAll(/"#\/definitions\/([^"]+)"/g)].map(([, name = '']) => name));
@@ -155,7 +155,7 @@ t.test('discovery and schema', async (t) => {
     }
   });
 
-  t.test('the media type of the protobuf document is valid for Go', async (t) => {
+  t.test('the protobuf OpenAPI document has a Content-Type that Go can parse', async (t) => {
     const accept = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
     const { headers, text } = await call('GET', '/openapi/v2', { headers: { accept } });
     t.equal(headers['content-type'], 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf');

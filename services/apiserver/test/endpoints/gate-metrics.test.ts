@@ -1,3 +1,5 @@
+// Tests the metrics of authentication, authorization and admission.
+
 import { Metrics } from '@kubelab/telemetry';
 import t from 'tap';
 import { GateMetrics } from '../../src/endpoints/monitoring/gate-metrics.js';

@@ -10,8 +10,8 @@ const headless = { clusterIP: 'None' };
 const external = { type: 'ExternalName', externalName: 'a.b' };
 
 /**
- * A Service as it was created, and its policy, families and number of addresses. A string is an expected
- * error.
+ * The spec of a new Service, and either the expected [ipFamilyPolicy, ipFamilies, number of clusterIPs] or
+ * the expected error message.
  */
 type Row = readonly [spec: object, expected: readonly [string, readonly string[], number] | string];
 
@@ -90,7 +90,8 @@ async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promi
     t.strictSame(found, expected, JSON.stringify(spec));
     if (response.code !== 201) continue;
     t.equal(response.at('spec.clusterIPs.0'), response.at('spec.clusterIP'));
-    // Skip these rows: sending only one family again would release the second.
+    // Skip the PUT if the spec sets ipFamilies: sending a single family again would release the second
+    // family.
     if ('ipFamilies' in spec) continue;
     const again = await call('PUT', `${services}/s${at}`, { body });
     t.strictSame(again.at('spec'), response.at('spec'), 'the same manifest again changes nothing');
@@ -119,7 +120,7 @@ t.test('with one service range, Services have the IP families of a single-stack 
   });
 });
 
-t.test('with two service ranges, Services', async (t) => {
+t.test('in a dual-stack cluster', async (t) => {
   const serviceCidr = '127.96.0.0/16,fd00:96::/112';
   const server = await readyServer(undefined, undefined, undefined, { serviceCidr });
   t.teardown(() => server.stop());
@@ -131,9 +132,9 @@ t.test('with two service ranges, Services', async (t) => {
       body: { metadata: { name }, spec: { selector, ports: [{ port: 80 }], ...spec } },
     });
 
-  await t.test('get the families that they request', (t) => check(t, server, dualStack));
+  await t.test('Services get the IP families that they request', (t) => check(t, server, dualStack));
 
-  await t.test('get and release the second address with their policy', async (t) => {
+  await t.test('changing ipFamilyPolicy allocates or releases the second cluster IP', async (t) => {
     const created = await create('one', {});
     const first = created.at('spec.clusterIP');
     const dual = await patch('one', { ipFamilyPolicy: 'PreferDualStack' });
@@ -162,7 +163,7 @@ t.test('with two service ranges, Services', async (t) => {
     t.equal((await create('two', { clusterIP: second })).code, 201, 'the second address is free again');
   });
 
-  await t.test('lose their addresses with the type ExternalName, and get new ones afterwards', async (t) => {
+  await t.test('changing to ExternalName releases the cluster IPs, and changing back allocates an IP', async (t) => {
     await create('named', { ipFamilyPolicy: 'RequireDualStack' });
     const named = await patch('named', external);
     t.strictSame(familiesOf(named), [undefined, undefined, 0], named.text);
@@ -170,7 +171,7 @@ t.test('with two service ranges, Services', async (t) => {
     t.strictSame(familiesOf(back), ['SingleStack', ['IPv4'], 1], back.text);
   });
 
-  await t.test('keep their families when the cluster gets or loses a range', async (t) => {
+  await t.test('a Service keeps both cluster IPs when the cluster becomes single-stack', async (t) => {
     const prefers = await create('prefers', { ipFamilyPolicy: 'PreferDualStack' });
     const later = await readyServer(server.store, 'apiserver-1', server.tokens);
     t.teardown(() => later.stop());

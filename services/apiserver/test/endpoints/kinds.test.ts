@@ -1,3 +1,6 @@
+// Takes a sample of every built-in kind through create, get, update, patch, apply, list, table output, delete
+// and watch.
+
 import { crdKind, groupVersionOf, type KindInfo, kinds, objectPath, viewKinds } from '@kubelab/api';
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
@@ -19,7 +22,10 @@ const served = [...kinds, ...viewKinds];
 const keyOf = (kind: KindInfo) => `${groupVersionOf(kind)} ${kind.kind}`;
 const failure = (response: ApiResult) => (response.code < 300 ? '' : `${response.code} ${response.text}`);
 
-/** Kinds whose status the server itself writes after their creation, and a text in it. */
+/**
+ * For these kinds, the apiserver writes the status shortly after creation. The test waits until the object
+ * contains the given text.
+ */
 const reportedByServer: Readonly<Record<string, string>> = {
   CustomResourceDefinition: 'Established',
   APIService: 'ServiceNotFound',
@@ -149,14 +155,14 @@ t.test('every kind', async (t) => {
         const { code } = await call('PUT', `${path}/finalize`, {
           body: { metadata: { name }, spec: { finalizers: [] } },
         });
-        t.equal(code, 200, 'a namespace waits for its controller');
+        t.equal(code, 200, 'a deleted namespace remains until it is finalized');
       }
       if (kind === crdKind)
         await eventually('cleaned up', async () => (await call('GET', path)).code === 404);
       if (/^(PersistentVolume|VolumeAttributesClass)/.test(kind.kind)) {
         const body = { metadata: { finalizers: null } };
         const { code } = await call('PATCH', path, { body, headers: merge });
-        t.equal(code, 200, 'an object that may be in use waits for its controller');
+        t.equal(code, 200, 'a deleted storage object remains until its protection finalizer is removed');
       }
       t.equal((await call('GET', path)).code, 404);
       t.strictSame(

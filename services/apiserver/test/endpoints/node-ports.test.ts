@@ -5,7 +5,7 @@ import { readyServer } from '../harness.js';
 t.test('TCP ports get the preferred NodePorts in order; reserved ones must be requested', async (t) => {
   const nodePorts = {
     preferred: readNodePorts('preferred', ['30080-30083']),
-    // Few ports are left, so that a random choice would hit the preferred ones.
+    // Only 30081-30086 stay available, so the test notices if a random allocation takes a preferred port.
     reserved: readNodePorts('reserved', ['30000-30080', '30087-32767']),
   };
   const server = await readyServer(undefined, undefined, undefined, { nodePorts });

@@ -35,7 +35,7 @@ t.test('objects', async (t) => {
   const { call } = server;
   const merge = { 'content-type': 'application/merge-patch+json' };
 
-  t.test('create sets the fields of the server, and refuses an existing name', async (t) => {
+  t.test('create sets the server-generated fields, and rejects a duplicate name', async (t) => {
     const created = await call('POST', configMaps, { body: { metadata: { name: 'a' }, data: { x: '1' } } });
     t.equal(created.code, 201);
     t.match(created.json, {
@@ -56,7 +56,7 @@ t.test('objects', async (t) => {
     t.match(generated.at('metadata.name'), /^gen-[a-z0-9]{5}$/);
   });
 
-  t.test('identical writes write nothing', async (t) => {
+  t.test('a no-op update or patch keeps the resourceVersion', async (t) => {
     const before = await call('GET', `${configMaps}/a`);
     const put = await call('PUT', `${configMaps}/a`, { body: before.json });
     const patched = await call('PATCH', `${configMaps}/a`, { body: { data: { x: '1' } }, headers: merge });
@@ -77,7 +77,7 @@ t.test('objects', async (t) => {
     t.equal(unconditional.at('data.x'), '2');
   });
 
-  t.test('a patch that conflicts with another write is applied again to its result', async (t) => {
+  t.test('a patch that conflicts with another write is retried on the updated object', async (t) => {
     let raced = false;
     server.store.beforeTxn = async (request) => {
       const key = Buffer.from(request.success[0]?.type === 'put' ? request.success[0].key : []).toString();
@@ -140,7 +140,7 @@ t.test('objects', async (t) => {
     t.strictSame(deleted.at('metadata.finalizers'), ['foregroundDeletion']);
   });
 
-  t.test('a pod on a node is deleted with its grace period, one without a node immediately', async (t) => {
+  t.test('a scheduled pod is deleted gracefully, and an unscheduled pod immediately', async (t) => {
     await call('POST', pods, { body: pod('unbound') });
     await call('DELETE', `${pods}/unbound`);
     t.equal((await call('GET', `${pods}/unbound`)).code, 404);
@@ -204,7 +204,7 @@ t.test('objects', async (t) => {
     t.equal(freed.code, 201);
   });
 
-  t.test('fields that a Service keeps or loses with its type', async (t) => {
+  t.test('a Service\'s type and traffic policy determine which node ports are allocated', async (t) => {
     const ports = [
       { name: 'a', port: 53, protocol: 'UDP' },
       { name: 'b', port: 53 },
@@ -308,7 +308,7 @@ t.test('objects', async (t) => {
     }
   });
 
-  t.test('verbs that a resource does not support, and unknown paths', async (t) => {
+  t.test('unsupported verbs, paths, media types and body sizes get the right status codes', async (t) => {
     t.equal((await call('POST', `${pods}/x`, { body: pod('x') })).code, 405);
     t.equal((await call('DELETE', '/api/v1/pods')).code, 405);
     t.equal((await call('GET', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews')).code, 405);

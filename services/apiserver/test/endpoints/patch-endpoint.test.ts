@@ -16,6 +16,7 @@ const types = {
   other: 'text/plain',
 } as const;
 
+/** One PATCH request against a fresh ConfigMap, with the expected response. */
 interface Row {
   readonly name: string;
   readonly type: keyof typeof types;

@@ -1,3 +1,6 @@
+// Tests get, list and watch options against three ConfigMaps: c1, c2 and c3. Each case is [title, query,
+// expected result]. In titles, "n" is the resourceVersion before c3 was created.
+
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { type ApiResult, admin, pick, readyServer, type TestServer } from '../harness.js';
@@ -415,7 +418,7 @@ t.test('reading', async (t) => {
     }
   });
 
-  t.test('a long list is streamed in pieces, with the same form as a short one', async (t) => {
+  t.test('a large, streamed list is complete in every output format', async (t) => {
     const big = 'x'.repeat(100_000);
     for (const name of ['l1', 'l2', 'l3', 'l4'])
       await call('POST', '/api/v1/namespaces/default/secrets', {

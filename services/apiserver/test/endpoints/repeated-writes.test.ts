@@ -4,7 +4,7 @@ import { readyServer } from '../harness.js';
 const core = '/api/v1/namespaces/default';
 const headers = { 'content-type': 'application/apply-patch+yaml' };
 
-t.test('writes that repeat or overlap others', async (t) => {
+t.test('repeated and concurrent writes', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
@@ -15,7 +15,7 @@ t.test('writes that repeat or overlap others', async (t) => {
       body: { apiVersion: 'v1', metadata: { name: 'a' }, ...object },
     });
 
-  await t.test('field managers share a quantity only if it is sent in its canonical form', async (t) => {
+  await t.test('a second field manager conflicts on an equal quantity unless it sends the canonical form', async (t) => {
     const limit = async (manager: string, cpu: unknown) => {
       const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu } } }];
       return (
@@ -31,7 +31,7 @@ t.test('writes that repeat or overlap others', async (t) => {
     );
   });
 
-  await t.test('an empty list gives a NetworkPolicy a new generation each time', async (t) => {
+  await t.test('each apply of an empty ingress list increments a NetworkPolicy\'s generation', async (t) => {
     const apiVersion = 'networking.k8s.io/v1';
     const generations = [];
     for (const spec of [{}, {}, { ingress: [] }, { ingress: [] }]) {

@@ -1,3 +1,5 @@
+// Tests discovery, OpenAPI, and behavior that is specific to individual built-in kinds.
+
 import { groupVersionOf, groupVersions, kindsOf, reviewKinds, viewKinds } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
@@ -119,7 +121,7 @@ t.test('the API surface', async (t) => {
     t.equal((await call('GET', `${autoscalers('v2')}/h`)).code, 404);
   });
 
-  t.test('both API groups show events, and select them by their own fields', async (t) => {
+  t.test('Events are served in core/v1 and events.k8s.io, each with its own field selectors', async (t) => {
     const events = '/api/v1/namespaces/default/events';
     const involvedObject = { kind: 'Pod', name: 'p', namespace: 'default' };
     await call('POST', events, {

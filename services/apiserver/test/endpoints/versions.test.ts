@@ -13,11 +13,15 @@ const core = '/api/v1/namespaces/default';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const containers = [{ name: 'c', image: 'i' }];
 
-t.test('several versions in one process', async (t) => {
+t.test('apiservers behave like the Kubernetes version that they are configured with', async (t) => {
   const servers = await Promise.all(
     ['1.34', '1.36', '1.37-lenient'].map((text) => readyServerWithVersion(parseVersion(text))),
   );
   t.teardown(() => Promise.all(servers.map((server) => server.stop())));
+  /**
+   * Sends the same request to all three apiservers. Returns their results in the order 1.34, 1.36,
+   * 1.37-lenient.
+   */
   const request = async (
     method: 'GET' | 'POST' | 'PATCH',
     path: string,
@@ -135,7 +139,7 @@ t.test('several versions in one process', async (t) => {
   });
 });
 
-t.test('a higher version takes over a store, and a lower one refuses it', async (t) => {
+t.test('a store can be upgraded to a newer Kubernetes version, but not downgraded', async (t) => {
   const old = await readyServerWithVersion(parseVersion('1.34'));
   const made = await old.call('POST', `${core}/pods`, {
     body: { metadata: { name: 'a' }, spec: { containers } },

@@ -1,3 +1,6 @@
+// `watchSelection` caches the parsed filter (namespace, name and selectors) of a watch, so that identical
+// watches share one object.
+
 import { configMapKind, podKind } from '@kubelab/api';
 import t from 'tap';
 import { watchSelection } from '../../src/endpoints/watch-selection.js';
@@ -5,7 +8,7 @@ import { watchSelection } from '../../src/endpoints/watch-selection.js';
 const scope = { namespace: 'shop', name: '' };
 const labelled = (selector: string) => ({ query: { labelSelector: [selector] } });
 
-t.test('only watches of the same objects share a selection', async (t) => {
+t.test('watches share a cached filter only if their kind, scope and selectors are equal', async (t) => {
   const call = labelled('metadata.name=web');
   const first = watchSelection(podKind, scope, call);
   t.equal(watchSelection(podKind, scope, { query: { watch: ['1'], ...call.query } }), first);
@@ -15,7 +18,7 @@ t.test('only watches of the same objects share a selection', async (t) => {
   t.not(watchSelection(podKind, scope, { query: { fieldSelector: ['metadata.name=web'] } }), first);
 });
 
-t.test('the number and the size of kept selections are limited', async (t) => {
+t.test('old filters are evicted from the cache, and long selectors are not cached', async (t) => {
   const select = (selector: string) => watchSelection(podKind, scope, labelled(selector));
   const first = select('app');
   for (let n = 0; n < 100; n += 1) select(`app=${n}`);

@@ -14,7 +14,7 @@ t.test('lists and watches', async (t) => {
     call('PATCH', `${configMaps}/${name}`, { body: { metadata: { labels } }, headers: merge });
   const revisionOf = async () => String((await call('GET', configMaps)).at('metadata.resourceVersion'));
 
-  t.test('all pages have the same revision, although others write', async (t) => {
+  t.test('all pages of a list have the same revision, despite concurrent writes', async (t) => {
     for (const name of ['a', 'b', 'c']) await create(name);
     const first = await call('GET', configMaps, { query: { limit: '2' } });
     t.match(first.json, { kind: 'ConfigMapList', metadata: { remainingItemCount: 1 } });
@@ -52,7 +52,7 @@ t.test('lists and watches', async (t) => {
     t.equal((await call('GET', configMaps, { query: { resourceVersion: 'x' } })).code, 400);
   });
 
-  t.test('a list after a write contains it, also from the other instance', async (t) => {
+  t.test('a list includes an object that was just created through another apiserver', async (t) => {
     const second = await readyServer(store, 'apiserver-1');
     t.teardown(() => second.stop());
     await create('fresh');
@@ -132,7 +132,7 @@ t.test('lists and watches', async (t) => {
     t.match(old.events, [{ type: 'ERROR', object: { code: 410, message: /^too old resource version: 2 / } }]);
   });
 
-  t.test('without its store an apiserver returns 503 and is not ready, then it continues', async (t) => {
+  t.test('an apiserver returns 503 and is not ready while etcd is down, and recovers afterwards', async (t) => {
     store.away = true;
     t.match((await call('GET', `${configMaps}/a`)).json, { code: 503, reason: 'ServiceUnavailable' });
     t.match((await call('POST', configMaps, { body: { metadata: { name: 'z' } } })).json, { code: 503 });

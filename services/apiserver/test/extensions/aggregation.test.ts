@@ -1,3 +1,6 @@
+// Tests the aggregation layer. The extension server imitates Kubernetes' sample-apiserver, with the group
+// "wardle" and the kind "Flunder".
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -126,7 +129,7 @@ t.test('an extension apiserver', async (t) => {
     t.equal(header('x-remote-extra-scopes'), undefined, 'extra headers from the client are dropped');
   });
 
-  t.test('the user must have the permission', async (t) => {
+  t.test('unauthorized or ambiguous requests do not reach the extension server', async (t) => {
     const count = extension.seen.length;
     const nobody = { name: 'nobody', groups: ['system:authenticated'] };
     t.equal((await call('GET', flunders, { user: nobody })).code, 403);
@@ -144,7 +147,7 @@ t.test('an extension apiserver', async (t) => {
         `the extension server could interpret ${path} differently`,
       );
     const trimmed = { name: 'jane', groups: ['system:masters', ' system:masters'] };
-    t.equal((await call('GET', flunders, { user: trimmed })).code, 403, 'a header would trim the group');
+    t.equal((await call('GET', flunders, { user: trimmed })).code, 403, 'a group with leading whitespace is rejected, because an HTTP header would lose the whitespace');
     t.equal(extension.seen.length, count);
   });
 
@@ -252,7 +255,7 @@ t.test('an extension apiserver', async (t) => {
     await eventually('the API is removed', async () => (await call('GET', flunders)).code === 404);
   });
 
-  t.test('the service account may review tokens and permissions at this server', async (t) => {
+  t.test('the extension\'s ServiceAccount can delegate authentication and authorization', async (t) => {
     const account = 'system:serviceaccount:default:wardle';
     const user = { name: account, groups: ['system:serviceaccounts', 'system:authenticated'] };
     const rbac = '/apis/rbac.authorization.k8s.io/v1';

@@ -16,7 +16,10 @@ t.test('changing a CRD that has stored objects', async (t) => {
   const applyAs = (fieldManager: string, path: string, body: object) =>
     call('PATCH', path, { headers: apply, query: { fieldManager }, body });
   let changes = 0;
-  /** Applies the CRD with a new marker version, and waits until that version is served. */
+  /**
+   * Applies the CRD with a new schema and a uniquely named extra version. Once that version is served, the
+   * new schema is in effect too.
+   */
   const applyCrd = async (properties: object) => {
     changes += 1;
     const schema = {
@@ -49,7 +52,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
     t.strictSame((await call('GET', `${collection}/forms`)).at('spec'), { b: 'new' });
   });
 
-  await t.test('objects of an earlier release stay readable and complete', async (t) => {
+  await t.test('objects that an earlier kubelab release stored without pruning keep their fields', async (t) => {
     const names = { plural: 'olds', kind: 'CronTab' };
     const version = (name: string, properties: object) => ({
       name,
@@ -79,7 +82,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
     }
   });
 
-  await t.test('unchanged values may break new rules', async (t) => {
+  await t.test('unchanged values may violate new validation rules (ratcheting)', async (t) => {
     await applyCrd({ tags: list });
     await create('rules', { tags: ['a', 'a'] });
     const items = { ...text, 'x-kubernetes-validations': [{ rule: "self != 'a'" }] };
@@ -92,7 +95,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
     t.equal((await create('new', { tags: ['b', 'b'] })).code, 422);
   });
 
-  await t.test('rules ignore the order of a set, and add to it without repetition', async (t) => {
+  await t.test('in CEL rules, set equality ignores order and set concatenation drops duplicates', async (t) => {
     const rules = [{ rule: 'self == oldSelf' }, { rule: 'size(self + self) == size(self)' }];
     await applyCrd({ tags: { ...list, 'x-kubernetes-list-type': 'set', 'x-kubernetes-validations': rules } });
     await create('order', { tags: ['a', 'b'] });

@@ -4,8 +4,8 @@ import { startWebhook } from '../admission/webhook-server.js';
 import { type ApiResult, admin, eventually, pick, readyServer, type TestServer } from '../harness.js';
 
 /**
- * Tests use a CRD whose version v1beta1 has `hostPort: "a:1"` and whose version v1
- * has `host: a` and `port: "1"`.
+ * Tests conversion webhooks with a CRD whose version v1beta1 has `hostPort: "a:1"` and whose version v1 has
+ * `host: a` and `port: "1"`.
  */
 const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const group = 'stable.example.com';
@@ -258,7 +258,7 @@ t.test('without its conversion webhook, an object can be changed in its stored v
   t.strictSame(managedFields.map(({ manager }) => manager).sort(), ['new', 'old']);
 });
 
-t.test('objects that cannot be converted do not matter to other namespaces', async (t) => {
+t.test('a conversion failure does not affect lists in other namespaces', async (t) => {
   const { hook, call } = await startWithWebhook(t);
   await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x' } } });
   await hook.close();
@@ -423,7 +423,7 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
   await eventually('served', async () => (await served()) === 200);
 });
 
-t.test('an object that is written back unchanged survives the removal of its first version', async (t) => {
+t.test('a no-op write migrates an object to the new storage version', async (t) => {
   const { server, call } = await startWithWebhook(t);
   const patch = (path: string, body: object) => call('PATCH', path, { headers: merge, body });
   const definition = `${crds}/crontabs.${group}`;
@@ -440,5 +440,5 @@ t.test('an object that is written back unchanged survives the removal of its fir
   await eventually('removed', async () => (await call('GET', `${v1}/a`)).code === 404);
   t.match((await call('GET', `${beta}/a`)).json, { metadata: { generation: 1 }, spec: { hostPort: 'x:1' } });
   for (const path of [`${beta}/forgotten`, beta])
-    t.match(outcome(await call('GET', path)), /^500 .*invalid group\/version/, 'no object is served empty');
+    t.match(outcome(await call('GET', path)), /^500 .*invalid group\/version/, 'reading an unmigrated object fails instead of returning an empty object');
 });

@@ -1,4 +1,4 @@
-/** A CRD, CronTab, that uses most features of schemas. */
+/** Fixtures for the custom resource tests: a CronTab CRD that uses most schema features. */
 
 export const text = { type: 'string' };
 const integer = { type: 'integer' };

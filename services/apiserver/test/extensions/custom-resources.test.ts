@@ -264,7 +264,7 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
   });
 });
 
-t.test('after a change of the schema, stored objects follow it, and watches restart', async (t) => {
+t.test('after a schema change, stored objects are pruned and defaulted by the new schema', async (t) => {
   const [server, other] = await twoServers(t);
   const simple = (name: string, more: object, properties: object) => ({
     name,
@@ -363,7 +363,7 @@ t.test('objects are deleted before their CRD', async (t) => {
   t.equal(
     (await server.call('GET', path)).code,
     200,
-    'a finalizer keeps the object, and the object keeps the CRD',
+    'the CRD remains while one of its objects has a finalizer',
   );
   t.equal(
     outcome(await server.call('POST', collection, { body: cronTab('new', { cronSpec: '* * * * *' }) })),

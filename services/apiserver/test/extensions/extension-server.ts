@@ -1,3 +1,6 @@
+// A fake extension apiserver for aggregation.test.ts. Like Kubernetes' sample-apiserver, it serves the kind
+// "Flunder" in the group "wardle".
+
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
@@ -18,12 +21,12 @@ export interface SeenRequest {
 
 export interface TestExtension {
   readonly port: number;
-  /** The CA of its certificate, as `spec.caBundle` wants it. */
+  /** The CA of the serving certificate, as base64 for an APIService's `spec.caBundle`. */
   readonly caBundle: string;
   readonly seen: SeenRequest[];
   /** How many responses to `/late` were closed. They start after 200 ms and never end by themselves. */
   lateClosed(): number;
-  /** Status of discovery. Other codes than 200 make the APIService unavailable. */
+  /** The HTTP status code for discovery requests. Other codes than 200 make the APIService unavailable. */
   discoveryCode: number;
   close(): Promise<void>;
 }
@@ -61,8 +64,8 @@ Object.assign(documents['/openapi/v2'] ?? {}, {
 });
 
 /**
- * Starts an extension server for the Service `default/wardle`. It trusts the
- * front proxy of `requestHeaderCa`.
+ * Starts an extension server for the Service `default/wardle`. It trusts front-proxy client certificates that
+ * are signed by `requestHeaderCa`.
  */
 export async function startExtension(
   world: World,

@@ -7,7 +7,7 @@ import type { ApiCall } from '../../src/request/contract.js';
 import { admin, eventually, pick, readyServer } from '../harness.js';
 
 /** Custom resources in OpenAPI v2, which kubectl uses up to version 1.28. */
-t.test('a CRD appears in the v2 document, as JSON and protobuf, and disappears with it', async (t) => {
+t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is deleted', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { call } = server;
@@ -85,7 +85,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, and disappears w
     'schema alternatives are omitted',
   );
   t.strictSame(pick(specProperties, 'port'), { 'x-kubernetes-int-or-string': true });
-  t.strictSame(pick(specProperties, 'maybe'), {}, 'null cannot be expressed');
+  t.strictSame(pick(specProperties, 'maybe'), {}, 'a nullable field has no type, because OpenAPI v2 cannot express null');
   t.strictSame(pick(specProperties, 'free'), { 'x-kubernetes-preserve-unknown-fields': true });
   t.match(await definitionOf(`${schemaName}List`), {
     properties: { items: { items: { $ref: `#/definitions/${schemaName}` } } },
@@ -111,7 +111,7 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, and disappears w
   t.equal((await binary()).headers.etag, before.headers.etag);
 });
 
-t.test('defaults in the schema of a CRD may have any type, also for kubectl', async (t) => {
+t.test('OpenAPI v2 lets the defaults and enums of a CRD schema have any type', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const found = await server.call('GET', '/openapi/v2', { headers: { accept: 'application/json' } });

@@ -1,3 +1,6 @@
+// Checks two optimizations against straightforward implementations, using random objects: JSON-to-protobuf
+// transcoding, and the rounding of resource quantities.
+
 import {
   type FieldType,
   groupVersionOf,
@@ -76,7 +79,7 @@ function resourceLists(type: FieldType, value: unknown): Record<string, unknown>
   return Object.values(value).flatMap((item) => resourceLists(type.of, item));
 }
 
-t.test('rounding reaches every list of resources', async (t) => {
+t.test('quantities are rounded up to 1m in every ResourceList of an object', async (t) => {
   const amounts = samples
     .filter(({ kind }) => ['', 'apps', 'batch'].includes(kind.group))
     .flatMap(({ kind, value }) => {

@@ -1,3 +1,6 @@
+// Fuzzes request bodies with corrupted, random and deliberately expensive input. `send` throws on an
+// unexpected 5xx or excessive CPU time.
+
 import { request } from 'node:https';
 import { kinds, objectPath } from '@kubelab/api';
 import { ProtobufError } from '@kubelab/wire/protobuf';

@@ -1,3 +1,5 @@
+// Checks with random objects of every kind that neither storage nor protobuf encoding loses a field.
+
 import {
   applyLateRules,
   decodeObject,
@@ -53,7 +55,10 @@ function bodyOf(kind: (typeof kinds)[number], fields: Record<string, unknown>, n
   return { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name }, ...fields };
 }
 
-/** Replaces parts of a valid sample with random values, so that most of the object stays valid. */
+/**
+ * Returns a valid sample object. The tests replace one of its top-level fields with random data, so that most
+ * of the object stays valid.
+ */
 const sampleOf = (kind: (typeof kinds)[number]) => {
   const {
     name = 'sample',

@@ -1,3 +1,6 @@
+// Sends random patches of all four types. A patch must be applied completely or not at all, without an
+// unexpected 5xx.
+
 import { deepEqual, deploymentKind, groupVersionOf, isObject, podKind, serviceKind } from '@kubelab/api';
 import fc from 'fast-check';
 import t from 'tap';
@@ -150,7 +153,7 @@ for (const { kind, path, body } of targets) {
         query,
         fc.constantFrom('', '', '', '/status', '/scale'),
         async (drawn, parameters, sub) => {
-          // An apply without its type is refused before its fields are read.
+          // An apply without apiVersion and kind is rejected before its fields are read.
           const head = { apiVersion: groupVersionOf(kind), kind: kind.kind };
           const given = type.includes('apply') && isObject(drawn) ? { ...head, ...drawn } : drawn;
           await ensureObjectExists();

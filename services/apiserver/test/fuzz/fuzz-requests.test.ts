@@ -1,3 +1,5 @@
+// Fuzzes paths, query parameters and headers. `send` throws on an unexpected 5xx or excessive CPU time.
+
 import fc from 'fast-check';
 import t from 'tap';
 import { readyServer } from '../harness.js';
@@ -14,7 +16,7 @@ for (let at = 0; at < 12; at += 1)
 const firstPage = await server.call('GET', '/api/v1/configmaps', { query: { limit: '3' } });
 const token = String(firstPage.at('metadata.continue'));
 
-/** Texts with a meaning in some parameter, texts that are almost valid, and random ones. */
+/** Parameter values: strings that are valid for some parameter, edge cases, and random strings. */
 const text = fc.oneof(
   {
     weight: 4,
@@ -293,7 +295,7 @@ t.test('deletions with any options delete only the named objects', async (t) => 
   t.equal(await count(), 12);
 });
 
-t.test('the cluster still works', async (t) => {
+t.test('the apiserver is still healthy after fuzzing', async (t) => {
   t.equal((await server.call('GET', '/api/v1/namespaces/default/configmaps/c1')).code, 200);
   t.equal((await server.call('GET', '/readyz')).code, 200);
 });

@@ -4,8 +4,8 @@ import { createInProcessTransport } from '../../src/index.js';
 import { admin, pick, type TestServer } from '../harness.js';
 
 /**
- * `KUBELAB_FUZZ_RUNS=20` makes the tests run 20 times as many cases, and new ones each time.
- * `KUBELAB_FUZZ_SEED` repeats a failed run.
+ * `KUBELAB_FUZZ_RUNS=20` makes the tests run 20 times as many cases, with a random seed. `KUBELAB_FUZZ_SEED`
+ * repeats a failed run.
  */
 const factor = Number(process.env.KUBELAB_FUZZ_RUNS ?? '1');
 const givenSeed = process.env.KUBELAB_FUZZ_SEED ?? (factor === 1 ? '1' : undefined);
@@ -36,7 +36,7 @@ const expected500Errors =
 
 /**
  * Sends a request and checks the rules for all responses: never a 5xx, errors are a Status, and the CPU time
- * is below the limit. Reads only the first chunk of a stream.
+ * is below the limit. The body of a successful watch is not read.
  */
 export async function send(server: TestServer, request: FuzzRequest): Promise<FuzzResponse> {
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);

@@ -1,3 +1,5 @@
+// Generates random Kubernetes objects from their schemas, for the fuzz tests.
+
 import { type FieldType, objectType, rulesOf } from '@kubelab/api';
 import fc from 'fast-check';
 
@@ -74,7 +76,7 @@ function randomValue(draw: Draw, type: FieldType, depth: number, allowed: readon
   }
 }
 
-/** Returns a random object of this type, with most of its required fields and some of the others. */
+/** Returns a random object of this type, with most of its required fields and some optional fields. */
 export function object(draw: Draw, typeName: string, depth: number): Record<string, unknown> {
   const { enums } = rulesOf(typeName);
   const result: Record<string, unknown> = {};

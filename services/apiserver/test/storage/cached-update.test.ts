@@ -32,7 +32,7 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
   );
 });
 
-t.test('servers with an outdated cache neither lose nor invent changes', async (t) => {
+t.test('writes through an apiserver with a stale cache apply to the latest stored object', async (t) => {
   const stale = await readyServer();
   t.teardown(() => stale.stop());
   const other = await readyServer(stale.store, 'apiserver-1');
@@ -53,10 +53,10 @@ t.test('servers with an outdated cache neither lose nor invent changes', async (
     const metadata = { name: 'shared', resourceVersion };
     return stale.call('PUT', `${path}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
   };
-  t.equal((await put(first)).code, 409, "the stale version in the server's cache");
+  t.equal((await put(first)).code, 409, "a PUT conflicts even if its resourceVersion matches the stale cache");
   t.equal((await put(second)).code, 409);
   const now = (await other.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
-  t.equal((await put(now)).code, 200, 'the latest version, which the cache lacks');
+  t.equal((await put(now)).code, 200, 'a PUT with the latest resourceVersion succeeds, although the cache is behind');
   await other.call('DELETE', `${path}/shared`);
   t.equal((await change(stale, { d: '4' })).code, 404);
 });

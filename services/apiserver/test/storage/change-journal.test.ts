@@ -1,3 +1,5 @@
+// Tests the change journal, in which the apiserver records each accepted write with credentials redacted.
+
 import type { ChangeRecord } from '@kubelab/history/changes';
 import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
@@ -56,7 +58,7 @@ t.test('each write is reported with its time, its author and the revision that i
   );
 });
 
-t.test('values of Secrets and other credentials stay in the apiserver', async (t) => {
+t.test('Secret values and other credentials are redacted in the journal', async (t) => {
   const applied = 'kubectl.kubernetes.io/last-applied-configuration';
   const stringData = { password: 'hunter2', user: 'hunter3' };
   const annotations = { [applied]: JSON.stringify({ stringData }), checksum: 'hunter4' };
@@ -79,7 +81,7 @@ t.test('values of Secrets and other credentials stay in the apiserver', async (t
   t.match(JSON.stringify(records[3]), '/run/token');
 });
 
-t.test('a span does not say why a Secret was refused', async (t) => {
+t.test('a trace span omits the error details of a rejected Secret', async (t) => {
   const traceId = 'de'.repeat(16);
   await createInProcessTransport(world, server.apiserver.handler, admin).request({
     method: 'POST',
@@ -93,7 +95,7 @@ t.test('a span does not say why a Secret was refused', async (t) => {
   );
 });
 
-t.test('renewals of Leases are left out, and heartbeats of Nodes have no object', async (t) => {
+t.test('Lease renewals are not recorded, and Node heartbeats are recorded without the object', async (t) => {
   const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
   await call('POST', leases, { body: { metadata: { name: 'beat' }, spec: { holderIdentity: 'a' } } });
   await merge(`${leases}/beat`, { spec: { renewTime: '2026-01-01T00:00:00.000000Z' } });
@@ -109,7 +111,7 @@ t.test('renewals of Leases are left out, and heartbeats of Nodes have no object'
   );
 });
 
-t.test('only a new template is a rollout', async (t) => {
+t.test('a record is marked as a rollout only if the pod template is new', async (t) => {
   const deployments = '/apis/apps/v1/namespaces/default/deployments';
   const labels = { app: 'shop' };
   const spec = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: podSpec } };
@@ -166,7 +168,7 @@ if (process.env.KUBELAB_TEST_STORE !== 'etcd')
     t.match(recordsOf('own')[1], { user: 'my-scheduler', subresource: 'binding', trace: traceId });
   });
 
-t.test('probe output is kept only for pods without Secrets, and the API returns all of it', async (t) => {
+t.test('probe output of a pod with Secrets is redacted in the journal, but not in the API', async (t) => {
   const message = 'Readiness probe failed: hunter2';
   const cases = [
     { name: 'open', volumes: [], kept: message },

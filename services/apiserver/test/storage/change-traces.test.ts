@@ -1,3 +1,5 @@
+// `ChangeTraces` decides which write requests get a recorded trace.
+
 import t from 'tap';
 import { ChangeTraces, type RequestHead } from '../../src/request/change-traces.js';
 import { admin } from '../harness.js';
@@ -5,7 +7,7 @@ import { admin } from '../harness.js';
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
 const user = (name: string, ...groups: string[]) => ({ name, groups });
 
-t.test('changes by clients are traced, routine requests and those of components are not', async (t) => {
+t.test('user writes are traced; reads, dry runs, Leases, Events and system components are not', async (t) => {
   const changes = new ChangeTraces({ monotonicMs: () => 0 }, 1_000);
   const isTraced = (more: Partial<RequestHead>) =>
     changes.keeps({

@@ -1,3 +1,5 @@
+// To save memory, the watch cache compresses ("packs") rarely read ("cold") objects: old versions and Events.
+
 import { configMapKind } from '@kubelab/api';
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
@@ -7,7 +9,7 @@ import { type ApiResult, admin, eventually, readyServer } from '../harness.js';
 
 const namespace = '/api/v1/namespaces/default';
 
-/** Items of lists have no kind and apiVersion. */
+/** Returns the object as it appears in a list: without kind and apiVersion. */
 function itemOf({ text }: ApiResult): unknown {
   const { kind: _kind, apiVersion: _version, ...item } = JSON.parse(text);
   return item;

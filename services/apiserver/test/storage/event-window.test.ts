@@ -1,3 +1,5 @@
+// An `EventWindow` holds the recent watch events of one kind. All windows share a memory budget of 32 MiB.
+
 import { configMapKind } from '@kubelab/api';
 import t from 'tap';
 import { EventWindow } from '../../src/storage/event-window.js';

@@ -1,3 +1,5 @@
+// Tests periodic compaction of the store's revision history, and its effect on the watch caches.
+
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
@@ -9,7 +11,7 @@ const configMaps = '/api/v1/namespaces/default/configmaps';
 const secrets = '/api/v1/namespaces/default/secrets';
 const mebibyte = 2 ** 20;
 
-t.test('compaction frees the cached events of large objects, but keeps those of quiet kinds', async (t) => {
+t.test('compaction frees the cached events of large objects, but not of rarely written kinds', async (t) => {
   const server = await readyServer(undefined, undefined, undefined, { compactionIntervalMs: 200 });
   t.teardown(() => server.stop());
   const { call, world, apiserver } = server;

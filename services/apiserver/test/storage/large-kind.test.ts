@@ -12,7 +12,7 @@ import { readyServer } from '../harness.js';
 
 const path = '/api/v1/namespaces/default/configmaps';
 
-t.test('a kind is loaded although one message of the store cannot hold its objects', async (t) => {
+t.test('the watch cache loads a kind whose objects exceed the store\'s response size limit', async (t) => {
   const first = await readyServer();
   t.teardown(() => first.stop());
   const names = ['a', 'b', 'c', 'd', 'e'];
@@ -36,7 +36,7 @@ t.test('a kind is loaded although one message of the store cannot hold its objec
   t.match(past.at('items'), items.slice(0, 4), 'a list at a past revision also works');
 });
 
-t.test('a component gets a list that is larger than one message', async (t) => {
+t.test('a wire client receives a list that exceeds the message size limit', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { world, caPem, apiserver } = server;

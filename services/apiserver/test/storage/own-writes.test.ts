@@ -1,3 +1,6 @@
+// `OwnWrites` remembers the JSON that this apiserver wrote, so that the watch cache need not decode the value
+// when its etcd event arrives.
+
 import { configMapKind } from '@kubelab/api';
 import t from 'tap';
 import { selection } from '../../src/endpoints/list.js';

@@ -12,7 +12,10 @@ function summarizeItems(response: ApiResult): string[] {
   return items.map(({ metadata, data }) => `${metadata.name}=${data?.v}@${metadata.resourceVersion}`);
 }
 
-/** Creates, changes and deletes objects. Returns the whole list after each of these steps. */
+/**
+ * Creates, updates and deletes ConfigMaps: "a" writes the object a, and "-a" deletes it. Returns the whole
+ * list after each of these steps.
+ */
 async function writeHistory(server: TestServer): Promise<{ revision: string; items: string[] }[]> {
   const states: { revision: string; items: string[] }[] = [];
   for (const [step, name] of ['b', 'd', 'a', 'b', 'c', '-d', 'd', '-a', 'b', '-b', 'e'].entries()) {

@@ -1,3 +1,5 @@
+// Tests how the apiserver handles corrupt or incompatible data in the store.
+
 import type { Store } from '@kubelab/store';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
@@ -10,7 +12,7 @@ const put = (store: Store, key: string, value: string) =>
   store.txn({ compare: [], success: [{ type: 'put', key: bytes(key), value: bytes(value) }], failure: [] });
 const keyOf = (name: string) => `/registry/core/configmaps/default/${name}`;
 
-t.test('a stored value that is not an object is logged, and the others are served', async (t) => {
+t.test('a list skips corrupt stored values with a warning, and returns the valid objects', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   await put(store, '/registry/core/configmaps/default/before', '{"half":');
   await put(store, '/registry/rbac.authorization.k8s.io/clusterroles/view', 'not json');

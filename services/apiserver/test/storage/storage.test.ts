@@ -82,7 +82,7 @@ async function startStorage(test: {
   return { storage, store };
 }
 
-t.test('kinds that were never requested are loaded, too: a watch may start in the past', async (t) => {
+t.test('unused kinds are preloaded, so that a first watch can start at an earlier revision', async (t) => {
   const { storage, store } = await startStorage(t);
   await storage.loadRemainingKinds();
   const before = await storage.currentRevision();
@@ -199,7 +199,7 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
   t.strictSame(sorted.slice('/q/'), []);
 });
 
-t.test('a write without a response is found in the history, even if others wrote afterwards', async (t) => {
+t.test('a write whose response is lost is applied exactly once, even with concurrent writers', async (t) => {
   const { storage, store } = await startStorage(t);
   const write = { scope };
   const configMap = (name: string) => ({

@@ -29,11 +29,11 @@ t.test('flags of the store', async (t) => {
     readStoreFlags(world, { ...defaultFlags, ...flags }, componentTls);
   const a = { host: 'a', port: 1 };
 
-  t.test('the built-in store is used with the certificate of this component', async (t) => {
+  t.test('the built-in store is used with the apiserver\'s certificate', async (t) => {
     t.strictSame(await read({}), { type: 'kubelab', servers: [a], tls: componentTls });
   });
 
-  t.test('an etcd by URL, with certificates of its own', async (t) => {
+  t.test('an external etcd can be given by URL, with separate client certificates', async (t) => {
     const files = await certificate(t.testdir(), 'etcd-client');
     const servers = ['https://a:1', '[::1]:2379', 'https://127.0.0.1:2379/'];
     const tls: TlsMaterial = await loadTls(world, files);
@@ -48,7 +48,7 @@ t.test('flags of the store', async (t) => {
     t.match(other, { tls: { caPem: tls.caPem, certPem: componentTls.certPem } });
   });
 
-  t.test('an etcd without TLS', async (t) => {
+  t.test('an http:// URL connects to etcd without TLS', async (t) => {
     const config = await read({ store: 'etcd', servers: ['http://a:1'] });
     t.strictSame(config, { type: 'etcd', servers: [a], plain: true });
   });

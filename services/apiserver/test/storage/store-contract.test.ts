@@ -18,8 +18,9 @@ import t from 'tap';
 import { openMemoryStore } from '../test-store.js';
 
 /**
- * Compares the solo store of etcd-raft with a real etcd: both get the same random requests, and all
- * responses, errors and events must be equal. The name of a failed test contains its seed.
+ * Compares kubelab's single-member, in-memory store (the "solo store" of etcd-raft) with a real etcd: both
+ * get the same random requests, and all responses, errors and events must be equal. The name of a failed test
+ * contains its seed.
  */
 const world = createRealWorld({ host: 'test' });
 const seeds = [1, 2, 3, 4, 5, 6, 7, 8];

@@ -1,3 +1,6 @@
+// Edge cases of defaulting, generations and field ownership, in which the apiserver must behave like
+// kube-apiserver.
+
 import t from 'tap';
 import { readyServer } from '../harness.js';
 
@@ -17,7 +20,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   };
   const patch = (path: string, body: object) => server.call('PATCH', path, { body, headers: merge });
 
-  t.test('only pods get requests from their limits, and host ports', async (t) => {
+  t.test('requests and host ports are defaulted in pods, but not in pod templates', async (t) => {
     const limited = { ...container, ports: [{ containerPort: 80 }], resources: { limits: { cpu: '1' } } };
     const spec = { hostNetwork: true, containers: [limited] };
     const pod = await create(`${v1}/pods`, { metadata: { name: 'limited' }, spec });
@@ -122,7 +125,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     t.equal((await server.call('POST', `${v1}/pods/counted/eviction`, { body })).code, 429);
   });
 
-  t.test('a negative grace period is one second', async (t) => {
+  t.test('a negative grace period is treated as one second', async (t) => {
     const deleted = await server.call('DELETE', `${v1}/pods/counted`, { body: { gracePeriodSeconds: -1 } });
     t.equal(deleted.at('metadata.deletionGracePeriodSeconds'), 1);
   });
@@ -171,7 +174,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     );
   });
 
-  t.test('an apply ignores the part that its endpoint cannot change', async (t) => {
+  t.test('an apply to the object ignores status, and an apply to /status ignores spec', async (t) => {
     const path = `${deployments}/reset`;
     const body = { ...deployment('reset'), status: { replicas: 0 } };
     t.notMatch((await apply(path, 'helm', body)).text, 'f:status');
@@ -181,7 +184,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.match(await apply(path, 'helm', body), { code: 200, json: { status } });
   });
 
-  t.test('empty lists cause no conflict with their creator', async (t) => {
+  t.test('applying an empty list does not conflict with the manager that created the object', async (t) => {
     const path = `${deployments}/empty`;
     const body = deployment('empty', { args: [], env: [] });
     t.notMatch((await post(deployments, body)).text, /f:args|f:env/);
@@ -213,7 +216,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.equal((await apply(path, 'old', ownedBy())).at('metadata.ownerReferences'), undefined);
   });
 
-  t.test("a Deployment's generation counts its annotations, except at /status", async (t) => {
+  t.test("annotation changes increment a Deployment's generation, except through /status", async (t) => {
     await post(deployments, deployment('noted'));
     const annotate = async (path: string, a: string) =>
       (await patch(`${deployments}/${path}`, { metadata: { annotations: { a } } })).at('metadata.generation');
@@ -307,7 +310,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       t.match((await patch(`${batch}/jobs/j/status`, { status })).at('message') ?? 'accepted', response);
   });
 
-  t.test('`constructor` is a name like any other', async (t) => {
+  t.test('`constructor` is not confused with the JavaScript prototype property', async (t) => {
     const name = 'constructor';
     const metadata = { name, labels: { 'pod-security.kubernetes.io/enforce': name } };
     t.equal((await post('/api/v1/namespaces', { metadata })).code, 422);

@@ -5,6 +5,8 @@ import { readyServer } from '../harness.js';
 const bytes = (text: string) => new TextEncoder().encode(text);
 
 t.test('the JSON of a stored value contains the resourceVersion of the object', async (t) => {
+  // Undefined means that the stored text has an unexpected layout, so the resourceVersion cannot be inserted
+  // without decoding.
   const cases: readonly (readonly [value: string, json: string | undefined])[] = [
     [
       '{"kind":"A","apiVersion":"v1","metadata":{"name":"ä"},"data":{}}',
@@ -19,7 +21,7 @@ t.test('the JSON of a stored value contains the resourceVersion of the object', 
   ];
   for (const [value, json] of cases) {
     const found = jsonOfValue(bytes(`${value}\n`), 7);
-    t.equal(jsonOfValue(bytes(value), 7), undefined, 'values of earlier releases are decoded');
+    t.equal(jsonOfValue(bytes(value), 7), undefined, 'a value without the trailing line feed (the old format) needs full decoding');
     t.equal(found && Buffer.from(found).toString(), json, value);
   }
 });

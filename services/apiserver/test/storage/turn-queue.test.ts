@@ -1,8 +1,10 @@
+// `TurnQueue` runs long tasks in steps, one step per event loop turn.
+
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { TurnQueue } from '../../src/storage/turn-queue.js';
 
-t.test('long tasks run one piece at a time, the oldest first', async (t) => {
+t.test('long tasks run one step at a time, the oldest first', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { timers } = simulation.world('a');
   const queue = new TurnQueue({ timers });

@@ -1,3 +1,6 @@
+// Checks that decoding and encoding a large list yield to the event loop regularly, so that other requests
+// are not blocked.
+
 import { podKind } from '@kubelab/api';
 import t from 'tap';
 import { listReply } from '../../src/endpoints/list-body.js';

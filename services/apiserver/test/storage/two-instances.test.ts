@@ -11,7 +11,7 @@ function items(response: ApiResult): readonly unknown[] {
   return Array.isArray(found) ? found : [];
 }
 
-t.test('two instances', async (t) => {
+t.test('two apiservers that share a store', async (t) => {
   const first = await readyServer();
   t.teardown(() => first.stop());
   const second = await readyServer(first.store, 'apiserver-1');
@@ -106,7 +106,7 @@ t.test('two instances', async (t) => {
     t.equal((await second.call('GET', `${configMaps}/contended`)).at('data.value'), 'new');
   });
 
-  t.test('concurrent writes through both apiservers lose no change of a counter', async (t) => {
+  t.test('concurrent writes through both apiservers lose no acknowledged change', async (t) => {
     await first.call('POST', configMaps, { body: { metadata: { name: 'counter' } } });
     const writes = await Promise.all(
       Array.from({ length: 30 }, (_, at) =>

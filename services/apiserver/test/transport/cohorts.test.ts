@@ -7,6 +7,7 @@ const { timers } = createRealWorld({ host: 'test' });
 t.test('requests of one event loop turn run in groups of eight, all within that turn', async (t) => {
   const cohorts = new RequestBatcher(timers);
   const steps: string[] = [];
+  // Each request has two steps, "a" and "b". Requests in one batch all run "a" before any of them runs "b".
   const request = async () => {
     await cohorts.join();
     steps.push('a');

@@ -1,3 +1,6 @@
+// `abortOnDisconnect` aborts a request's signal if the client disconnects early. It reuses unused signals,
+// because creating them is expensive.
+
 import { EventEmitter } from 'node:events';
 import fc from 'fast-check';
 import t from 'tap';
@@ -14,10 +17,10 @@ t.test('only consecutive requests of a connection share a signal', async (t) => 
   first.close();
   t.not(startRequest({}, true).signal, first.signal);
   t.equal(startRequest(connection, true).signal, first.signal);
-  t.not(startRequest(connection, true).signal, first.signal, 'a pipelined request');
+  t.not(startRequest(connection, true).signal, first.signal, 'a pipelined request gets a separate signal');
 });
 
-t.test('a listener is called exactly if the response of its request is incomplete', async (t) => {
+t.test('an abort listener is called if and only if its response closes before it is complete', async (t) => {
   const connection = {};
   const request = fc.record({ listens: fc.boolean(), isComplete: fc.boolean() });
   const requests = fc.sample(request, { seed: 1, numRuns: 200 });

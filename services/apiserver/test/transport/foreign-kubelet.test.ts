@@ -1,3 +1,6 @@
+// Tests the apiserver's HTTPS connection to a real Kubernetes kubelet (a "foreign" kubelet) that has joined
+// the cluster. A plain HTTPS server stands in for it.
+
 import { once } from 'node:events';
 import type { RequestListener } from 'node:http';
 import { createServer } from 'node:https';
@@ -60,7 +63,7 @@ t.test('proxied requests and metrics are fetched with the certificate of the api
   t.match(usage.json, { timestamp: cpu.time, usage: { cpu: '5n', memory: '2Ki' } });
 });
 
-t.test('refusals name their cause, and redirects are not followed', async (t) => {
+t.test('kubelet errors are reported with their cause, and redirects are not followed', async (t) => {
   let code = 403;
   const urls: unknown[] = [];
   await registerNode(t, 'strict', ({ url }, response) => {
@@ -74,7 +77,7 @@ t.test('refusals name their cause, and redirects are not followed', async (t) =>
   t.strictSame(urls, Array(2).fill('/containerLogs/default/strict/main?tailLines=3'));
 });
 
-t.test('another component at the address of a node gets no request', async (t) => {
+t.test('no request is sent if the node\'s address presents another component\'s certificate', async (t) => {
   let requests = 0;
   const count: RequestListener = (_request, response) => void response.end(String(++requests));
   await registerNode(t, 'mistaken', count, server.identities.reader);

@@ -13,7 +13,9 @@ import { readBody } from '../../src/transport/exchange.adapter.js';
 import { OpenStreams } from '../../src/transport/open-streams.js';
 import { readyServer } from '../harness.js';
 
-/** HTTP/2, as Go's clients speak it: all requests and watches of a client share one connection. */
+/**
+ * Tests the HTTP/2 server as Go clients use it: all requests and watches of a client share one connection.
+ */
 async function sendRequest(
   client: ClientHttp2Session,
   headers: OutgoingHttpHeaders,
@@ -187,7 +189,7 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
 
   const goaway = once(client, 'goaway');
   const stopped = server.stop();
-  t.strictSame((await goaway).slice(0, 2), [0, 3], 'the client sends later requests elsewhere');
+  t.strictSame((await goaway).slice(0, 2), [0, 3], 'GOAWAY has no error code, and names stream 3 as the last accepted stream');
   await Promise.all(
     [watch, events].map(async (stream) => {
       for await (const _ of stream);

@@ -1,4 +1,4 @@
-// Own process: it measures memory.
+// Own process: these tests measure heap usage, so no other test file may share their process.
 import { once } from 'node:events';
 import { request } from 'node:https';
 import { connect } from 'node:tls';
@@ -175,7 +175,7 @@ t.test('HTTPS', async (t) => {
     t.equal((await sendRequest(server, '/version', { headers: { authorization: 'Bearer x' } })).code, 401);
   });
 
-  t.test('a URL may contain a whole script', async (t) => {
+  t.test('a 200 KB URL is accepted, as kubectl exec needs for long commands', async (t) => {
     const path = `/version?command=${'x'.repeat(200_000)}`;
     t.equal((await sendRequest(server, path)).code, 200);
   });

@@ -2,7 +2,7 @@ import { Writable } from 'node:stream';
 import t from 'tap';
 import { pipeBody } from '../../src/streaming/pour.js';
 
-t.test('a body that waits for its reader leaves no listeners behind', async (t) => {
+t.test('piping a body under backpressure does not leak event listeners', async (t) => {
   let received = 0;
   let listeners = 0;
   const reader = new Writable({

@@ -1,10 +1,12 @@
+// Tests how the apiserver rewrites links in HTML that it serves through a `/proxy/` subresource.
+
 import t from 'tap';
 import { HtmlLinkRewriter, proxiedLink } from '../../src/streaming/proxied-links.js';
 
 const prefix = '/api/v1/namespaces/default/pods/web/proxy';
 const links = { prefix, targetHost: '10.1.0.7:80', clientHost: '127.0.0.1:6443' };
 
-t.test('links that start at the root of the program get the prefix', async (t) => {
+t.test('absolute links to the proxied server get the proxy prefix', async (t) => {
   for (const [link, expected] of [
     ['/', `${prefix}/`],
     ['/a/b?c=/d#e', `${prefix}/a/b?c=/d#e`],
@@ -31,7 +33,7 @@ t.test('the prefix cannot close the attribute that contains a link', async (t) =
   t.equal(page.push("<a href='/next'>"), expected);
 });
 
-t.test('only links of a page are changed, however it is split', async (t) => {
+t.test('only link attributes are rewritten, regardless of chunk boundaries', async (t) => {
   const page = `<!DOCTYPE html><HTML manifest=/m><title><a href="/no"></title>
 <!-- <a href="/no"> --><script src='/s.js'>if (a < b) x = '<a href="/no">';</script>
 1 < 2 <a title="a > b" HREF = "/yes?a=1&amp;b=2">/no</a><a data-href="/no" href=/bare>é</a>

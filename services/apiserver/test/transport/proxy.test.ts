@@ -18,7 +18,10 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const pods = '/api/v1/namespaces/default/pods';
 const page = '<a href="/next">é</a>';
 
-/** A program in a pod: pages, redirects, cookies, uploads and a WebSocket that repeats its messages. */
+/**
+ * Starts an HTTP server that stands in for a pod. It serves HTML, redirects, cookies, uploads and an echo
+ * WebSocket.
+ */
 async function startPodServer(): Promise<{ server: Server; port: number }> {
   const server = createServer((incoming, response) => {
     const hash = createHash('sha256');
@@ -124,7 +127,7 @@ async function testWebhookViaKubelet(t: Test, server: TestServer): Promise<void>
   }
 }
 
-t.test('proxied programs and logs', async (t) => {
+t.test('proxy and log subresources', async (t) => {
   const unroutedCidrs = ['127.96.0.0/16'].flatMap((range) => parseCidr(range) ?? []);
   const server = await readyServer(undefined, undefined, undefined, {
     serviceCidr: '127.96.0.0/16',
@@ -168,7 +171,7 @@ t.test('proxied programs and logs', async (t) => {
     testWebhookViaKubelet(t, server),
   );
 
-  // Through the kubelet, and directly to a port of the node.
+  // The pod proxy connects through the kubelet. The node proxy connects directly to a port of the node.
   for (const prefix of [`${pods}/box:${app.port}/proxy`, `/api/v1/nodes/node-1:${app.port}/proxy`]) {
     t.test(prefix, async (t) => {
       const search = '?a=%20+&b&c=%2F&a=2';
@@ -187,7 +190,7 @@ t.test('proxied programs and logs', async (t) => {
         t.match(JSON.parse(text).headers, { host: `127.0.0.1:${port}`, 'x-forwarded-uri': prefix });
         t.notOk('x-remote-user' in JSON.parse(text).headers, 'x-remote-user is not forwarded');
         t.strictSame(headers['set-cookie'], ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
-        t.notOk(headers['access-control-allow-origin'], 'the program must not open the API to other pages');
+        t.notOk(headers['access-control-allow-origin'], 'the pod\'s CORS headers are removed');
       }
       t.equal((await sendRequest(`${prefix}/moved`)).headers.location, `${prefix}/there`);
       for (const path of ['/page', '/page.gz'])
@@ -255,7 +258,7 @@ t.test('proxied programs and logs', async (t) => {
     t.equal(JSON.parse(text).url, '/x', 'a Service named "proxy" does not confuse the path');
   });
 
-  t.test('logs over a WebSocket have the same bytes', async (t) => {
+  t.test('logs arrive unchanged with every WebSocket subprotocol', async (t) => {
     const text = 'first\nzweite Größe\n';
     for (const protocols of [[], ['binary.k8s.io'], ['base64.binary.k8s.io']]) {
       const ws = dial(`${pods}/box/log?follow=true`, protocols);

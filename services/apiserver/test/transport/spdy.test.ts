@@ -74,7 +74,7 @@ class Client {
   }
 }
 
-t.test('frames are complete, however their bytes are split', (t) => {
+t.test('frames are reassembled regardless of chunk boundaries', (t) => {
   const all = concatBytes([
     synStreamFrame(1, bytes('block'), true),
     dataFrames(1, new Uint8Array(70_000).fill(7)),
@@ -234,7 +234,7 @@ t.test('a client that breaks the protocol loses its connection', async (t) => {
   t.ok(client.closed);
 });
 
-t.test('a client opens streams, and reads what the server sends until its end', async (t) => {
+t.test('SpdyClient opens streams and reads each response until the server closes the stream', async (t) => {
   const [toServer, toClient] = [new Pipe<Uint8Array>(), new Pipe<Uint8Array>()];
   const side = (source: Pipe<Uint8Array>, target: Pipe<Uint8Array>): ByteTransport => ({
     source,

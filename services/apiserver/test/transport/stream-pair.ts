@@ -34,8 +34,8 @@ export class Pipe<T> implements AsyncIterable<T> {
 }
 
 /**
- * A wire stream without a connection. Tests read from `sent` what the code sends, and put
- * into `incoming` what it receives.
+ * An in-memory WireStream. Messages from the code under test appear in `sent`. The test delivers messages to
+ * that code through `incoming`.
  */
 export function fakeWireStream(): { stream: WireStream; incoming: Pipe<Message>; sent: Pipe<Message> } {
   const incoming = new Pipe<Message>();

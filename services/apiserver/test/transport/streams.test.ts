@@ -1,3 +1,5 @@
+// Tests exec, port-forward and proxy requests, which the apiserver relays to a fake kubelet.
+
 import { once } from 'node:events';
 import { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
@@ -19,7 +21,10 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const pods = '/api/v1/namespaces/default/pods';
 const execRequests: unknown[] = [];
 
-/** A minimal kubelet: its command repeats its input, and its port answers simple HTTP requests. */
+/**
+ * A minimal kubelet: exec echoes stdin, and port-forward echoes each request in an HTTP response. Port 9
+ * refuses connections.
+ */
 async function startFakeKubelet(server: TestServer): Promise<WireServer> {
   const { 'apiserver-0': tls } = server.identities;
   if (tls === undefined) throw new Error('no certificate');
@@ -253,6 +258,7 @@ t.test('streams', async (t) => {
     ws.send(Buffer.from('\0hello'));
     await eventually('both ports answered', () => received[0]?.length === 2 && received[3]?.length === 2);
     t.match(received[0]?.[1], /seen: hello/);
+    // Each channel begins with its port as two little-endian bytes: 80 is "P", and 9 is a tab.
     t.strictSame(received[1], ['P\0']);
     t.strictSame(received[2], ['\t\0']);
     t.strictSame(received[3], ['\t\0', 'error forwarding port 9: connection refused']);
@@ -289,7 +295,7 @@ t.test('streams', async (t) => {
     t.match(await sendHttp(server, 'GET', `${pods}/box`, other), { code: 200, text: /"name":"box"/ });
   });
 
-  t.test('bytes after an upgrade do not affect other clients', async (t) => {
+  t.test('garbage on an upgraded connection does not affect other clients', async (t) => {
     const { random, timers } = server.world;
     const { port } = server.apiserver.secureAddress;
     const upgrades = [
@@ -346,7 +352,7 @@ t.test('streams', async (t) => {
     t.pass('the WebSocket opens');
   });
 
-  t.test('proxy: the response of another server, through the kubelet', async (t) => {
+  t.test('the proxy subresource relays HTTP requests to a pod through the kubelet', async (t) => {
     const get = (path: string) => sendHttp(server, 'GET', path, { 'x-mine': '1' });
     const response = await get(`${pods}/box/proxy/a%20b/?q=1&q=2`);
     t.equal(response.code, 202);

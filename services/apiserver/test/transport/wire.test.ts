@@ -1,3 +1,5 @@
+// Tests the API over the wire protocol, which kubelab's components use instead of HTTPS.
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connectApiserver } from '@kubelab/client';
@@ -13,7 +15,7 @@ import { pick, readyServer } from '../harness.js';
 
 const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 
-t.test('the certificate identifies a component, and its impersonated groups are not split', async (t) => {
+t.test('wire clients authenticate by certificate or token, and group names may contain commas', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const { world, caPem, apiserver } = server;
@@ -65,10 +67,10 @@ t.test('the certificate identifies a component, and its impersonated groups are 
   });
   const codeWith = async (authorization: string) =>
     (await transport.request({ method: 'GET', path: accounts, headers: { authorization } })).code;
-  t.strictSame([await codeWith('Bearer wrong'), await codeWith('')], [401, 403], 'no certificate fallback');
+  t.strictSame([await codeWith('Bearer wrong'), await codeWith('')], [401, 403], 'an invalid or empty Authorization header does not fall back to the certificate');
 });
 
-t.test('a watch event is labelled with its object, even if other fields precede the name', async (t) => {
+t.test('the summary of a watch message names its object, even after long annotations', async (t) => {
   const world = createSimulation({ seed: 1 }).world('apiserver-0');
   const { tracer } = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const transportOptions = { world, tracer, changes: new ChangeTraces(world.clock, 0) };

@@ -1,3 +1,5 @@
+// Finds and reads troubleshooting exercises, each of which is a YAML file.
+
 import type { ExerciseList, ExerciseSource, ExerciseSummary } from '@kubelab/chaos';
 import { type Disk, DiskError, UserFileError } from '@kubelab/world';
 import { readWithFiles, type ScenarioFile } from '../scenario/file.js';
@@ -14,7 +16,10 @@ export function readExerciseFile(disk: Disk, path: string): Promise<ScenarioFile
   return readWithFiles(disk, path, parseExercise);
 }
 
-/** Reads each NAME.yaml of the folders. A later folder replaces the exercises of the same name. */
+/**
+ * Reads every NAME.yaml in the folders. If two folders have an exercise with the same name, the later folder
+ * wins.
+ */
 export async function listExercises(
   disk: Disk,
   folders: readonly string[],

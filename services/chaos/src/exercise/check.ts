@@ -4,10 +4,16 @@ import { type ScenarioDependencies, StepFailure } from '../scenario/dependencies
 import { StepRunner } from '../scenario/steps.js';
 import { faultReason, type Goal } from './exercise.js';
 
-/** A check must finish even while the cluster is unresponsive. */
+/**
+ * The timeout for each API request. It is short, because a check must finish even while the cluster is
+ * unresponsive.
+ */
 const requestMsMax = 3_000;
 
-/** Evaluates all goals at the same time. It changes no object. */
+/**
+ * Checks whether the learner has repaired the cluster, by evaluating all goals of the exercise concurrently.
+ * The check modifies no objects.
+ */
 export async function checkGoals(
   dependencies: ScenarioDependencies,
   goals: readonly Goal[],

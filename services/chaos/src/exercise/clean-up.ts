@@ -18,7 +18,10 @@ import { processesStoppedBy } from './set-up.js';
 const deletionMsMax = 90_000;
 const pollIntervalMs = 250;
 
-/** Undoes an exercise at any stage of its set-up or repair. Idempotent. */
+/**
+ * Restores the cluster after an exercise: restarts stopped components, heals faults, resets nodes and deletes
+ * the exercise's namespaces. Idempotent, and safe after a partial set-up.
+ */
 export async function cleanUp(
   { world, engine, processes, calls }: ExerciseDependencies,
   cluster: ScenarioDependencies,

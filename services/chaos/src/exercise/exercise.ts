@@ -15,10 +15,13 @@ export interface Exercise {
   readonly goals: readonly Goal[];
   readonly hints: readonly string[];
   readonly solution: readonly string[];
-  /** Further repairs, as lists of commands: the check must accept `right` ones, and refuse `wrong` ones. */
+  /**
+   * Alternative repairs for testing the exercise itself, each a list of shell commands. The goals must pass
+   * after a `right` repair and fail after a `wrong` repair.
+   */
   readonly repairs: Readonly<Record<'right' | 'wrong', readonly (readonly string[])[]>>;
   readonly explanation: string;
-  /** Steps before the namespaces are deleted. */
+  /** Extra clean-up steps, which run before the exercise's namespaces are deleted. */
   readonly cleanUp: readonly Step[];
 }
 
@@ -47,9 +50,9 @@ export interface ExerciseDependencies {
   readonly surroundings: () => { readonly dependencies: ScenarioDependencies; close(): Promise<void> };
 }
 
-/** Marks the namespaces that the end of an exercise deletes. */
+/** Namespaces with this label are deleted when the exercise ends. */
 export const namespaceLabel = 'kubelab.dev/exercise';
-/** Marks the faults that the end of an exercise heals. */
+/** Faults with this reason are healed when the exercise ends. */
 export const faultReason = 'the set-up of an exercise';
 
 export function isExerciseNamespace(name: string): boolean {

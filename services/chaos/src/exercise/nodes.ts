@@ -3,7 +3,10 @@ import { type Client, isConflict, isNotFound } from '@kubelab/client';
 
 const triesMax = 10;
 
-/** The fields of a Node that exercises and their repairs change. */
+/**
+ * The Node fields that an exercise or the learner may change. They are saved before the exercise and restored
+ * afterwards.
+ */
 export interface NodeSettings {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -25,7 +28,7 @@ function isFromController({ key }: Taint): boolean {
   return /^node\.(cloudprovider\.)?kubernetes\.io\/(?!out-of-service$)/.test(key);
 }
 
-/** Gives a node its earlier settings, if it still exists. Rejects with ApiError. */
+/** Restores the saved settings of a node, unless the node was deleted. Rejects with ApiError. */
 export async function restoreNode(client: Client, before: NodeSettings): Promise<void> {
   const nodes = client.for<Node>(nodeKind);
   for (let attempt = 1; ; attempt += 1) {

@@ -30,12 +30,12 @@ const fields = [
   'explanation',
   'cleanUp',
 ];
-/** The limit of goals, of hints, and of repairs. */
+/** The maximum length of each list of goals, hints or repairs. */
 const listMax = 20;
 /** The time limit of a goal. A whole check must fit into the dashboard's 30 s timeout for a call. */
 const goalMsMax = 10_000;
 
-/** Parses an exercise (docs/course/teachers.md). Throws ScenarioError with the line. */
+/** Parses an exercise (docs/course/teachers.md). Throws a ScenarioError that includes the line number. */
 export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise {
   const root = parseRootMap(text);
   rejectUnknownFields(root, fields, 'an exercise');

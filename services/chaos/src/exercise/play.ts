@@ -1,3 +1,6 @@
+// Tests an exercise by acting as the learner: runs the solution or an alternative repair, and verifies that
+// `kubelab exercise check` judges it correctly.
+
 import type { Exercise } from './exercise.js';
 
 /** Runs a line in a learner's shell. */
@@ -31,7 +34,7 @@ export async function verifyRepair(
   runInShell: RunInShell,
   { title, lines, isRight }: Repair,
 ): Promise<string | undefined> {
-  // One script keeps variables, here-documents and continued lines together.
+  // Run all lines as one script, so that variables, here-documents and line continuations work.
   const repairResult = await runInShell(lines.join('\n'));
   if (repairResult.code !== 0)
     return `${title} exited with code ${repairResult.code}:\n${repairResult.output}`;

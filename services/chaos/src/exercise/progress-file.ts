@@ -4,12 +4,18 @@ import { DamagedDocumentError, type Disk, decodeDocument, encodeDocument } from 
 import { isRecord } from '@kubelab/world/helpers';
 import type { NodeSettings } from './nodes.js';
 
-/** An exercise from before its first step until the end of its clean-up. */
+/**
+ * The state of the current exercise. It is saved before set-up begins, and removed when clean-up has
+ * finished.
+ */
 export interface Attempt {
   readonly source: Required<ExerciseSource>;
-  /** The nodes before the set-up. */
+  /** The node settings from before the set-up, which the clean-up restores. */
   readonly nodes: readonly NodeSettings[];
-  /** False during the set-up and the clean-up, and if one of them was interrupted. */
+  /**
+   * True while the learner can work on the exercise. False while set-up or clean-up is running or was
+   * interrupted.
+   */
   readonly isOpen: boolean;
   readonly hintsShown: number;
   readonly isSolutionShown: boolean;
@@ -23,7 +29,10 @@ export interface Progress {
 
 const format = 1;
 
-/** Keeps the learner's progress outside of the cluster, which an exercise may stop or restore. */
+/**
+ * Stores the learner's progress in a file instead of etcd, because an exercise may stop etcd or restore it
+ * from a backup.
+ */
 export class ProgressFile {
   readonly #disk: Disk;
   readonly #path: string;

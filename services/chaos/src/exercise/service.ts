@@ -17,7 +17,10 @@ import { exerciseName, exerciseNameRule, findExercise, listExercises } from './c
 import type { ExerciseDependencies } from './exercise.js';
 import { ExerciseSession } from './session.js';
 
-/** Serves exerciseMethods (packages/chaos), only to members of kubelab:operators. */
+/**
+ * The RPC service behind `kubelab exercise`: lists, starts, checks and ends troubleshooting exercises
+ * (`exerciseMethods` in packages/chaos). Only members of the group kubelab:operators may call it.
+ */
 export function exerciseService(dependencies: ExerciseDependencies): WireService {
   const { disk } = dependencies.world;
   const folders = [

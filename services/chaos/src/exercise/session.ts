@@ -17,7 +17,10 @@ const solvedMax = 1_000;
 /** Limit of queued calls. Further ones are refused. */
 const waitingMax = 20;
 
-/** The open exercise and the learner's progress. Changes happen one after the other. */
+/**
+ * Starts, checks and ends the current exercise, and records the learner's progress. Operations are queued and
+ * run one at a time.
+ */
 export class ExerciseSession {
   readonly #dependencies: ExerciseDependencies;
   readonly #file: ProgressFile;
@@ -54,7 +57,8 @@ export class ExerciseSession {
       await this.#end(cluster);
       await requirePermissions(cluster.client, starter.user, () => permissionsOfExercise(exercise));
       try {
-        // Delete leftovers first: a restore can bring back the namespace of an earlier exercise.
+        // Delete leftovers first: restoring an etcd backup can bring back the namespace of an earlier
+        // exercise.
         await deleteNamespaces(cluster);
         const { solved } = await this.#file.read();
         const nodes = (await cluster.client.for<Node>(nodeKind).list()).items.map(settingsOf);
@@ -168,7 +172,9 @@ function publicPartOf({ solved, attempt }: Progress): ExerciseProgress {
   return attempt?.isOpen === true ? { solved, open: viewOf(attempt) } : { solved };
 }
 
-/** Leaves out the texts that the learner has not asked for. */
+/**
+ * Returns the exercise as the learner sees it, with only the hints and the solution that have been revealed.
+ */
 function viewOf({ source, hintsShown, isSolutionShown, check }: Attempt): OpenExercise {
   const { summary, hints, solution, explanation } = exerciseOf(source);
   return {

@@ -26,7 +26,7 @@ export interface ExerciseCaller {
   readonly user: Identity;
   readonly signal: AbortSignal;
   onStep(step: number, steps: number): void;
-  /** Rejects with StepFailure. */
+  /** Runs a task in the caller, with the user's permissions. Rejects with StepFailure. */
   perform(task: CallerTask): Promise<void>;
 }
 
@@ -51,7 +51,10 @@ export function processesStoppedBy(step: SetUpStep, names: readonly string[]): P
     .map((name) => ({ name, wholeNode }));
 }
 
-/** Breaks the cluster. If it rejects, the caller has to clean up. */
+/**
+ * Runs the exercise's set-up steps, which break the cluster for the learner to repair. If the set-up fails,
+ * the calling code must clean up.
+ */
 export async function setUp(
   dependencies: ExerciseDependencies,
   cluster: ScenarioDependencies,
@@ -110,7 +113,10 @@ function defaultAccountExists(namespace: string): Expectation {
   return { condition: { is: 'object', name, path: '.metadata.name', test }, withinMs: 30_000, forMs: 0 };
 }
 
-/** Returns the permissions that chaos-0 uses for the file. The user applies its objects directly. */
+/**
+ * Returns the permissions that the user must hold, because the chaos service uses them on the user's behalf.
+ * Apply steps are excluded, because they run with the user's credentials.
+ */
 export function permissionsOfExercise({ steps, cleanUp, goals, namespaces }: Exercise): Permission[] {
   const stepPermissions = [...steps, ...cleanUp].flatMap((step): Permission[] => {
     if (step.do === 'patchNodes') return [{ verb: 'patch', group: '', resource: 'nodes' }];

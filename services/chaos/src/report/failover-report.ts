@@ -20,14 +20,17 @@ export interface Measurements {
 }
 
 export interface ReportSpan {
-  /** From the injection until the cluster had recovered, or until the wait for it ended. */
+  /**
+   * The span starts at the injection, and ends when the cluster has recovered or the wait for recovery has
+   * timed out.
+   */
   readonly fromMs: number;
   readonly toMs: number;
   /** The end of the fault. */
   readonly healedMs: number;
   /**
-   * Responses of the store up to this moment have been judged. Undefined: the verdict was off, and only the
-   * store's leaders were observed.
+   * The live verdict (the continuous correctness check) has verified etcd's responses up to this time.
+   * Undefined if the verdict was off, in which case only etcd leadership was observed.
    */
   readonly judgedToMs: number | undefined;
   /** The number of pods that each workload currently wants. */
@@ -35,8 +38,8 @@ export interface ReportSpan {
 }
 
 /**
- * Computes the effects of a fault on the cluster's clients. The new leaders are taken from its incident.
- * Pure.
+ * Computes the effects of a fault on the cluster's clients. Leader changes are taken from the fault's
+ * incident report. Pure.
  */
 export function failoverReport(
   record: Pick<FaultRecord, 'id' | 'text'> & Partial<Pick<FaultRecord, 'fault' | 'hits'>>,
@@ -74,8 +77,8 @@ export function failoverReport(
 
 /**
  * Returns the time from the exit of the leader's process, or from `cutOffMs`, until the election. Returns
- * undefined unless there was exactly one election and the time of the loss is known, which it is not with
- * lossy links. The caller then uses the polls.
+ * undefined unless there was exactly one election and the time of the loss is known. With lossy links, for
+ * example, that time is unknown, and the caller falls back to the polled leader samples.
  */
 function electionMs(
   incident: Incident,

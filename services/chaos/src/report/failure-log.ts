@@ -1,7 +1,10 @@
 /** Limit of recorded failures. */
 const failuresMax = 20_000;
 
-/** Records the times of failed requests. Times are monotonic; limited by `failuresMax`. */
+/**
+ * Records when requests to kubelab's test Service failed, so that a fault report can count the failures
+ * during the fault. Times are monotonic. Beyond `failuresMax` entries, the oldest are dropped.
+ */
 export class FailureLog {
   #atMs: number[] = [];
 

@@ -5,7 +5,10 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 
 const deadlineMs = 2_000;
 
-/** Returns the incident of a fault, or undefined if history-0 does not respond or does not know the fault. */
+/**
+ * Fetches a fault's incident report from the history service (history-0). Returns undefined if that service
+ * does not respond or does not know the fault.
+ */
 export async function incidentOfFault(
   context: WireContext,
   { address, tls }: { readonly address: Address; readonly tls: TlsMaterial },

@@ -5,11 +5,14 @@ export interface Gap {
   /** The name of the interrupted watch. */
   readonly who: string;
   readonly fromMs: number;
-  /** Infinity: the gap continues. */
+  /** Infinity while the watch is still interrupted. */
   readonly toMs: number;
 }
 
-/** Records periods in which a watch was interrupted. Times are monotonic; limited by `gapsMax`. */
+/**
+ * Records periods in which a watch was interrupted, for fault reports. Times are monotonic. Only the latest
+ * `gapsMax` gaps are retained.
+ */
 export class GapLog {
   #gaps: Gap[] = [];
 

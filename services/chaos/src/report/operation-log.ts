@@ -15,8 +15,9 @@ interface TimedResponse {
 }
 
 /**
- * Records when the store responded and when it did not, across all windows of the verdict. Reports of faults
- * are based on it. Times are monotonic. The size is limited by `retentionMs` and the verdict's moderate load.
+ * Records the timing and outcome of the etcd operations of the live verdict, the test workload that checks
+ * the cluster in consecutive time windows. Fault reports use this log to measure outages and lost writes.
+ * Entries expire after `retentionMs`.
  */
 export class OperationLog {
   #responses: TimedResponse[] = [];
@@ -45,7 +46,7 @@ export class OperationLog {
     this.#trim();
   }
 
-  /** Adds the outcomes of a judged window's writes. */
+  /** Adds the lost and unconfirmed writes of a time window that the verdict has checked. */
   judged({ lost, unseen }: WriteOutcomes): void {
     this.#lost.push(...lost);
     this.#unseen.push(...unseen);

@@ -1,22 +1,22 @@
-/** The state that a member reports about itself. A member that did not respond has no view. */
+/** The state that an etcd member reports about itself. A member that did not respond has no view. */
 export interface MemberView {
   readonly name: string;
   readonly role: string;
   readonly term: number;
   /** The leader that the member follows, or '' if there is none. */
   readonly leader: string;
-  /** The members that vote. Absent: all do. */
+  /** The voting members. If absent, all members vote. */
   readonly voters?: readonly string[];
 }
 
 interface Sample {
   readonly atMs: number;
-  /** The leader of a majority. Undefined: there is none. */
+  /** The leader that a majority follows, or undefined if there is no such leader. */
   readonly leader: string | undefined;
   readonly term: number;
 }
 
-/** A quarter of an hour of polls at the faster rate that applies during faults. */
+/** Enough for 15 minutes of polls at the faster rate that applies during faults. */
 const samplesMax = 20_000;
 
 /**
@@ -36,7 +36,10 @@ export function leaderOf(members: readonly MemberView[], memberCount: number): s
   return followers.length > (voters?.length ?? memberCount) / 2 ? leader.name : undefined;
 }
 
-/** Records the leaders over time, based on polls. Times are monotonic; limited by `samplesMax`. */
+/**
+ * Records which member led etcd at each poll, for fault reports. Times are monotonic. Beyond `samplesMax`
+ * samples, the oldest are dropped.
+ */
 export class RaftLog {
   #samples: Sample[] = [];
 

@@ -6,8 +6,8 @@ import type { MemberView } from './raft-log.js';
 
 const deadlineMs = 250;
 /**
- * The last response of a busy member remains valid for this long. A member that cannot be
- * reached counts as unresponsive immediately.
+ * If a connected member misses the deadline, its last response is reused for this long. The response of a
+ * disconnected member is discarded immediately.
  */
 const viewLifetimeMs = 1_000;
 
@@ -18,7 +18,10 @@ interface Member {
   end(): void;
 }
 
-/** Queries every etcd member for its view of the cluster. */
+/**
+ * Queries every etcd member for its Raft role, term and leader, so that fault reports can show leader
+ * changes.
+ */
 export class RaftPoller {
   readonly #world: World;
   readonly #members: PerEntry<Address, Member>;

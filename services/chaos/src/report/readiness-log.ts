@@ -17,12 +17,15 @@ export interface Loss {
   readonly wholeAtMs: number;
 }
 
-/** Records the number of ready pods per owner over time. Times are monotonic; limited by `changesMax`. */
+/**
+ * Records the number of ready pods per owner over time, for fault reports. Times are monotonic. Only the
+ * latest `changesMax` changes are retained.
+ */
 export class ReadinessLog {
   readonly #current = new Map<string, number>();
   #changes: Change[] = [];
 
-  /** Sets the current counts of all owners. Owners that are missing from the map have none. */
+  /** Sets the current counts of all owners. Owners that are missing from the map have no ready pods. */
   set(atMs: number, counts: ReadonlyMap<string, number>): void {
     for (const owner of new Set([...this.#current.keys(), ...counts.keys()])) {
       const ready = counts.get(owner) ?? 0;

@@ -1,4 +1,7 @@
-/** Conditions that check whether connections and API requests are allowed. */
+/**
+ * Evaluates the scenario conditions about access: whether NetworkPolicies allow a connection, and whether
+ * RBAC allows a ServiceAccount's request.
+ */
 import {
   type Namespace,
   type NetworkPolicy,
@@ -44,7 +47,10 @@ export async function checkPolicies(
   return { holds, saw: `${from.selector} ${holds === allow ? 'may' : 'may not'} connect to ${to.selector}` };
 }
 
-/** Returns the other pods, and clients that could appear at any time. */
+/**
+ * Returns the clients that an exclusive policy must block: all other running pods, and hypothetical new pods
+ * in each namespace.
+ */
 async function otherClientsOf(
   client: Client,
   { sources, targets }: Readonly<Record<'sources' | 'targets', readonly Pod[]>>,
@@ -77,7 +83,7 @@ async function runningPods({ namespace, selector }: PodSet, client: Client): Pro
   );
 }
 
-/** The resources by API group for which `may only` looks for further permissions. */
+/** A `may only` condition probes these resources, listed by API group, to detect excess permissions. */
 const sampledResources = {
   '': ['pods', 'secrets', 'configmaps', 'services', 'serviceaccounts'],
   apps: ['deployments'],

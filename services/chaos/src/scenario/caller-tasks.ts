@@ -6,7 +6,10 @@ import { StepFailure } from './dependencies.js';
 /** The time that a caller has for a task. */
 const taskMsMax = 120_000;
 
-/** Hands work to the dashboard or the command that has the user's permissions, and waits for its result. */
+/**
+ * Some scenario steps must run with the user's permissions. This class sends such a task to the client that
+ * started the scenario (the dashboard or the CLI), and waits for the result.
+ */
 export class CallerTasks<Task> {
   readonly #world: World;
   readonly #waiting = new Map<unknown, { task: Task; resolve(error: string | undefined): void }>();
@@ -16,7 +19,9 @@ export class CallerTasks<Task> {
     this.#world = world;
   }
 
-  /** Rejects with StepFailure. */
+  /**
+   * Resolves when the client reports success. Rejects with StepFailure on an error, a timeout or an abort.
+   */
   async request(task: Task, signal: AbortSignal, announce: (id: string) => void): Promise<void> {
     if (signal.aborted) throw new StepFailure('interrupted');
     this.#count += 1;
@@ -38,6 +43,9 @@ export class CallerTasks<Task> {
     return this.#waiting.get(id)?.task;
   }
 
+  /**
+   * Handles the client's message that a task has finished. `head` has the task's id and an optional error.
+   */
   finish(head: unknown): void {
     const { id, error } = isRecord(head) ? head : {};
     const waiting = this.#waiting.get(id);

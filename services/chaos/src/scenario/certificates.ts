@@ -4,14 +4,14 @@ import type { ScenarioDependencies } from './dependencies.js';
 import type { Step } from './scenario.js';
 
 /**
- * Issues certificates for a scenario's webhooks and injects their CA bundles, like cert-manager, so that no
- * file contains a key.
+ * Issues certificates for a scenario's webhooks and injects their CA bundles, like cert-manager, so that
+ * scenario files need no private keys.
  */
 export class Certificates {
-  /** The authorities in base64, by `NAME.NAMESPACE` of their Service. */
+  /** Base64-encoded CA certificates, keyed by `NAME.NAMESPACE` of the webhook's Service. */
   readonly #bundles = new Map<string, string>();
 
-  /** Returns the Secret for the server. */
+  /** Issues a serving certificate, and returns the Secret that contains it for the webhook server. */
   async issue({ certify }: ScenarioDependencies, { service, target }: Step & { do: 'certificate' }) {
     const { name, namespace = 'default' } = target;
     const { caPem, certPem, keyPem } = await certify(`${service}.${namespace}.svc`);

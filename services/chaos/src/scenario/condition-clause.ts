@@ -1,4 +1,7 @@
-/** Puts a condition into words that can follow "checks that". */
+/**
+ * Describes a scenario condition in English, for the outline of a lab. The result completes the sentence "The
+ * lab checks that", as in "etcd elects a new leader".
+ */
 import { describeMetric } from './condition.js';
 import type { Comparison, Condition, FieldTest, Metric, ObjectName } from './scenario.js';
 

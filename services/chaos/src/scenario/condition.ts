@@ -1,9 +1,12 @@
+// Parses the conditions of a scenario's `wait` and `expect` steps, such as "pods web ready 3".
+
 import { findResourceByName } from '@kubelab/api';
 import { formatDuration, parseDuration } from '@kubelab/chaos';
 import { type Comparison, type Condition, type Metric, metrics } from './scenario.js';
 
 const comparisons: readonly Comparison[] = ['<', '<=', '==', '>=', '>'];
 
+/** The syntax of each condition, for error messages. */
 const conditionForms = [
   'ready',
   'leader changes | leader stays | leader is absent',
@@ -28,7 +31,7 @@ const conditionForms = [
   ...metrics.map((metric) => `${metric} <= NUMBER or TIME`),
 ] as const;
 
-/** Explains why a text is not a valid condition, using the forms that start the same way. */
+/** Returns a hint for an invalid condition: the valid forms that begin with the same word. */
 export function conditionAdvice(text: string): string {
   const firstWord = (form: string) => form.trim().split(' ')[0] ?? '';
   const word = firstWord(text);
@@ -195,7 +198,7 @@ const forms: readonly (readonly [RegExp, ConditionParser])[] = [
   ],
 ];
 
-/** `web` is short for the label that is commonly used, `app=web`. */
+/** Expands a bare name such as `web` to the label selector `app=web`. */
 function selectorOf(text: string): string {
   return /[=!()]/.test(text) ? text : `app=${text}`;
 }

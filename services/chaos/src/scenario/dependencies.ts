@@ -1,4 +1,7 @@
-/** A scenario's access to the cluster, and the ways in which it can fail. */
+/**
+ * The interfaces through which a chaos scenario accesses the cluster, and the error and retry helpers of its
+ * steps.
+ */
 import { ApiError, findKind, type KindInfo, type KubeObject } from '@kubelab/api';
 import type { FaultRecord, HealResponse } from '@kubelab/chaos';
 import type { Client } from '@kubelab/client';
@@ -24,10 +27,11 @@ export interface ScenarioDependencies {
   readonly world: World;
   readonly client: Client;
   readonly engine: ChaosControl;
+  /** The live verdict, which checks the cluster's consistency with test clients. */
   readonly verdict: Pick<LiveVerdict, 'start' | 'stop' | 'status' | 'wroteAfter' | 'raft'>;
   /**
-   * Writes through this member only. Resolves with undefined if the write was
-   * acknowledged, or else with the error.
+   * Sends a test write to the given etcd member only. Resolves with undefined if the write was acknowledged,
+   * or else with the error.
    */
   readonly writeThrough: (member: string) => Promise<string | undefined>;
   /** Sends one GET. Resolves with the error, or with undefined on success. */
@@ -38,13 +42,13 @@ export interface ScenarioDependencies {
   readonly notReady: () => Promise<readonly string[]>;
   readonly calls: Pick<ComponentCalls, 'names' | 'call'>;
   readonly tracer: Pick<Tracer, 'step' | 'nowMs'>;
-  /** Issues a server's certificate from a new authority, which is unrelated to that of the cluster. */
+  /** Issues a server certificate from a new CA, which is unrelated to the cluster CA. */
   readonly certify: (host: string) => Promise<Readonly<Record<'caPem' | 'certPem' | 'keyPem', string>>>;
 }
 
 export class StepFailure extends Error {
   override readonly name = 'StepFailure';
-  /** For an expectation: the last observation. */
+  /** For a failed `expect` or `wait` step: the state that was last observed. */
   readonly saw: string;
   constructor(message: string, saw = message) {
     super(message);

@@ -1,4 +1,7 @@
-/** Conditions about a Deployment's pods and their program. */
+/**
+ * Evaluates the scenario conditions about a Deployment: its rollout, its environment variables and the
+ * Service that selects its pods.
+ */
 import {
   type ConfigMap,
   type Container,
@@ -36,7 +39,10 @@ export async function checkDeployment(
   };
 }
 
-/** An image without a tag stands for all its versions. A `command` would replace its program. */
+/**
+ * If `wanted` has no tag, any tag matches. A container with a `command` never matches, because it overrides
+ * the image's entrypoint.
+ */
 function runsImage({ image = '', command = [] }: Container, wanted: string): boolean {
   const name = image.replace(/^docker\.io\/(library\/)?/, '');
   return command.length === 0 && [image, name, name.replace(/(:[^/]+|@.*)$/, '')].includes(wanted);

@@ -19,12 +19,12 @@ import { readObject } from './objects.js';
 import { checkIngress, checkPodCopies, checkService, isNodeReady } from './probes.js';
 import type { Condition, ConditionResult, FieldTest, Metric } from './scenario.js';
 
-/** The sources of information for conditions. Times are monotonic. */
+/** The cluster state against which a scenario's conditions are evaluated. Times are monotonic. */
 export interface EvaluationContext extends Omit<ScenarioDependencies, 'verdict'> {
   readonly nowMs: () => number;
   readonly leader: () => string | undefined;
   readonly verdict: () => VerdictReport;
-  /** Returns whether a write that was called after this moment has been acknowledged. */
+  /** Returns whether a write that started after `ms` has been acknowledged. */
   readonly wroteAfter: (ms: number) => boolean;
   /** Returns the fault that this scenario injected last. */
   readonly lastFault: () => FaultRecord | undefined;
@@ -247,14 +247,20 @@ const metrics: Readonly<Record<Metric, (report: FailoverReport) => number | null
   longestSilence: (report) => report.longestSilenceMs,
 };
 
-/** These metrics could be mistaken for those of the user's application. */
+/**
+ * Suffixes that say what a metric measures, so that users do not mistake it for a metric of their
+ * application.
+ */
 const metricSubjects: Readonly<Partial<Record<Metric, string>>> = {
   lostWrites: " (kubelab's own test writes to etcd)",
   ambiguousWrites: " (kubelab's own test writes to etcd)",
   failedRequests: " (requests to kubelab's own test Service)",
 };
 
-/** The result is final once the report exists. An unknown metric fulfils no expectation. */
+/**
+ * Compares a metric of the fault's failover report with the expected value. The result is final once the
+ * report exists. A metric that was not measured fails the condition.
+ */
 export function checkReport(
   condition: Condition & { is: 'report' },
   fault: FaultRecord | undefined,

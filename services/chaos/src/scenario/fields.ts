@@ -19,7 +19,7 @@ export function textsOf(map: YamlMap, field: string): string[] {
   const node = fieldOf(map, field);
   if (node === undefined) return [];
   if (node.is !== 'list') throw errorAt(node, `${field} must be a list of strings`);
-  // A comment at the end of the line is part of the text.
+  // A trailing YAML comment is preserved as part of the returned string.
   return node.items.map((item) => {
     if (item.is !== 'scalar') throw errorAt(item, `${field} must be a string`);
     return `${String(plainValue(item))}${item.comment ? `   #${item.comment}` : ''}`;

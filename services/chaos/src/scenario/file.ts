@@ -10,8 +10,8 @@ export interface ScenarioFile<T = Scenario> {
 }
 
 /**
- * Reads a scenario and the files that it applies. Pass `text` if the file has been read before, because it
- * may be a pipe. Rejects with DiskError or UserFileError.
+ * Reads a scenario and the files that it applies. Pass `text` if the file has already been read, because a
+ * pipe cannot be read twice. Rejects with DiskError or UserFileError.
  */
 export function readScenarioFile(
   disk: Disk,
@@ -22,6 +22,7 @@ export function readScenarioFile(
   return readWithFiles(disk, path, (content, files) => parseScenario(content, files, options), text);
 }
 
+/** Reads a file and the manifests that its `apply` steps name, and passes both to `parse`. */
 export async function readWithFiles<T>(
   disk: Disk,
   path: string,

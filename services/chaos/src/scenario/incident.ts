@@ -11,9 +11,9 @@ const kinds = {
 } as const;
 
 /**
- * Reports a scenario's outage to history-0, which cannot detect every outage itself, such as an application
- * that returns 503. Times and observations are measured. The causes come from the scenario file, so they are
- * marked as inferred.
+ * Reports a scenario's outage to history-0, the component that writes incident reports. history-0 cannot
+ * detect every outage itself, such as an application that returns 503. Times and observations are measured.
+ * The causes come from the scenario file, so they are marked as inferred.
  */
 export class IncidentReporter {
   readonly #tracer: ScenarioDependencies['tracer'];
@@ -51,7 +51,10 @@ export class IncidentReporter {
   }
 }
 
-/** A Service has the subject that history-0 gives it, so that both report one incident. */
+/**
+ * Returns the subject of the trace step. A Service gets the same subject as in history-0, so that an outage
+ * that history-0 also detects is reported as one incident.
+ */
 function subjectOf(step: Step): Subject {
   const condition = step.do === 'expect' ? step.expectation.condition : undefined;
   return condition?.is === 'service'

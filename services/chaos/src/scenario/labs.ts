@@ -6,7 +6,10 @@ import type { Scenario } from './scenario.js';
 
 const labFile = 'lab.yaml';
 
-/** Reads labs from a directory. Each lab is a folder with a lab.yaml and the manifests that it refers to. */
+/**
+ * Reads labs (guided chaos scenarios for learners) from a directory. Each lab is a folder with a lab.yaml and
+ * the manifests that it refers to.
+ */
 export class Labs {
   readonly #world: World;
   readonly #directory: string;

@@ -3,7 +3,10 @@ import { DamagedDocumentError, type Disk, decodeDocument, encodeDocument } from 
 import { isRecord } from '@kubelab/world/helpers';
 import type { ObjectName } from './scenario.js';
 
-/** A change of a scenario that has to be undone. */
+/**
+ * A change that a scenario has made to the cluster, and that must be undone afterwards. A `loan` is a
+ * temporary RBAC grant from the user to chaos-0. A `symptom` is an open incident.
+ */
 export type UndoEntry =
   | { readonly is: 'faults'; readonly reason: string }
   | { readonly is: 'quota' }
@@ -24,12 +27,14 @@ const format = 1;
 /** The key ignores the uid: an object is recorded before it is created, and gets its uid afterwards. */
 const keyOf = (entry: UndoEntry) => JSON.stringify({ ...entry, uid: undefined });
 
-/** A scenario records each change here before it makes it, so that chaos-0 can undo it after a crash. */
+/** A write-ahead log of a scenario's changes, from which chaos-0 can undo them even after a crash. */
 export class UndoLog {
   readonly #file: { readonly disk: Disk; readonly path: string } | undefined;
   #entries = new Map<string, UndoEntry>();
 
-  /** An exercise has a clean-up of its own, and needs no file. */
+  /**
+   * Without `file`, the log is in memory only. Exercises pass no file, because they have a separate cleanup.
+   */
   constructor(file?: { readonly disk: Disk; readonly path: string }) {
     this.#file = file;
   }

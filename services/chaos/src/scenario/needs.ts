@@ -1,7 +1,12 @@
+// Determines what a scenario requires of the cluster: certain components, and the live verdict.
+
 import { kindOf, neededTargets, roleOf } from '@kubelab/chaos';
 import type { Condition, Scenario, Step } from './scenario.js';
 
-/** Returns the instances and kinds that a scenario breaks or looks at, and that `names` lacks. Pure. */
+/**
+ * Returns the components (instances or kinds) that a scenario targets or checks, but that are missing from
+ * the cluster. `names` lists the cluster's instances.
+ */
 export function componentsMissingFor({ steps }: Scenario, names: readonly string[]): string[] {
   return missingTargets(steps.flatMap(targetsOf), names);
 }
@@ -20,6 +25,7 @@ export function targetsOf(step: Step): readonly string[] {
   return step.do === 'fault' ? neededTargets(step.fault) : [];
 }
 
+/** Whether a condition is evaluated with data from the live verdict, the continuous consistency check. */
 export function needsVerdict(condition: Condition): boolean {
   return condition.is === 'writes'
     ? condition.through === undefined || condition.through === 'former leader'

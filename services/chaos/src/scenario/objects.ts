@@ -12,7 +12,9 @@ import {
 import type { UndoLog } from './leftovers.js';
 import type { ObjectName } from './scenario.js';
 
-/** Others may add keys to these maps, so the inverse of a patch removes only its own. */
+/**
+ * Other clients may add keys to these maps, so undoing a patch removes only the keys that the patch added.
+ */
 const sharedMaps = ['labels', 'annotations', 'data', 'binaryData', 'nodeSelector'];
 const fieldManager = 'kubelab-scenario';
 
@@ -37,6 +39,7 @@ export class ObjectWriter {
     const target = objectNameOf(object);
     const objects = client.for<KubeObject>(kindInfoOf(target));
     const send = () => applyManifest(objects, target, object, { fieldManager });
+    // A `lentObject` is an object that is written with a temporary grant.
     const write = async (is: 'object' | 'lentObject') => {
       const isRetryable = is === 'object' ? isTransient : isRetryableAfterGrant;
       const before = await withRetry(world, () => readObject(client, target), isRetryable);
@@ -48,7 +51,8 @@ export class ObjectWriter {
           throw new StepFailure(
             `${target.kind.kind} ${target.name} already exists, and a scenario can borrow permissions only for objects that it creates`,
           );
-        // An object of the user is changed, but never recorded for deletion.
+        // An existing object is updated but not added to the undo log, so that the cleanup never deletes a
+        // user's object.
         await withRetry(world, send, isRetryable);
         return;
       }
@@ -72,7 +76,8 @@ export class ObjectWriter {
   }
 
   /**
-   * An object that was created with a temporary grant stays in the undo log, because a finalizer may keep it.
+   * An object that was created with a temporary grant stays in the undo log, because a finalizer may delay
+   * its deletion.
    */
   async delete(target: ObjectName): Promise<void> {
     await deleteObject(this.#dependencies, target);
@@ -109,12 +114,15 @@ export function isDenied(error: unknown): boolean {
   return error instanceof ApiError && error.code === 403 && / cannot \w+ resource /.test(error.message);
 }
 
-/** An apiserver learns of a new binding a moment after it was written. */
+/**
+ * A denied request is retried too, because a new role binding takes a moment to reach the apiserver's
+ * authorizer.
+ */
 function isRetryableAfterGrant(error: ApiError): boolean {
   return isTransient(error) || isDenied(error);
 }
 
-/** Returns the merge patch that gives the fields of `merge` their values of `before`. */
+/** Returns the merge patch that undoes `merge`, by restoring the values from `before`. */
 function inverseOf(merge: unknown, before: unknown): unknown {
   if (!isObject(merge) || !isObject(before)) return before ?? null;
   return Object.fromEntries(
@@ -139,7 +147,7 @@ export async function patchObject(
   );
 }
 
-/** With `uid`, it leaves another object of that name alone. */
+/** If `uid` is given, the object is deleted only if its UID matches. */
 export async function deleteObject(
   { world, client }: ScenarioDependencies,
   target: ObjectName,

@@ -3,7 +3,10 @@ import type { Observation } from '@kubelab/telemetry/connections';
 import { WireError } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 
-/** Reads the request of `scenario.observe`. Throws WireError. */
+/**
+ * Parses the request of the `scenario.observe` RPC. Each observation counts a client's successful and failed
+ * requests to one Service in a time interval. Throws WireError.
+ */
 export function parseObservations(head: unknown): Observation[] {
   const { observations } = propertiesOf(head);
   if (Array.isArray(observations) && observations.length <= observationsPerCallMax)

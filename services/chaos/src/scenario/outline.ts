@@ -13,7 +13,10 @@ const storeActions: Readonly<Record<StoreAction['action'], string>> = {
 
 const processVerbs = { kill: 'kills', stop: 'stops', pause: 'pauses', restart: 'restarts' };
 
-/** The author's own sentence for an incident is preferred, because it also gives the purpose of the step. */
+/**
+ * Describes one step. If the scenario file gives the step an incident text, that text is used, because it
+ * also states the step's purpose.
+ */
 export function outlineOf(step: Step): StepOutline {
   const { role, text } = step.incident ?? {};
   if (text !== undefined) {

@@ -34,8 +34,8 @@ const timeMsMax = 24 * 24 * 3_600_000;
 const rewriteLimits = { kibibytes: 900, times: 100 };
 const waitMsDefault = 60_000;
 /**
- * Default times for conditions that take a while: a report is created only after the cluster has recovered,
- * and writes need a few seconds.
+ * Default timeouts for conditions that take a while: a report is created only after the cluster has
+ * recovered, and writes need a few seconds.
  */
 const withinMsDefaults: Readonly<Partial<Record<Condition['is'], number>>> = {
   report: 45_000,
@@ -63,7 +63,7 @@ const furtherFields: Readonly<Partial<Record<StepKind, readonly string[]>>> = {
   certificate: ['namespace'],
 };
 export const scenarioFields = ['title', 'goal', 'look', 'steps', 'verdict', 'tab', ...stageFields];
-/** The fields of a failover test. The command line carries them out, with the user's own permissions. */
+/** The fields of a failover test. The CLI processes these fields, with the user's own permissions. */
 export const failoverFields = [
   'strict',
   'cluster',
@@ -88,7 +88,7 @@ export interface ParseOptions {
   readonly customKinds?: boolean;
   /** For objects and conditions that name no namespace. Default: `default`. */
   readonly namespace?: string;
-  /** The caller takes care of the `failoverFields`. Otherwise they are refused. */
+  /** Accepts the `failoverFields`, which the caller then processes. By default they are rejected. */
   readonly isFailoverTest?: boolean;
 }
 

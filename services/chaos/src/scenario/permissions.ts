@@ -1,4 +1,4 @@
-/** chaos-0 runs a file's steps under its own identity, so it first checks that the user may run them. */
+/** chaos-0 runs a scenario's steps under its own identity, so it first checks that the user may run them. */
 import { isObject } from '@kubelab/api';
 import { temporaryGrantName } from '@kubelab/chaos';
 import { type Client, toApiError } from '@kubelab/client';
@@ -18,10 +18,13 @@ export interface Permission {
 }
 
 const rbac = 'rbac.authorization.k8s.io';
-/** The end of a scenario deletes the objects that it has applied. */
+/** Includes `delete`, because applied objects are deleted when the scenario finishes. */
 const applyVerbs = ['create', 'patch', 'delete'];
 
-/** Returns the user of a call. Only dashboard-0 may name another one, because it may impersonate anyway. */
+/**
+ * Returns the user on whose behalf an RPC is made. Only dashboard-0 may act for another user, because
+ * dashboard-0 already has the permission to impersonate.
+ */
 export function userOf(peer: Identity, head: unknown): Identity {
   const dashboardUser = peer.commonName === 'dashboard-0' && isRecord(head) ? head.as : undefined;
   if (!isRecord(dashboardUser) || !Array.isArray(dashboardUser.organizations)) return peer;
@@ -109,7 +112,10 @@ export function permissionsOf(step: Step): Permission[] {
   }
 }
 
-/** Other conditions show only names and states, as the live verdict does to every operator. */
+/**
+ * Returns the permissions needed to evaluate a condition. Most conditions need none: they reveal only names
+ * and states, which every operator can already see.
+ */
 export function permissionsToSee(condition: Condition): Permission[] {
   switch (condition.is) {
     case 'object':
@@ -137,7 +143,8 @@ function permissionsFor(target: ObjectName, verbs: readonly string[]): Permissio
   const { namespace, name } = target;
   const permissions: Permission[] = verbs.map((verb) => ({ verb, group, resource, namespace, name }));
   if (group !== rbac || !verbs.includes('patch')) return permissions;
-  // The API lets chaos-0 pass on its own permissions, which the user may lack.
+  // RBAC lets chaos-0 grant any permission that chaos-0 holds. To prevent privilege escalation, the user
+  // needs `bind` or `escalate`.
   const grantPermissions = resource.endsWith('bindings')
     ? ['roles', 'clusterroles'].map((roles) => ({ verb: 'bind', group, resource: roles, namespace }))
     : [{ verb: 'escalate', group, resource, namespace }];

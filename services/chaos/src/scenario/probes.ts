@@ -1,4 +1,7 @@
-/** Conditions that send requests through the nodes, or ask their kubelets. */
+/**
+ * Evaluates the scenario conditions that need a network probe of a Service or Ingress, or a query to the
+ * kubelets.
+ */
 import { type Ingress, knownKind, type Node, nodeKind, type Service, serviceKind } from '@kubelab/api';
 import { kindOf } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
@@ -67,6 +70,7 @@ async function probeService(
   return (await Promise.all(requests)).find((failure) => failure !== undefined);
 }
 
+/** Checks on how many nodes a pod of this name is actually running, according to the kubelets. */
 export async function checkPodCopies(
   { namespace, name, count }: Condition & { is: 'copies' },
   dependencies: Dependencies,

@@ -10,17 +10,21 @@ import { undo } from './undo.js';
 
 /** LiveVerdict.report() takes at most this long. */
 const reportMaxMs = 35_000;
-/** Limit of the wait for the verdict's clients before the first step. */
+/** How long the first step waits at most for the live verdict's test clients to start. */
 const warmUpMs = 20_000;
-/** After an interruption, the user's writes of a temporary grant may still be in flight for this long. */
+/**
+ * After a run is cancelled, the user's requests that create a temporary RBAC grant may still be in flight for
+ * this long.
+ */
 export const lateGrantMs = 3_000;
 
 /**
- * Runs the steps of a scenario in order, up to the first that fails. The verdict runs at the same time;
- * if it was off before, it is switched off again. In every case the scenario's faults are healed and
- * its objects deleted at the end.
+ * Runs the steps of a scenario in order, up to the first that fails. The live verdict (the continuous
+ * consistency check) runs meanwhile, and is stopped afterwards if this run started it. In every case the
+ * scenario's faults are healed and its objects deleted at the end.
  */
 export class ScenarioRun {
+  /** Pending requests to the user's client for temporary RBAC grants. */
   readonly grants: CallerTasks<TemporaryGrant>;
   readonly #dependencies: ScenarioDependencies;
   readonly #scenario: Scenario;
@@ -48,7 +52,7 @@ export class ScenarioRun {
     return this.#scenario.title;
   }
 
-  /** Continues a run that waits. Returns false if it does not wait. */
+  /** Resumes a stepwise run that is paused before a step. Returns false if the run is not paused. */
   proceed(): boolean {
     const waiting = this.#continue;
     this.#continue = undefined;
@@ -102,7 +106,7 @@ export class ScenarioRun {
     } finally {
       const undoFailures = await undo(this.#dependencies, this.#undoLog);
       if (hasVerdict || !hasClient) await this.#waitForReports(runner.faultIds);
-      // stop() judges the last operations too, so a verdict that was started here covers the whole run.
+      // stop() checks the last operations too, so a verdict that was started here covers the whole run.
       const report = wasOff ? await verdict.stop() : verdict.status();
       const last = this.#scenario.steps.length + 1;
       if (undoFailures.length > 0) {

@@ -9,10 +9,14 @@ export interface Scenario {
   readonly goal: string;
   /** Commands with which the user can watch the cluster while the scenario runs. */
   readonly look: readonly string[];
+  /** What the dashboard shows and highlights during the scenario. */
   readonly stage: Illustration;
   /** Whether the live verdict runs alongside the steps. */
   readonly hasVerdict: boolean;
-  /** The caller measures its own client during the steps, so each of them must take full effect. */
+  /**
+   * True for a failover test, in which the caller measures its client during the steps. Objects to delete
+   * must then exist, and timed faults run for their full duration.
+   */
   readonly hasClient: boolean;
   /** Whether the scenario works in the cluster that runs in a browser tab. */
   readonly runsInTab: boolean;
@@ -24,7 +28,7 @@ interface StepBase {
   readonly line: number;
   /** A one-line description. */
   readonly text: string;
-  /** For people who run the scenario step by step. */
+  /** An explanation for users who run the scenario step by step. */
   readonly lesson?: Lesson;
   /** The step's part in an incident. It is recorded only if the step passes. */
   readonly incident?: { readonly role: (typeof incidentRoles)[number]; readonly text: string };
@@ -32,7 +36,10 @@ interface StepBase {
 
 export const incidentRoles = ['change', 'effect', 'symptom', 'recovery'] as const;
 
-/** `limit` lowers the quota of each member to its current size plus `roomBytes`, until `unlimit`. */
+/**
+ * An etcd maintenance action. `limit` lowers the quota of each member to its current size plus `roomBytes`,
+ * until `unlimit`.
+ */
 export type StoreAction =
   | { readonly action: 'compact' | 'defragment' | 'disarm' | 'unlimit' }
   | { readonly action: 'limit'; readonly roomBytes: number };

@@ -24,7 +24,10 @@ interface ServiceDependencies {
   readonly surroundings: () => { readonly dependencies: ScenarioDependencies; close(): Promise<void> };
 }
 
-/** Runs one scenario at a time, and undoes what a crash or an outage has left of the last one. */
+/**
+ * Serves the scenario and lab RPCs of chaos-0. Runs one scenario at a time. If a crash or an outage
+ * interrupted the last scenario's cleanup, the cleanup is retried in the background.
+ */
 export class Scenarios {
   readonly #dependencies: ServiceDependencies;
   readonly #labs: Labs;

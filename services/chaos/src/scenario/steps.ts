@@ -86,7 +86,7 @@ export class StepRunner {
     }
   }
 
-  /** Waits until the faults that have a duration have lasted that long. */
+  /** Waits until the `durationMs` of each active fault has elapsed. */
   async untilFaultsExpire(signal: AbortSignal): Promise<void> {
     const { world, engine } = this.#dependencies;
     for (const id of this.faultIds) {
@@ -125,7 +125,10 @@ export class StepRunner {
     return healed.join(', ');
   }
 
-  /** Returns the observation that meets the expectation. Rejects with StepFailure. */
+  /**
+   * Polls the condition until the expectation is met, and returns the observed state. Rejects with
+   * StepFailure.
+   */
   async expect({ condition, withinMs, forMs }: Expectation, signal: AbortSignal): Promise<string> {
     const { clock } = this.#dependencies.world;
     const startedMs = clock.monotonicMs();

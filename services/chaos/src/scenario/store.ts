@@ -1,4 +1,4 @@
-/** Steps that fill and maintain the store. */
+/** The scenario steps that fill etcd, and those that run maintenance such as compaction. */
 
 import { ApiError } from '@kubelab/api';
 import { kindOf } from '@kubelab/chaos';
@@ -10,7 +10,8 @@ import type { Step, StoreAction } from './scenario.js';
 const maintenanceMsMax = 30_000;
 
 /**
- * Queries every member, even if one fails. Returns the smallest size, because some may still be compacting.
+ * Sends a maintenance action to every etcd member, even if one fails. Reports the smallest database size,
+ * because some members may still be compacting.
  */
 export async function maintainStore({ calls }: ScenarioDependencies, request: StoreAction): Promise<string> {
   const members = calls.names.filter((name) => kindOf(name) === 'etcd-raft');
@@ -23,6 +24,7 @@ export async function maintainStore({ calls }: ScenarioDependencies, request: St
   return `the database size is ${(Math.min(...sizes) / 2 ** 20).toFixed(1)} MiB`;
 }
 
+/** Overwrites a ConfigMap repeatedly to grow the etcd database. */
 export async function rewrite(
   { client }: ScenarioDependencies,
   { target, bytes, times, untilFull }: Step & { do: 'rewrite' },
@@ -42,7 +44,10 @@ export async function rewrite(
   return `${times} writes`;
 }
 
-/** Rejects with WireError only if no member could clear the alarm, so that it is cleared once. */
+/**
+ * Restores each member's quota and clears the NOSPACE alarm. Rejects with WireError, which makes the caller
+ * retry, only if no member could clear the alarm.
+ */
 export async function restoreQuota({ calls }: ScenarioDependencies): Promise<void> {
   const members = calls.names.filter((name) => kindOf(name) === 'etcd-raft');
   const query = (names: readonly string[], request: StoreAction) =>

@@ -14,7 +14,10 @@ import { setOutOfService } from './out-of-service.js';
 import type { ObjectName } from './scenario.js';
 import { restoreQuota } from './store.js';
 
-/** Faults, a full store and objects such as webhooks can block the rest, so they go first. */
+/**
+ * Faults, a full etcd and objects such as webhooks can block the other cleanup requests, so they are undone
+ * first. A `loan` is a temporary RBAC grant, and a `lentObject` was created with such a grant.
+ */
 const order: readonly UndoEntry['is'][] = [
   'faults',
   'quota',
@@ -29,9 +32,13 @@ const order: readonly UndoEntry['is'][] = [
 /** Controllers need the finalizers of these kinds to delete the data behind them. */
 const finalizedKinds = ['CustomResourceDefinition', 'PersistentVolume'];
 
-/** Tries to undo everything, and describes each failure. An entry stays if a later attempt may succeed. */
+/**
+ * Undoes a scenario's changes to the cluster, and returns a message for each failure. A failed entry stays in
+ * the undo log if a retry may succeed.
+ */
 export async function undo(dependencies: ScenarioDependencies, undoLog: UndoLog): Promise<string[]> {
   const failures: string[] = [];
+  // Among the `lentObject` entries, cluster-scoped objects come first.
   const rank = (entry: UndoEntry) =>
     order.indexOf(entry.is) - (entry.is === 'lentObject' && entry.target.namespace === undefined ? 0.5 : 0);
   for (const entry of undoLog.all.reverse().sort((a, b) => rank(a) - rank(b))) {
@@ -101,7 +108,10 @@ async function undoEntry(dependencies: ScenarioDependencies, entry: UndoEntry): 
   }
 }
 
-/** Rejects with StepFailure. The engine then keeps trying by itself. */
+/**
+ * Heals the faults that a scenario injected. Rejects with StepFailure if a fault remains; the chaos engine
+ * then retries in the background.
+ */
 export async function healFaults(
   engine: Pick<ScenarioDependencies['engine'], 'list' | 'heal'>,
   reason: string,
@@ -120,13 +130,14 @@ async function deleteWithGrant(
   try {
     await deleteObject(dependencies, target, uid);
     if (finalizedKinds.includes(target.kind.kind)) return;
-    // With a finalizer, a binding or a webhook would stay in force.
+    // Remove any finalizers, because they would keep a deleted role binding or webhook in effect.
     const existing = await withRetry(dependencies.world, () => readObject(dependencies.client, target));
     if (existing !== undefined && (uid === undefined || existing.metadata.uid === uid))
       await patchObject(dependencies, target, { metadata: { finalizers: null } }).catch(ignoreNotFound);
   } catch (error) {
     if (!isDenied(error) || target.namespace === undefined) throw error;
-    // A namespace that is deleted takes both the temporary grant and the object with it.
+    // A denial is harmless if the namespace is being deleted, which removes both the temporary grant and the
+    // object.
     const namespace = await readObject(dependencies.client, {
       kind: namespaceKind,
       namespace: undefined,

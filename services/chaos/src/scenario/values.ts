@@ -1,16 +1,19 @@
 /**
- * The values of a scenario's YAML. They are those of a manifest, except that words such as `on`, `no` and `y`
- * stay text wherever a text is allowed: `as: on` names a fault, and `optional: yes` is true.
+ * Converts a scenario's YAML nodes to JavaScript values. The rules are those for manifests, except that YAML
+ * 1.1 booleans such as `on`, `no` and `y` remain strings wherever a string is allowed: `as: on` names a
+ * fault, and `optional: yes` is true.
  */
 import { type FieldType, findKind, isKubeObject, objectType, type YamlNode } from '@kubelab/api';
 import { FaultError, parseFault } from '@kubelab/chaos';
 
-/** Returns the value of a part that has no schema. Its numbers are never bigints. */
+/** Converts a node that has no schema. Bigints become numbers. */
 export function plainValue(node: YamlNode): unknown {
   return convert(node, undefined, ({ word, value }) => word ?? withoutBigint(value));
 }
 
-/** Returns the value of an inline object. The schema of its kind says where no text is allowed. */
+/**
+ * Converts an inline Kubernetes object. Its kind's schema determines which fields are booleans or numbers.
+ */
 export function objectOf(node: YamlNode): unknown {
   const object = plainValue(node);
   if (!isKubeObject(object)) return object;
@@ -23,7 +26,10 @@ export function objectOf(node: YamlNode): unknown {
 
 const typesWithoutText = ['boolean', 'number', 'int32', 'int64', 'quantity'];
 
-/** A fault has no schema, so its words are first tried as booleans and numbers. Throws FaultError. */
+/**
+ * Parses a fault. Faults have no schema, so ambiguous scalars are first read as booleans and numbers, and as
+ * strings if that fails. Throws FaultError.
+ */
 export function faultOf(node: YamlNode) {
   try {
     return parseFault(convert(node, undefined, ({ value }) => withoutBigint(value)));

@@ -38,6 +38,7 @@ export interface ControllersVerdictDependencies {
 }
 
 export interface ControllersStatus {
+  /** The number of resource kinds that are checked. */
   readonly kinds: number;
   readonly converged: boolean;
   readonly waitingFor: readonly string[];
@@ -139,7 +140,7 @@ export class ControllersVerdict {
       .filter((endpoint) => endpoint.conditions?.ready !== false).length;
   }
 
-  /** Returns the number of pods that each owner wants. */
+  /** Returns the number of pods that each ReplicaSet, StatefulSet and DaemonSet should have. */
   wantedPods(): Map<string, number> {
     const { replicaSets, statefulSets, daemonSets } = this.#informers;
     const wanted = new Map<string, number>();

@@ -13,7 +13,7 @@ import {
   type StatefulSet,
 } from '@kubelab/api';
 
-/** The objects by which controllers are judged. */
+/** The objects that are checked to decide whether the controllers have converged. */
 export interface ClusterObjects {
   readonly deployments: readonly Deployment[];
   readonly replicaSets: readonly ReplicaSet[];

@@ -34,8 +34,8 @@ const raftPollMs = { broken: 50, well: 250 };
 const fastPollingMs = 10_000;
 const followEveryMs = 500;
 /**
- * A report is made when the cluster has recovered and its operations have been judged, at the latest this
- * long after the end of the fault.
+ * How long a fault's report waits at most, after the healing, for the cluster to recover and the etcd
+ * operations to be checked.
  */
 const recoveryMaxMs = 30_000;
 const pollIntervalMs = 100;
@@ -52,7 +52,7 @@ export interface LiveVerdictDependencies {
   readonly tls: TlsMaterial;
   /** All components of the cluster. */
   readonly components: Addresses;
-  /** The apiservers in service. One that is joining or leaving is listed only in `components`. */
+  /** The apiservers in service. An apiserver that is joining or leaving is listed only in `components`. */
   readonly apiservers: MayChange<readonly Address[]>;
 }
 
@@ -70,8 +70,8 @@ interface RunningCheckers {
 }
 
 /**
- * Runs the checkers of the store, watches, controllers and Services, and reports the
- * effects of each fault on them.
+ * The live verdict: checks continuously that etcd is linearizable, watches are correct, controllers converge
+ * and a test Service responds. Also measures the impact of each fault.
  */
 export class LiveVerdict {
   readonly #dependencies: LiveVerdictDependencies;
@@ -104,7 +104,7 @@ export class LiveVerdict {
     return this.#measured.raft;
   }
 
-  /** Returns whether a write that was called after this moment (monotonic) has been acknowledged. */
+  /** Returns whether a write that started after the monotonic time `ms` has been acknowledged. */
   wroteAfter(ms: number): boolean {
     this.#running?.store.observe();
     return this.#measured.operations.wroteAfter(ms);
@@ -209,7 +209,7 @@ export class LiveVerdict {
 
   /**
    * Reports the effects of a fault that has ended. First waits until the cluster has recovered and all
-   * operations have been judged, for at most `recoveryMaxMs`.
+   * operations have been checked, for at most `recoveryMaxMs`.
    */
   async report(record: FinishedFault): Promise<FailoverReport> {
     this.#reporting += 1;
@@ -238,7 +238,7 @@ export class LiveVerdict {
     const hasSettled = () => clock.monotonicMs() > healedMs + pollIntervalMs * 5;
     const toMs = await until(() => hasSettled() && this.#hasRecovered(fromMs, healedMs, wanted()));
     const span = { fromMs, toMs, healedMs, wanted: wanted() };
-    // A stopped verdict does not judge any more operations.
+    // A stopped verdict does not check any more operations.
     if (running !== undefined)
       await until(() => running !== this.#running || running.store.judgedToMs >= toMs);
     running?.store.observe();
@@ -312,7 +312,7 @@ export class LiveVerdict {
     if (isViolated(report)) return 'violated';
     if (isUndecided) return 'undecided';
     const sinceFaultMs = clock.monotonicMs() - this.#faultChangedMs;
-    // All operations that were called during a fault have been judged.
+    // All operations that started during a fault have been checked.
     const isJudged =
       report.store.linearizable === true && clock.nowMs() - report.store.checkedTo < sinceFaultMs;
     const hasNoFaults = this.#active.size === 0;
@@ -324,8 +324,8 @@ export class LiveVerdict {
   }
 
   /**
-   * Polls the store's members while the verdict runs and, because reports need the leaders, around faults.
-   * Otherwise nobody reads their state, and the members are left alone.
+   * Polls the Raft state of the etcd members while the verdict runs. Also polls during and shortly after
+   * faults, because fault reports name the leaders.
    */
   #poll(): void {
     if (this.#polling !== undefined || this.#closed) return;

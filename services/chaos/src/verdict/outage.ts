@@ -1,8 +1,8 @@
 /** A Service with ready endpoints must answer at least one request in this time. */
 export const outageMaxMs = 10_000;
 /**
- * Number of failed requests that a violation needs. If the checker itself was paused or
- * starved, it has sent too few to judge.
+ * The minimum number of consecutive failed requests for an outage to count. This prevents a false alarm when
+ * the checker itself was paused or short of CPU.
  */
 const failuresMin = 100;
 
@@ -27,7 +27,7 @@ export class OutageDetector {
   }
 
   failed(request: { readonly atMs: number; readonly nowMs: number; readonly readyEndpoints: number }): void {
-    // Without endpoints, a Service is right to refuse requests.
+    // Failures are expected while the Service has no ready endpoints, so they reset the measurement.
     if (request.readyEndpoints === 0) {
       this.succeeded();
       return;

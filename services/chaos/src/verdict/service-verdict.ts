@@ -17,8 +17,8 @@ import { OutageDetector } from './outage.js';
 const requestIntervalMs = 50;
 const timeoutMs = 2_000;
 /**
- * Limit of concurrent requests. A request beyond it counts as failed, because
- * the Service responds too slowly.
+ * Limit of concurrent requests. A request over the limit counts as failed, because the Service responds too
+ * slowly.
  */
 const inFlightMax = 60;
 const retryMs = 500;
@@ -43,8 +43,8 @@ export interface ServiceVerdictDependencies {
 }
 
 /**
- * Creates two pods and a Service, and sends it twenty requests a second through the NodePort of each Ready
- * node in turn, like a load balancer.
+ * Checks that Services stay available during faults. Creates two pods and a Service, and sends the Service
+ * twenty requests a second through the NodePort of each Ready node in turn, like a load balancer.
  */
 export class ServiceVerdict {
   readonly #dependencies: ServiceVerdictDependencies;
@@ -67,7 +67,8 @@ export class ServiceVerdict {
 
   /**
    * Creates the namespace, Deployment and Service, with retries until it succeeds, then starts the requests.
-   * If the cluster lacks components for them, it resolves after the namespace, and does the rest later.
+   * If required components are missing, the promise resolves once the namespace exists, and the rest is
+   * created when those components are added.
    */
   async start(): Promise<void> {
     const { namespace, client } = this.#dependencies;
@@ -205,7 +206,7 @@ function namespaceObject(namespace: string): KubeObject {
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
 }
 
-/** The pods are spread over nodes, and leave a lost node after seconds instead of minutes. */
+/** The pods are spread over nodes, and are evicted from a failed node after seconds instead of minutes. */
 function deployment(namespace: string): Deployment {
   const shortTolerations = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'].map((key) => ({
     key,

@@ -15,7 +15,10 @@ import type { Addresses } from '../component-calls.js';
 import { type OperationLog, writeOutcomes } from '../report/operation-log.js';
 
 const encoder = new TextEncoder();
-/** The length of a window, whose operations are judged together. Later windows do not use its keys. */
+/**
+ * Operations are checked for linearizability in time windows of this length. Each window has a separate key
+ * prefix.
+ */
 const windowMs = 4_000;
 /**
  * The clients' delays between operations are chosen so that together they send about this many per second.
@@ -26,13 +29,13 @@ const deadlineMs = 3_000;
 const closingMs = 4_000;
 const pollMs = 50;
 /**
- * Limit of windows that wait for their judgement. When it is reached, the current window continues, because
- * closing windows takes longer while the store is unavailable.
+ * Maximum number of windows that wait to be checked. They accumulate while etcd is unavailable; at the limit,
+ * the current window is extended.
  */
 const closingMax = 3;
 /**
- * Limit of the search per key, well below a second of CPU time. If it is reached, the
- * result for the key is undecided.
+ * Limit of the linearizability search per key, well below a second of CPU time. If it is reached, the result
+ * for the key is undecided.
  */
 const configurationsMax = 100_000;
 
@@ -50,9 +53,9 @@ export interface StoreVerdictDependencies {
 export interface StoreStatus {
   readonly operations: number;
   readonly unknown: number;
-  /** All operations that completed before this moment (milliseconds since the epoch) have been judged. */
+  /** All operations that completed before this moment (milliseconds since the epoch) have been checked. */
   readonly checkedTo: number;
-  /** Null if no window has been judged yet. */
+  /** Null if no window has been checked yet. */
   readonly linearizable: boolean | null;
   /** Keys for which the search reached its limit. */
   readonly undecided: readonly string[];
@@ -69,15 +72,16 @@ interface Window {
 }
 
 /**
- * Checks a live store continuously, in windows, with limited memory. All clients use keys below the prefix of
- * the current window, and move on to the next window together. When the last client has left, no operation of
- * the window is still running and its keys will not be used again. Its history is therefore complete and
- * starts with an empty state, so it can be judged in the same way as a run of `kubelab check`. One violation
- * is not visible within a window: a response that is older than one from an earlier window. To detect it by
- * the order of revisions, the latest response is carried over to the next window.
+ * Checks the linearizability of a running etcd cluster continuously, in windows, with limited memory. All
+ * clients use keys below the prefix of the current window, and move on to the next window together. When the
+ * last client has left, no operation of the window is still running and its keys will not be used again. Its
+ * history is therefore complete and starts with an empty state, so it can be checked in the same way as a run
+ * of `kubelab check`. One violation is not visible within a window: a response that is older than one from an
+ * earlier window. To detect it by the order of revisions, the latest response is carried over to the next
+ * window.
  *
- * Limits: a window lasts `windowMs`, at most `closingMax` windows wait for their judgement, and each contains
- * the operations of a moderate load.
+ * Limits: a window lasts `windowMs`, at most `closingMax` windows wait to be checked, and each contains the
+ * operations of a moderate load.
  */
 export class StoreVerdict {
   readonly #dependencies: StoreVerdictDependencies;
@@ -87,7 +91,7 @@ export class StoreVerdict {
   #window: Window | undefined;
   #closing: Promise<void> = Promise.resolve();
   #waiting = 0;
-  /** Windows that are not judged yet. */
+  /** Windows that are not checked yet. */
   readonly #closingWindows = new Set<Window>();
   readonly #clients = new Set<Promise<void>>();
   #memberClients: { stop(): void } | undefined;
@@ -125,8 +129,8 @@ export class StoreVerdict {
     if (revision === undefined || this.#stopping.signal.aborted) return;
     this.#window = this.#open(1, revision + 1);
     for (let at = 0; at < clients; at += 1) this.#startClient(`client-${at}`);
-    // One client for each member, to catch stale responses: it keeps asking a disconnected leader while the
-    // other members have elected a new one.
+    // One client for each member, to catch stale responses: such a client keeps querying a partitioned leader
+    // after the other members have elected a new leader.
     this.#memberClients = new PerEntry(members, (member, address) => {
       const uses = (this.#nameUseCounts.get(member) ?? 0) + 1;
       this.#nameUseCounts.set(member, uses);
@@ -135,7 +139,7 @@ export class StoreVerdict {
     this.#timer = world.timers.setInterval(() => this.#rotateWindow(), windowMs);
   }
 
-  /** Stops the clients, judges the remaining operations and removes the keys. */
+  /** Stops the clients, checks the remaining operations and removes the keys. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#timer?.cancel();
@@ -161,12 +165,12 @@ export class StoreVerdict {
     };
   }
 
-  /** Monotonic time. All operations that completed before this moment have been judged. */
+  /** Monotonic time. All operations that completed before this moment have been checked. */
   get judgedToMs(): number {
     return this.#judgedToMs;
   }
 
-  /** Adds the operations of windows that are not judged yet to the log. */
+  /** Adds the operations of windows that are not checked yet to the log. */
   observe(): void {
     for (const { recorder } of this.#unjudged()) this.#dependencies.log.take(recorder);
   }
@@ -249,7 +253,7 @@ export class StoreVerdict {
     }
   }
 
-  /** Windows are judged one after the other, because each passes its latest response to the next. */
+  /** Windows are checked one after the other, because each passes its latest response to the next. */
   #close(window: Window): void {
     const { clock } = this.#dependencies.world;
     // Operations that start from now on belong to the next window.
@@ -288,15 +292,16 @@ export class StoreVerdict {
     this.#checkedToMs = closedAt.epochMs;
     this.#judgedToMs = closedAt.monotonicMs;
     this.#undecided = [...this.#undecided, ...undecided].slice(-undecidedMax);
-    // Keep the first finding that has a picture of its counterexample. Until then, keep the latest.
+    // Keep the first finding that has an HTML visualization of its counterexample. Until then, keep the
+    // latest.
     if (this.#finding === undefined || this.#finding.page === undefined)
       this.#finding = finding ?? this.#finding;
     await this.#remove(window.prefix);
   }
 
   /**
-   * Writes a last key and waits until the watches have reported it. If the store is unavailable, the watches
-   * are judged by what they have reported so far.
+   * Writes a last key and waits until the watches have reported it. If the store is unavailable, only the
+   * events that the watches have reported so far are checked.
    */
   async #catchUp({ prefix, recorder }: Window): Promise<void> {
     const { clock, timers } = this.#dependencies.world;

@@ -39,7 +39,10 @@ interface Position {
 
 /** Limit of stored events: half an hour of the verdict's writes. */
 const knownMax = 20_000;
-/** Events are judged once they are this many versions old. A busy store advances that far within seconds. */
+/**
+ * Events are checked for gaps once they are this many versions old. A busy store advances that far within
+ * seconds.
+ */
 const settledBehind = 1_000;
 const settleEvery = 50;
 
@@ -47,12 +50,12 @@ const settleEvery = 50;
  * Compares several watches of the same objects with each other and with the writer. Each watch must report
  * every event once, in order, and with the same content. All versions have a single order (etcd's revision),
  * so a watch that has reported version n must have reported everything before it. Pure and incremental:
- * events that every watch has passed are judged and forgotten.
+ * events that every watch has moved past are checked and discarded.
  */
 export class WatchLedger {
   readonly #known = new Map<number, KnownEvent>();
   readonly #positions = new Map<string, Position>();
-  /** All versions up to this one have been judged and forgotten. */
+  /** All versions up to this one have been checked and discarded. */
   #settledTo = 0;
   #events = 0;
   #gaps = 0;
@@ -73,7 +76,7 @@ export class WatchLedger {
     });
   }
 
-  /** Ends a watch, which no longer has to report anything. The events that it has passed are judged. */
+  /** Unregisters a watch, after checking that it has delivered every event up to its current position. */
   end(watch: string): void {
     const position = this.#positions.get(watch);
     if (position === undefined) return;
@@ -97,7 +100,7 @@ export class WatchLedger {
     const { resourceVersion } = event;
     const delivery = `${watch} delivered ${describe(event)}`;
     if (resourceVersion <= this.#settledTo) {
-      // The events up to this version have been judged and dropped, so only the order can be checked.
+      // The events up to this version have been checked and discarded, so only the order can be checked.
       if (resourceVersion <= position.completeTo) {
         this.#backwards += 1;
         this.#recordProblem(`${delivery} after it had delivered everything up to ${position.completeTo}`);
@@ -140,7 +143,7 @@ export class WatchLedger {
     if (write.resourceVersion > this.#settledTo) this.#register(write, 'its writer');
   }
 
-  /** Also judges the latest events. To be called at the end. */
+  /** Checks the most recent events too. Call this after all watches have stopped. */
   finish(): void {
     this.#settle(0);
   }
@@ -167,8 +170,8 @@ export class WatchLedger {
   }
 
   /**
-   * Judges and forgets the events that every watch has passed. The latest ones are kept for a while, because
-   * the writer may learn of a version after all watches.
+   * Checks and discards the events that every watch has moved past. Recent events are retained, because a
+   * write's acknowledgement may arrive after its watch events.
    */
   #settle(behind = settledBehind): void {
     const completes = [...this.#positions.values()].map(({ completeTo }) => completeTo);

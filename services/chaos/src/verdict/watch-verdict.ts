@@ -21,17 +21,16 @@ export interface WatchVerdictDependencies {
   readonly world: World;
   readonly namespace: string;
   /**
-   * Uses all apiservers. The writer uses it, and one watch that, like an ordinary client, switches
-   * to any apiserver that responds.
+   * A transport that fails over between all apiservers, like an ordinary client. The writer and one watch use
+   * it.
    */
   readonly transport: ApiTransport;
   readonly apiservers: Addresses;
   /** Returns a transport to one apiserver, which the verdict closes. */
   readonly connect: (address: Address) => ApiTransport;
   /**
-   * Records how long the watch of all apiservers received nothing after an interruption. The other
-   * watches use a single apiserver each, so their gaps would show how long that one was away, not
-   * how long clients had no events.
+   * Records how long the failover watch received no events after an interruption. Watches of a single
+   * apiserver are not measured: their gaps would show that apiserver's downtime, not what clients experience.
    */
   readonly gaps: GapLog;
 }
@@ -48,8 +47,8 @@ interface WatchSpec {
 }
 
 /**
- * Writes a few ConfigMaps and watches them through each apiserver. All watches must report the
- * same events, once and in order.
+ * Checks the correctness of watches in a running cluster. Writes a few ConfigMaps and watches them through
+ * each apiserver. All watches must report the same events, once and in order.
  */
 export class WatchVerdict {
   readonly #dependencies: WatchVerdictDependencies;

@@ -39,7 +39,8 @@ export interface IngressOptions extends FrontOptions {
 
 /**
  * Serves the Ingresses whose class names this controller (docs/design/decisions/0003-ingress-controller.md).
- * The code that handles requests is loaded, and its Service exists, only while there is such an Ingress.
+ * The proxy code is loaded with the first such Ingress, and the proxy and its Service are removed with the
+ * last.
  */
 export function ingressController(options: IngressOptions): CloudController {
   return {
@@ -195,8 +196,8 @@ class IngressReconciler {
   }
 
   /**
-   * Creates the class `kubelab` when this controller starts. It is the default class as long as there is no
-   * other one: with two default classes, the API refuses Ingresses without a class.
+   * Creates the class `kubelab` when this controller starts. The class is the default unless another class
+   * is: with two default classes, the API refuses Ingresses without a class.
    */
   async #ensureClass(call: CallContext): Promise<void> {
     const classes = this.#context.informer<IngressClass>(ingressClassKind).list();

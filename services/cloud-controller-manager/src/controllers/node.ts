@@ -11,7 +11,7 @@ const uninitializedTaint = 'node.cloudprovider.kubernetes.io/uninitialized';
  * - A node with the taint `uninitializedTaint` gets its provider ID, labels and addresses, and loses the
  *   taint.
  * - Other nodes only get their provider ID.
- * - A node that is not ready is deleted if its machine is gone for good.
+ * - A node that is not ready is deleted if its machine no longer exists.
  */
 export const nodeController: CloudController = {
   name: 'cloud-node',

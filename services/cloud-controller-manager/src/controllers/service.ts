@@ -88,7 +88,7 @@ class LoadBalancerReconciler {
     this.#call = call;
   }
 
-  /** Returns the error after which the reconciliation must be repeated. */
+  /** Returns the cloud provider's error if the reconciliation must be retried. */
   async reconcile(nodes: readonly Node[], isEdited: boolean): Promise<CloudError | undefined> {
     const service = this.#service;
     const published = service.status?.loadBalancer?.ingress ?? [];

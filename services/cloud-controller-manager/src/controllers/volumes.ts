@@ -13,12 +13,15 @@ import type { CloudContext, CloudController } from '../controller.js';
 import type { Disks } from '../provider.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from '../volumes/kinds.js';
 
+/**
+ * Two special work queue keys: this one creates the StorageClass, and `loadKey` loads the volume controllers.
+ */
 const storageClassKey = 'offer';
 const loadKey = 'load';
 
 /**
- * Offers the provider's disks as a StorageClass. The controllers for them (`volumes/`) and the driver are
- * loaded with the first PVC or PV of that driver.
+ * Offers the provider's disks as a StorageClass. The volume controllers (`volumes/`) and the CSI driver are
+ * loaded lazily, when the first PVC or PV uses that driver.
  */
 export function volumeController(disks: Disks): CloudController {
   return {
@@ -70,8 +73,8 @@ async function ensureStorageClass(
     apiVersion,
     kind: 'CSIDriver',
     metadata: { name: driver },
-    // With requiresRepublish, the node plugin is called periodically and checks that the pod's guard runs:
-    // the process that kills the pod when its disk is detached by force.
+    // With requiresRepublish, the node plugin is called periodically and checks that the pod's guard process
+    // is running. The guard kills the pod when its disk is detached by force.
     spec: { attachRequired: true, requiresRepublish: true, fsGroupPolicy: 'File' },
   });
   await create<StorageClass>(storageClassKind, {

@@ -7,13 +7,14 @@ import {
 } from '@kubelab/api';
 import type { Address } from '@kubelab/world';
 
+/** A pod endpoint to which the Ingress controller can forward requests. */
 export interface Backend extends Address {
-  /** The pod. */
+  /** The pod's name. */
   readonly name?: string | undefined;
   readonly nodeName?: string;
 }
 
-/** The result of the rule that matches a request. */
+/** Where the matching Ingress rule sends a request. */
 export interface Route {
   /** NAMESPACE/NAME */
   readonly service: string;
@@ -21,7 +22,10 @@ export interface Route {
   /** The rule's host and path. */
   readonly rule: string;
   readonly backends: readonly Backend[];
-  /** One of the backends, if NetworkPolicies forbid the connections to all of them. */
+  /**
+   * Set if NetworkPolicies deny connections to every backend: one denied backend, to show in the request's
+   * trace.
+   */
   readonly forbidden?: Backend | undefined;
   /** Describes the verdict of the NetworkPolicies. */
   readonly policyFor?: (backend: Backend) => string;

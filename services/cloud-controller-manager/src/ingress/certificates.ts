@@ -26,7 +26,10 @@ export function certificatesOf(
   return found;
 }
 
-/** `host` is the name that the client asks for (SNI); empty if it asks for none. */
+/**
+ * Selects the certificate for a TLS handshake. `host` is the client's SNI name, or empty if the client sent
+ * none.
+ */
 export function certificateFor(
   certificates: ReadonlyMap<string, Certificate>,
   host: string,

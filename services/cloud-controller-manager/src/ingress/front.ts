@@ -26,15 +26,18 @@ import type { ServerAddress } from './service.js';
 export interface FrontOptions {
   /** The address at which the servers listen, and at which kube-proxies reach them. */
   readonly host: string;
-  /** For clients that ask for a host without a certificate. */
+  /** The default certificate, for hosts that have no TLS Secret. */
   readonly certificate: Certificate | undefined;
   readonly telemetry: Telemetry;
-  /** Default: the health of nodes is not checked. */
+  /** The nodes to health-check, so that requests avoid pods on unresponsive nodes. Default: none. */
   readonly checkedNodes?: CheckedNodes | undefined;
   readonly secretsChanged?: () => void;
 }
 
-/** Routes requests by the rules of Ingresses. It and its watches run only while there are Ingresses. */
+/**
+ * The front end of the Ingress controller: a reverse proxy that routes requests by the Ingress rules. The
+ * proxy and its informers run only while Ingresses exist.
+ */
 export class IngressFront {
   readonly #context: ControllerBase & ControllerRun;
   readonly #options: FrontOptions;
@@ -70,7 +73,8 @@ export class IngressFront {
       slices: this.#slices,
       followsNodes: false,
     });
-    // Common Ingress controllers learn of a dead node only through its endpoints.
+    // Strict mode disables the node health checks, because common Ingress controllers learn of a dead node
+    // only through its endpoints.
     const checkedNodes = world.isStrict ? undefined : options.checkedNodes;
     const checks = checkedNodes && new NodeChecks(world, context.informer<Node>(nodeKind), checkedNodes);
     this.#checks = checks;
@@ -89,8 +93,8 @@ export class IngressFront {
   }
 
   /**
-   * Resolves when requests can be served. If that fails, it stops and rejects. If the controllers are
-   * stopped meanwhile, it stops and returns undefined.
+   * Resolves when requests can be served. Resolves with undefined if the controllers are stopped during
+   * startup. In that case, and on an error, the proxy is stopped again.
    */
   async start(): Promise<ServerAddress | undefined> {
     const { stopping } = this.#context;

@@ -10,8 +10,8 @@ export interface CheckedNodes {
 }
 
 /**
- * Keeps requests away from the pods of a node whose kubelet does not respond. Their endpoints stay ready for
- * 40 seconds if the node is paused or disconnected.
+ * Health-checks the kubelets, so that the Ingress controller avoids pods on an unresponsive node. The
+ * endpoints alone are not enough: they stay ready for 40 seconds after a node is paused or disconnected.
  */
 export class NodeChecks {
   readonly #checks: HealthChecks;
@@ -37,7 +37,10 @@ export class NodeChecks {
     this.#checks.whenKnown(callback);
   }
 
-  /** Returns all backends if none is on a node that responds, because pods can outlive their kubelet. */
+  /**
+   * Returns the backends on responsive nodes. If there are none, returns all backends, because pods can
+   * outlive their kubelet.
+   */
   usable(backends: readonly Backend[]): readonly Backend[] {
     const healthy = backends.filter(({ nodeName = '' }) => this.#checks.of(nodeName) === 'well');
     return healthy.length > 0 ? healthy : backends;

@@ -7,7 +7,10 @@ type Snapshot = ReadonlyMap<string, readonly EndpointSlice[]>;
 const serviceOf = ({ metadata }: EndpointSlice): string =>
   `${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name'] ?? ''}`;
 
-/** The EndpointSlices of each Service, with the same propagation delay as in kube-proxy. */
+/**
+ * Gives the Ingress controller the EndpointSlices of each Service. If an endpoint propagation delay is
+ * simulated, changes become visible after the same delay as in kube-proxy.
+ */
 export class PacedSlices {
   readonly #slices: Informer<EndpointSlice>;
   readonly #index: Index<EndpointSlice>;
@@ -25,7 +28,7 @@ export class PacedSlices {
     });
   }
 
-  /** Call it when the informer is synced. */
+  /** Must be called after the informer has synced. */
   start(): void {
     if (this.#pacer === undefined) return;
     this.#snapshot = this.#read();

@@ -10,22 +10,25 @@ import {
 import type { Timers } from '@kubelab/world';
 import type { Backend, Route } from './backends.js';
 
-/** The events of one request. It is counted once, when a backend responds or the request fails. */
+/**
+ * Callbacks through which the Ingress proxy reports the progress of one request. The request is counted once,
+ * when a backend responds or the request fails.
+ */
 export interface RequestReport {
   failed(backend: Backend, error: unknown): void;
   answered(backend: Backend, status: number): void;
-  /** The controller responds by itself. */
+  /** No backend handled the request, so the Ingress controller responded with this status. */
   refused(status: number): void;
   /** `isComplete`: the whole response was sent. */
   closed(isComplete: boolean): void;
 }
 
-/** Counts the requests of Ingresses for their Services, and records each as a hop. */
+/** Counts Ingress requests per Service, and records each request as a hop in the traffic trace. */
 export class RequestReports {
   readonly #telemetry: Telemetry;
   readonly #counter: ConnectionCounter;
   readonly #hops: HopRecorder;
-  /** The bytes of each client's earlier requests. */
+  /** The bytes that were read from each keep-alive socket before its current request. */
   readonly #readBefore = new WeakMap<Socket, number>();
 
   constructor(timers: Timers, telemetry: Telemetry) {

@@ -1,6 +1,7 @@
-/** Beyond this number of Services, all of them start at their first backend again. */
+/** Bounds memory use: when more Services are tracked, all round-robin positions are reset. */
 const servicesMax = 10_000;
 
+/** Spreads the Ingress requests for each Service evenly over its backends. */
 export class RoundRobin {
   readonly #turns = new Map<string, number>();
 

@@ -11,7 +11,7 @@ export interface Target {
   readonly port: ServiceBackendPort;
   /** NAMESPACE/NAME of the Ingress. */
   readonly ingress: string;
-  /** The host and path of the rule, for people. */
+  /** The host and path of the rule, for display. */
   readonly rule: string;
 }
 
@@ -28,9 +28,10 @@ interface Host {
 }
 
 /**
- * The rules of all Ingresses. As in the API's description, a host is compared without regard to case, and an
- * exact name beats a wildcard, which beats a rule without a host. Among the paths of a host the longest one
- * wins, and an exact one beats a prefix. If two Ingresses have the same host and path, the older one wins.
+ * Matches requests against the rules of all Ingresses. As the Ingress API specifies, a host is compared
+ * without regard to case, and an exact name beats a wildcard, which beats a rule without a host. Among the
+ * paths of a host the longest one wins, and an exact one beats a prefix. If two Ingresses have the same host
+ * and path, the older one wins.
  */
 export class RouteTable {
   readonly #hosts = new Map<string, Host>();
@@ -40,7 +41,7 @@ export class RouteTable {
     for (const { paths } of this.#hosts.values()) paths.sort(bySpecificity);
   }
 
-  /** `host` has no port, and `path` no query. Undefined: no rule matches. */
+  /** `host` has no port, and `path` no query. Returns undefined if no rule matches. */
   find(host: string, path: string): Target | undefined {
     const anyHost = this.#hosts.get('');
     const found = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? anyHost;

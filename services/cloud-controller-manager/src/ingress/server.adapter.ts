@@ -38,14 +38,14 @@ export interface IngressServerOptions {
   readonly host: string;
   /** For clients that name no host, and for hosts without a certificate. */
   readonly defaultCertificate: Certificate | undefined;
-  /** Calls `then` as soon as `route` is up to date. Default: it always is. */
+  /** Runs the callback as soon as `route` has current data. By default, the callback runs immediately. */
   readonly whenKnown?: ((then: () => void) => void) | undefined;
   /** Returns undefined if no rule matches. */
   readonly route: (host: string, path: string) => Route | undefined;
-  /** `host` is the name that the client asked for. Undefined: the default certificate is used. */
+  /** Selects the certificate for the client's SNI name. Returns undefined to use the default certificate. */
   readonly certificate: (host: string) => Certificate | undefined;
   readonly reports: RequestReports;
-  /** Never tries a second backend. */
+  /** If true, a failed request is never retried on another backend. */
   readonly isStrict?: boolean | undefined;
   /** Called once for each certificate that OpenSSL refuses. */
   readonly badCertificate: (host: string, reason: string) => void;
@@ -112,7 +112,7 @@ export class IngressServer {
     const { whenKnown = (then) => then() } = this.#options;
     rejectUnreadableRequests(server);
     server.maxConnections = connectionsMax;
-    server.requestTimeout = 0; // Uploads may take any time; headers may not.
+    server.requestTimeout = 0; // No time limit for uploads. The headers timeout still applies.
     server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
       socket.once('close', () => this.#sockets.delete(socket));
@@ -191,7 +191,7 @@ export class IngressServer {
     }
   }
 
-  /** Finds the route, and removes headers with which a client could pretend to be another one. */
+  /** Finds the route, and removes the client's X-Forwarded-* headers, which could be spoofed. */
   #route(request: IncomingMessage): Route | undefined {
     for (const name of ['for', 'host', 'port', 'proto']) delete request.headers[`x-forwarded-${name}`];
     const absolute = /^https?:\/\/([^/?#]*)(.*)$/i.exec(request.url ?? '');
@@ -225,7 +225,8 @@ export class IngressServer {
 const proxyOptionsFor = ({ host, port }: Address) => ({ target: { host, port }, ssl: { maxHeaderSize } });
 
 /**
- * Flushes the headers after this turn, so that they share a packet with body data that has already arrived.
+ * Flushes the headers in the next event loop iteration, so that they share a packet with body data that has
+ * already arrived.
  */
 function sendHeadersSoon(message: OutgoingMessage): void {
   setImmediate(() => {
@@ -238,9 +239,9 @@ function isWebSocket({ method, headers }: IncomingMessage): boolean {
 }
 
 /**
- * Clients may offer other protocols: Java's and curl's offer HTTP/2 (`h2c`) with their first request. A
- * server may ignore that (RFC 9110, 7.8), but Node.js has stopped reading the request. So the server
- * reads it again, without the offer.
+ * Serves an upgrade request as plain HTTP/1.1. Java and curl request an upgrade to HTTP/2 (`h2c`), which a
+ * server may ignore (RFC 9110, 7.8). Node.js has already detached its parser, so the request is pushed back
+ * onto the socket without the upgrade headers and parsed again.
  */
 function serveWithoutUpgrade(
   server: Server,
@@ -299,7 +300,7 @@ function contextOf(certificate: Certificate): SecureContext | Error {
 
 function listen(server: Server, host: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    // The listener stays and swallows later errors, each about one connection that could not be accepted.
+    // The error listener stays registered, so that a later accept() error does not crash the process.
     server.on('error', reject);
     server.listen(0, host, () => {
       const address = server.address();

@@ -39,8 +39,8 @@ export interface ServerAddress {
 }
 
 /**
- * Creates the Service through which clients reach the ingress controller, with its
- * present address as the endpoint.
+ * Creates the Service through which clients reach the ingress controller, and points its EndpointSlice at the
+ * controller's current address.
  */
 export async function publishServer(
   client: Client,
@@ -68,7 +68,10 @@ export interface IngressNodePorts {
   readonly https: number;
 }
 
-/** Gives the ports 80 and 443 of the Service their NodePorts. Returns the reason if the API refuses them. */
+/**
+ * Assigns the configured NodePorts to the Service's ports 80 and 443. Returns the error message if the API
+ * rejects the NodePorts.
+ */
 export async function ensureNodePorts(
   client: Client,
   { metadata: { resourceVersion }, spec }: Service,

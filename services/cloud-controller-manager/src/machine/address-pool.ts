@@ -1,8 +1,8 @@
 import { addressInCidr, type Cidr, containsIp, parseCidr, parseIp, sizeOfCidr } from '@kubelab/api';
 
 /**
- * The addresses of a range and their holders. Each holder has one address. The first and the last address of
- * the range are never given out, because networks use them for themselves.
+ * Allocates load balancer IPs from a CIDR range. Each holder (a Service) has one address. The network and
+ * broadcast addresses are never allocated.
  */
 export class AddressPool {
   readonly range: string;
@@ -50,7 +50,10 @@ export class AddressPool {
     return true;
   }
 
-  /** Returns the holder's address, or else a free one. Undefined: all are taken. */
+  /**
+   * Returns the holder's address, allocating a free address if needed. Returns undefined if the pool is
+   * exhausted.
+   */
   take(holder: string): string | undefined {
     const known = this.#addresses.get(holder);
     if (known !== undefined) return known;

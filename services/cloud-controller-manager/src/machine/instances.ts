@@ -5,8 +5,10 @@ import type { InstanceMetadata, Instances } from '../provider.js';
 const scheme = 'kubelab://';
 
 /**
- * The machines of kubelab's own nodes. A machine that is removed from the list (`kubelab remove`, or `up
- * --nodes 2` after `--nodes 3`) is gone for good. An empty list means that the machines are not known.
+ * Tells the cloud node controller which machines exist, based on the list of nodes that kubelab has started.
+ * A machine that is removed from the list (`kubelab remove`, or `up
+ * --nodes 2` after `--nodes 3`) counts as permanently deleted. An empty list means that the machines are
+ * unknown, and none counts as deleted.
  */
 export class MachineInstances implements Instances {
   readonly #names: MayChange<readonly string[]>;
@@ -25,8 +27,8 @@ export class MachineInstances implements Instances {
   }
 
   /**
-   * Nodes that are created by hand or by kubeadm have no provider ID of this provider, so they always count
-   * as existing.
+   * Nodes that are created by hand or by kubeadm have no `kubelab://` provider ID, so they always count as
+   * existing.
    */
   exists({ metadata: { name }, spec }: Node): Promise<boolean> {
     const names = currentOf(this.#names);

@@ -18,8 +18,8 @@ export interface MachineNetwork {
   /** The addresses for load balancers: a CIDR, or one of each IP family, separated by a comma. */
   readonly range: string;
   /**
-   * Checks that kube-proxies of this machine can serve a port. Absent where addresses belong to the nodes
-   * alone, so that nobody else can use their ports.
+   * Checks that kube-proxies of this machine can serve a port. Not set if each node has a separate network,
+   * where no other program can occupy the ports.
    */
   readonly tryPort?: TryPort;
 }
@@ -27,16 +27,16 @@ export interface MachineNetwork {
 const loopback = /^127\./;
 
 /**
- * Load balancers on a single machine: each Service has an address of its own, at which kube-proxies serve it
- * as soon as its status names the address.
+ * Load balancers on a single machine: each Service gets a dedicated IP. The kube-proxies listen on that IP
+ * once it appears in the Service's status.
  */
 export class MachineLoadBalancers implements LoadBalancers {
   /** By IP family. */
   readonly #pools: ReadonlyMap<string, AddressPool>;
   readonly #tryPort: TryPort | undefined;
   /**
-   * By holder: the IPv4 address that was checked. From then on kube-proxies may listen
-   * there, so it is not checked again.
+   * The IPv4 address whose ports were checked, by Service. The check is not repeated, because a kube-proxy
+   * may have bound the ports since.
    */
   readonly #checked = new Map<string, string>();
 
@@ -54,8 +54,8 @@ export class MachineLoadBalancers implements LoadBalancers {
       const pool = this.#poolOf(address);
       if (pool?.addressOf(holder) === undefined) pool?.reserve(holder, address);
     }
-    // A loopback address outside the range is ours too: the range changes with the cluster's port, and no
-    // other provider publishes loopback addresses.
+    // A loopback address outside the range also belongs to this provider: the range changes with the
+    // cluster's port, and no other provider publishes loopback addresses.
     return inPool.length > 0 || addresses.some((address) => loopback.test(address));
   }
 
@@ -99,7 +99,10 @@ export class MachineLoadBalancers implements LoadBalancers {
     return familyPools.length > 0 ? familyPools : [...this.#pools.values()].slice(0, 1);
   }
 
-  /** One port that works is enough. kube-proxies keep trying the others, and report them. */
+  /**
+   * Rejects with CloudError if none of the ports can be bound. One usable port is enough, because the
+   * kube-proxies retry and report the remaining ports.
+   */
   async #checkPorts(address: string, ports: readonly ServicePort[]): Promise<void> {
     const tryPort = this.#tryPort;
     if (tryPort === undefined) return;

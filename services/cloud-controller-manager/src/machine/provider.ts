@@ -7,13 +7,16 @@ import { MachineLoadBalancers, type MachineNetwork } from './load-balancers.js';
 
 export interface MachineOptions {
   readonly loadBalancers: MachineNetwork;
-  /** The names of all nodes. Absent or empty: nodes may come and go, and this provider does not know them. */
+  /** The names of all nodes. If absent or empty, the provider neither initializes nor deletes Nodes. */
   readonly nodes?: MayChange<readonly string[]> | undefined;
-  /** Absent: the nodes share no folder, so there are no disks. */
+  /** Not set if the nodes share no directory. The provider then offers no disks. */
   readonly disks?: DiskOptions | undefined;
 }
 
-/** A cloud that is a single machine, or the containers of one. */
+/**
+ * Creates kubelab's built-in cloud provider, for a cluster whose nodes are processes or containers on a
+ * single machine.
+ */
 export function machineProvider({ loadBalancers, nodes, disks }: MachineOptions): CloudProvider {
   return {
     name: 'kubelab',

@@ -12,8 +12,8 @@ const problems: Readonly<Record<string, PortProblem>> = {
 };
 
 /**
- * Listens at the address and port, and closes the socket at once. Rejects with
- * errors that have no PortProblem.
+ * Checks whether a port is available by binding it and closing the socket. Resolves with the PortProblem if
+ * it is not, and rejects on unexpected errors.
  */
 export const tryPort: TryPort = (address, port, protocol) =>
   new Promise((resolve, reject) => {
@@ -40,8 +40,8 @@ export const tryPort: TryPort = (address, port, protocol) =>
 const responseMsMax = 10_000;
 
 /**
- * For a cluster in a network namespace, whose load balancers listen outside of it. Asks `kubelab up`, through
- * this Unix socket, to try the port there.
+ * Returns a port check for a cluster that runs in a network namespace. Load balancers listen outside that
+ * namespace, so the check is delegated to `kubelab up` over a Unix socket.
  */
 export function tryPortThrough(socketPath: string): TryPort {
   return async (address, port, protocol) => {

@@ -6,7 +6,10 @@ import { CloudError } from '../provider.js';
 import { capabilityOf, failureMessageOf, finalizerPatch, retry, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
-/** Names the disk, so that it can be detached after its PersistentVolume is gone. */
+/**
+ * Records the volume handle on the VolumeAttachment, so that the disk can be detached after its
+ * PersistentVolume is gone.
+ */
 const diskAnnotation = 'kubelab.dev/volume-handle';
 /**
  * Attachments are rechecked periodically, because after a restore they may not match the disks' real state.
@@ -15,7 +18,10 @@ const recheck: ReconcileResult = { requeueAfterMs: 15_000 };
 
 const finalizerOf = (driver: string) => `external-attacher/${driver.replaceAll(/[^a-zA-Z0-9-]/g, '-')}`;
 
-/** Attaches the disk, or detaches it if the attachment is being deleted. The finalizer is removed last. */
+/**
+ * Reconciles a VolumeAttachment, like the CSI external-attacher: attaches the disk, or detaches it if the
+ * object is being deleted. The finalizer is removed last.
+ */
 export async function reconcileAttachment(
   context: VolumeContext,
   attachment: VolumeAttachment,

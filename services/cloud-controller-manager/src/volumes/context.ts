@@ -5,12 +5,13 @@ import { GrpcError, grpcErrorText } from '@kubelab/wire/grpc';
 import type { CloudContext } from '../controller.js';
 import { CloudError } from '../provider.js';
 
+/** What the CSI volume controllers (provisioner, attacher, resizer and deleter) share. */
 export interface VolumeContext extends CloudContext {
   readonly driver: string;
   readonly csi: ControllerClient;
 }
 
-/** The delay before a refused operation is tried again, unless its objects change first. */
+/** The reconcile result that retries a failed CSI operation after a delay. */
 export const retry: ReconcileResult = { requeueAfterMs: 5_000 };
 
 /** Returns the Event text for a refused operation. Rethrows all other errors. */

@@ -5,10 +5,10 @@ import { detachFromStaleNodes } from './attacher.js';
 import { failureMessageOf, finalizerPatch, recorderFor, retry, type VolumeContext } from './context.js';
 import { volumeKind } from './kinds.js';
 
-/** Ensures that the disk is deleted even if the volume is deleted before its claim (KEP-2644). */
+/** Ensures that the disk is deleted even if the PV is deleted before its PVC (KEP-2644). */
 export const deletionFinalizer = 'external-provisioner.volume.kubernetes.io/finalizer';
 
-/** Deletes a released volume of the policy Delete with its disk, once it is detached. */
+/** Implements the reclaim policy Delete: once a released PV is detached, deletes its disk and then the PV. */
 export async function reclaim(
   context: VolumeContext,
   volume: PersistentVolume,

@@ -11,7 +11,10 @@ import { capabilityOf, failureMessageOf, recorderFor, retry, type VolumeContext 
 import { deletionFinalizer } from './deleter.js';
 import { claimKind, provisionerOf, storageClassKind, volumeKind } from './kinds.js';
 
-/** Creates a disk and its PersistentVolume for a claim. The controller-manager then binds them. */
+/**
+ * Creates a disk and its PersistentVolume for a PVC, like the CSI external-provisioner. The
+ * controller-manager then binds the PV to the PVC.
+ */
 export async function provision(
   context: VolumeContext,
   claim: PersistentVolumeClaim,
@@ -85,7 +88,10 @@ async function createDisk(
   return volume.volumeId;
 }
 
-/** Returns the disk that the claim is to be a clone of. Throws CloudError. */
+/**
+ * Returns the volume handle of the PVC's data source, or undefined if the PVC is not a clone. Throws
+ * CloudError.
+ */
 function cloneSourceOf(
   context: VolumeContext,
   { metadata, spec }: PersistentVolumeClaim,

@@ -9,8 +9,8 @@ import { failureMessageOf, recorderFor, retry, type VolumeContext } from './cont
 import { claimKind, volumeKind } from './kinds.js';
 
 /**
- * Expands the disk of a PVC that requests more than it has. The provider's disks need no expansion on the
- * node.
+ * Expands the disk of a PVC whose storage request exceeds its capacity. The provider's disks need no
+ * expansion on the node.
  */
 export async function resize(
   context: VolumeContext,

@@ -18,8 +18,9 @@ import { provision } from './provisioner.js';
 import { resize } from './resizer.js';
 
 /**
- * Starts the controllers that turn objects into calls of a CSI driver. Elsewhere they are the driver's
- * sidecars: external-provisioner, external-attacher and external-resizer. Keys are `KIND NAME`.
+ * Starts the controllers that call a CSI driver for PVCs, PVs and VolumeAttachments. In Kubernetes, these
+ * controllers are sidecars: external-provisioner, external-attacher and external-resizer. They share one work
+ * queue, with keys such as `claim default/data`.
  */
 export async function startVolumeControllers(
   cloud: CloudContext,

@@ -3,13 +3,14 @@ import { type CallContext, isNotFound } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { controllerOf, controllerReference } from '../owners.js';
 
+/** Describes which objects a controller wants to own, such as the pods of a ReplicaSet. */
 export interface OwnershipClaim<T extends KubeObject> {
   readonly owner: KubeObject;
   readonly ownerKind: KindInfo;
   readonly selector: SelectorLike | undefined;
   readonly kind: KindInfo;
   readonly candidates: readonly T[];
-  /** A condition besides the selector. */
+  /** An additional filter that an object must pass to be owned. */
   readonly isMember?: (object: T) => boolean;
   /** A finalizer that is added to adopted objects and removed from released ones. */
   readonly finalizer?: string;

@@ -3,7 +3,7 @@ import type { CallContext } from '@kubelab/client';
 import type { ControllerContext } from '../controller.js';
 import { ignoringNotFound } from './claim.js';
 
-/** Sets the condition DisruptionTarget, then deletes the pod. Returns false if it was already gone. */
+/** Sets the condition DisruptionTarget, then deletes the pod. Returns false if the pod no longer exists. */
 export async function disrupt(
   { client, world }: ControllerContext,
   pod: Pod,

@@ -8,7 +8,10 @@ export interface OwnerType<T extends KubeObject> {
   readonly selectorOf: (owner: T) => SelectorLike | undefined;
 }
 
-/** Returns the key of an object's controller, or for an orphan the keys of all that may adopt it. */
+/**
+ * Returns the queue key of an object's controlling owner. For an orphan, returns the keys of all owners whose
+ * selector matches.
+ */
 export function ownerKeys<T extends KubeObject>(
   informer: Informer<T>,
   { kind, selectorOf }: OwnerType<T>,
@@ -24,7 +27,8 @@ export function ownerKeys<T extends KubeObject>(
 }
 
 /**
- * Reconciles an owner after a change of an object of `kind` that it controls, has controlled or may adopt.
+ * Watches the objects of `kind`. When an object changes, enqueues its current and previous owner, or the
+ * owners that may adopt it.
  */
 export function followOwned<T extends KubeObject>(
   context: ControllerContext,

@@ -7,15 +7,15 @@ import { type OwnerType, ownerKeys } from './follow-owned.js';
 import { lostPodsOf } from './lost-pods.js';
 
 /**
- * From this number of pods on, changes are combined: an owner is reconciled after a delay of one millisecond
- * per `podsPerMs` pods, because each reconciliation goes through all of them.
+ * If the cluster has at least this many pods, pod events are batched, because each reconciliation scans many
+ * pods. The delay is 1 ms per `podsPerMs` pods.
  */
 const manyPods = 500;
 const podsPerMs = 50;
 
 /**
- * Reconciles an owner when one of its pods changes, or a pod that it may adopt or has released.
- * Also confirms its expectations.
+ * Watches pods for a workload controller. When a pod changes, enqueues its current and previous owner, or the
+ * owners that may adopt it. Also records observed creations and deletions in `expectations`.
  */
 export function followPods<T extends KubeObject>(
   context: ControllerContext,
@@ -26,6 +26,7 @@ export function followPods<T extends KubeObject>(
   const { kind } = ownerType;
   const informer = context.informer<T>(kind);
   const pods = context.informer<Pod>(podKind);
+  // Starts tracking lost pods, which must begin before the first reconciliation.
   lostPodsOf(context);
   const enqueue = (key: string, trace: CallContext['trace']) => {
     if (pods.size < manyPods) queue.add(key, trace);

@@ -10,9 +10,10 @@ import { isActive } from '../pods.js';
  * minutes.
  */
 const replacedWithinMs = 660_000;
-/** The oldest losses are forgotten beyond this. */
+/** Maximum number of lost pods that are tracked. The oldest entry is dropped first. */
 const lostMax = 1_000;
 
+/** Explains in an incident report why a Job's pod was replaced with a delay. */
 const jobBackOff = {
   setting: "the Job's back-off",
   value: '10 s, doubled after each failure',
@@ -29,7 +30,10 @@ interface Loss {
 
 const byInformer = new WeakMap<Informer<Pod>, LostPods>();
 
-/** Returns the one instance that all controllers of a term share. Call it before they reconcile. */
+/**
+ * Returns the tracker that all controllers share, and creates it on first use. Call this before the first
+ * reconciliation.
+ */
 export function lostPodsOf(context: ControllerContext): LostPods {
   const pods = context.informer<Pod>(podKind);
   const known = byInformer.get(pods) ?? new LostPods(context, pods);
@@ -66,7 +70,9 @@ export class LostPods {
     });
   }
 
-  /** Call it before an owner deletes one of its pods. */
+  /**
+   * Marks a pod that its owner is about to delete on purpose, so that the deletion does not count as a loss.
+   */
   unwanted({ metadata }: Pod): void {
     this.#deletedByOwner.add(metadata.uid ?? '');
   }
@@ -112,7 +118,8 @@ export class LostPods {
   #recordLoss(pod: Pod, isOld: boolean): void {
     const { uid = '', namespace = '', name, deletionTimestamp } = pod.metadata;
     const owner = controllerOf(pod)?.uid;
-    // A pod that succeeded needs no replacement. One that had failed before this term already has one.
+    // A pod that succeeded needs no replacement. A pod that failed before this instance became the leader has
+    // already been replaced.
     const isDone = (pod.status?.phase === 'Succeeded' || isOld) && deletionTimestamp === undefined;
     if (owner === undefined || isDone || this.#deletedByOwner.has(uid)) return;
     const atMs = this.#context.world.clock.monotonicMs();
@@ -123,7 +130,7 @@ export class LostPods {
 
   #recordEnd(pod: Pod, end: string): void {
     const subject = podSubject(pod);
-    // Look for causes only within this pod's lifetime: older steps concern an earlier pod of that name.
+    // Look for causes only within this pod's lifetime: older trace steps concern an earlier pod of that name.
     const withinMs = this.#context.world.clock.nowMs() - Date.parse(pod.metadata.creationTimestamp ?? '');
     const kinds = ['pod.evicted', 'pod.deleted'] as const;
     this.#context.tracer?.step({

@@ -14,7 +14,7 @@ export function fitsNode(pod: Pod, node: Node): boolean {
   return requiredNodeAffinity(pod)?.(node) ?? true;
 }
 
-/** Returns the taints with one of the effects that are not tolerated. */
+/** Returns the taints that have one of the given effects and no matching toleration. */
 export function untolerated(
   taints: readonly Taint[] | undefined,
   tolerations: readonly Toleration[] | undefined,

@@ -19,8 +19,8 @@ export const burstMax = 500;
  */
 const inFlightMax = 64;
 /**
- * Only this many pods of a burst continue the trace of its cause. More would add no information, and each
- * span has a cost in every component.
+ * In a burst of creations, only this many requests carry the trace context. Further spans would add cost in
+ * every component, but no information.
  */
 const tracedMax = 16;
 
@@ -79,10 +79,7 @@ export async function createPod(
   }
 }
 
-/**
- * Deletes exactly this pod (by uid) and records an Event for its owner. A pod that
- * no longer exists is no failure.
- */
+/** Deletes exactly this pod (by uid) and records an Event for its owner. NotFound is ignored. */
 async function deletePod(
   context: ControllerContext,
   owner: KubeObject,
@@ -106,7 +103,7 @@ async function deletePod(
   }
 }
 
-/** Deletes pods concurrently. Calls `onNotDeleted` for each failure, and returns the first. */
+/** Deletes pods concurrently. Calls `onNotDeleted` for each failure, and returns the first error. */
 export async function deletePods(
   context: ControllerContext,
   owner: KubeObject,

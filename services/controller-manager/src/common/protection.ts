@@ -7,12 +7,16 @@ interface Protection<T> {
   readonly kind: KindInfo;
   readonly finalizer: string;
   /**
-   * Called for objects that are being deleted. The caller queues an object again when its use may have ended.
+   * Called for objects that are being deleted. The controller must enqueue the object again whenever the
+   * result may have changed.
    */
   isInUse(object: T, call: CallContext): boolean | Promise<boolean>;
 }
 
-/** Keeps a finalizer on each object of a kind, until the object is deleted and no longer in use. */
+/**
+ * The shared logic of protection controllers, such as PVC protection. Adds a finalizer to each object, and
+ * removes the finalizer once the object is terminating and no longer in use.
+ */
 export function protect<T extends KubeObject>(
   context: ControllerContext,
   queue: WorkQueue,
@@ -20,6 +24,7 @@ export function protect<T extends KubeObject>(
 ): Reconcile {
   const objects = context.informer<T>(kind);
   const isDeleted = ({ metadata }: T) => metadata.deletionTimestamp !== undefined;
+  // True if a live object lacks the finalizer, or a terminating object still has it.
   const needsWork = (object: T) =>
     isDeleted(object) === (object.metadata.finalizers ?? []).includes(finalizer);
   objects.handle({ changed: (object, _old, trace) => needsWork(object) && queue.add(keyOf(object), trace) });

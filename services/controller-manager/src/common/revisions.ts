@@ -1,3 +1,5 @@
+// Manages the ControllerRevisions in which StatefulSets and DaemonSets store their template history.
+
 import {
   ApiError,
   type ControllerRevision,
@@ -141,7 +143,10 @@ async function createRevision(
   }
 }
 
-/** Deletes unused revisions, oldest first, while the `counted` ones exceed the limit. */
+/**
+ * Deletes unused revisions, oldest first, to enforce revisionHistoryLimit. `counted` is the number of
+ * revisions that count towards the limit.
+ */
 export async function truncateHistory(
   context: ControllerContext,
   owner: RevisionOwner,

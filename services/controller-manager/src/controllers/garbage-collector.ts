@@ -24,8 +24,8 @@ interface GraphNode {
 }
 
 /**
- * The state of an owner that an object refers to: it exists, it is waiting for the deletion of its
- * dependents, it does not exist, or it cannot be looked up.
+ * The state of a referenced owner: it exists (`solid`, the upstream term), awaits the deletion of its
+ * dependents (`waiting`), does not exist (`absent`), or cannot be looked up (`unknown`).
  */
 type OwnerState = 'solid' | 'waiting' | 'absent' | 'unknown';
 
@@ -36,9 +36,8 @@ const waitsForDependents = (object: KubeObject): boolean =>
   isBeingDeleted(object) && finalizersOf(object).includes(foreground);
 
 /**
- * Deletes dependents after all their owners (background) or before their owner (foreground), or keeps them
- * without it (orphan). Owners are identified by uid, so a new object with an old name is not an owner.
- * https://kubernetes.io/docs/concepts/architecture/garbage-collection/
+ * Implements cascading deletion. Dependents are deleted after all their owners (background), are deleted
+ * before their owner (foreground), or only lose their owner reference (orphan). Owners are identified by uid, so a new object with an old name is not an owner. https://kubernetes.io/docs/concepts/architecture/garbage-collection/
  */
 export const garbageCollector: Controller = {
   name: 'garbage-collector',
@@ -98,7 +97,10 @@ class Graph {
     return this.#deleted.get(uid);
   }
 
-  /** Owners of a new kind could not be looked up before. */
+  /**
+   * Enqueues the objects that have an owner of a newly served kind, because that owner could not be looked up
+   * before.
+   */
   revisitDependentsOf({ kind }: KindInfo): void {
     for (const [uid, { object }] of this.#nodes)
       if (ownersOf(object).some((owner) => owner.kind === kind)) this.#queue.add(uid);
@@ -153,7 +155,7 @@ class Graph {
   }
 }
 
-/** Does the work that an object's finalizers wait for. */
+/** Handles the orphan and foregroundDeletion finalizers of a terminating object. */
 async function processFinalizers(
   context: ControllerContext,
   queue: WorkQueue,
@@ -178,8 +180,8 @@ async function processFinalizers(
 }
 
 /**
- * Deletes an object if none of its owners exists, or if the existing ones are waiting for its deletion. If an
- * owner stays, only the references to the others are removed (attemptToDeleteItem).
+ * Deletes an object if none of its owners exists, or if the existing ones are waiting for its deletion. If a
+ * live owner remains, only the stale owner references are removed (attemptToDeleteItem).
  */
 async function collect(
   context: ControllerContext,
@@ -208,7 +210,7 @@ async function collect(
   } else await remove(context, node, isChain ? 'Foreground' : propagationPolicyOf(node.object), call);
 }
 
-/** A finalizer selects in advance what happens to an object's dependents. */
+/** Derives the deletion propagation policy from the finalizers that the object already has. */
 function propagationPolicyOf(object: KubeObject): string {
   if (finalizersOf(object).includes(orphan)) return 'Orphan';
   return finalizersOf(object).includes(foreground) ? 'Foreground' : 'Background';

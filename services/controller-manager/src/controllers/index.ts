@@ -45,7 +45,7 @@ import { deploymentController } from './workloads/deployment.js';
 import { replicaSetController, replicationController } from './workloads/replicaset.js';
 import { statefulSetController } from './workloads/statefulset.js';
 
-/** All controllers, in the order in which a workload needs them. */
+/** All controllers that the controller-manager runs, grouped by topic. */
 export const controllers: readonly Controller[] = [
   deploymentController,
   replicaSetController,

@@ -18,9 +18,9 @@ import { type CallContext, isNotFound, keyOf } from '@kubelab/client';
 import type { Controller, ControllerContext } from '../controller.js';
 import { followCustomKinds } from '../custom-kinds.js';
 
-/** Several deletions within this time cause a single count. */
+/** Several deletions within this time cause a single recount. */
 const settleMs = 100;
-/** The interval of complete counts, which find changes that caused no watch event. */
+/** The interval of full recounts, which find changes that caused no watch event. */
 const resyncMs = 300_000;
 
 /** Kinds that are always watched, because most quotas depend on them. */
@@ -88,7 +88,10 @@ export const resourceQuotaController: Controller = {
   },
 };
 
-/** Calls `onUsageChange` for each object that is deleted or whose usage or scopes have changed. */
+/**
+ * Returns a function that starts watching a kind. The watch calls `onUsageChange` for each object that is
+ * deleted or whose usage or scopes have changed.
+ */
 function follower(
   context: ControllerContext,
   onUsageChange: (namespace: string, kind: KindInfo) => void,
@@ -124,7 +127,8 @@ async function recount(
     const quota = await client.get(namespace, name, call);
     const hard = quota.spec?.hard ?? {};
     const counted = countedKinds(quota);
-    // Only resources of a served kind are counted from 0. The others keep the usage in the status, if any.
+    // Only resources of a served kind are counted from 0. Other resources keep the usage in the status, if
+    // any.
     const known = Object.keys(hard).filter((resource) => counted.some((kind) => countedBy(resource, kind)));
     let used: Resources = {
       ...limitedTo(quota.status?.used ?? {}, hard),

@@ -49,7 +49,7 @@ export interface WatchEvent<T extends KubeObject = KubeObject> {
   readonly object: T;
 }
 
-/** An error response of the server: a Status of Kubernetes, or a message of the dashboard. */
+/** An error response: either a Kubernetes Status or an error from the dashboard service. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly code: number;
@@ -129,7 +129,7 @@ export async function json<T>(path: string, options: RequestOptions = {}): Promi
   return value;
 }
 
-/** Lists objects. Each gets its kind and apiVersion, which the apiserver names only in the list. */
+/** Lists objects. Adds kind and apiVersion to each item, because the apiserver sets them only on the list. */
 export async function list<T extends KubeObject>(
   path: string,
   query: RequestOptions['query'] = {},
@@ -161,7 +161,9 @@ export function patch<T extends KubeObject>(
   return json(path, { ...options, method: 'PATCH', body, contentType: patchTypes[type], query });
 }
 
-/** Limit of input texts (mostly single keys) that wait for the connection. Further ones are lost. */
+/**
+ * How many input frames (mostly keystrokes) are buffered while the socket connects. Further input is dropped.
+ */
 const typedAheadMax = 1_000;
 
 export interface ExecHandlers {
@@ -244,8 +246,8 @@ function exitOf(text: string): { message: string; code: number | null } {
 }
 
 /**
- * Calls a wire method of a component: call('scheduler-0', 'debug.decisions', { pod:
- * 'default/web' }). Throws ApiError.
+ * Calls an RPC method of a component, with `head` as the parameters: call('scheduler-0', 'debug.decisions', {
+ * pod: 'default/web' }). Throws ApiError.
  */
 export async function call<T>(component: string, method: string, head: object = {}): Promise<T> {
   const { answer } = await json<{ answer: T }>('/dashboard/call', {
@@ -256,8 +258,8 @@ export async function call<T>(component: string, method: string, head: object = 
 }
 
 /**
- * Opens a wire stream of a component. `closed` is called at its end, with an error message or undefined. The
- * returned function ends the stream.
+ * Opens an RPC stream to a component, with `head` as the parameters. `closed` is called when the stream ends,
+ * with an error message or undefined. The returned function ends the stream.
  */
 export function follow<T>(
   component: string,

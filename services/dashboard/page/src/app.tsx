@@ -24,11 +24,14 @@ const guide: Lazy = { title: 'The guide', load: () => import('./learn/guide.js')
 const startup: Lazy = { title: 'The cluster', load: () => import('./workbench/startup.js') };
 const workbench: Lazy = { title: 'The terminal', load: () => import('./workbench/workbench.js') };
 
-/** The cluster of this tab starts, replays or has failed. A guide can be read meanwhile. */
+/**
+ * True while the in-browser cluster is starting or replaying, or after it has failed. Guides remain readable.
+ */
 const isClusterUnavailable = computed(
   () => tab.value !== undefined && (session.value === undefined || tab.value.phase.value.type !== 'ready'),
 );
 
+/** The dashboard's root component: navigation, an optional guide and the current view. */
 export function App() {
   useEffect(() => {
     if (tab.value === undefined) return;
@@ -104,7 +107,7 @@ const currentEntry = computed(() => {
   return menu.find((entry) => view !== undefined && entry.views.includes(view));
 });
 
-/** An entry leads to its first view that this user can have in this cluster. */
+/** Returns the link of a menu entry: its first view that is available to this user in this cluster. */
 function targetOf({ views }: MenuEntry): string {
   return `#${(views.find((view) => unavailableNotice(view) === undefined) ?? views[0])?.path}`;
 }
@@ -197,7 +200,10 @@ function Content() {
   );
 }
 
-/** The views of the current entry. They are hidden on a guide's route, to leave room for the topology. */
+/**
+ * Tabs for the views of the current menu entry. The tabs are hidden on a guide's route, to leave room for the
+ * topology.
+ */
 function ViewTabs({ current }: { readonly current: View | undefined }) {
   const entry = currentEntry.value;
   if (entry === undefined || entry.views.length === 1 || isAtGuide.value) return null;
@@ -225,7 +231,7 @@ function NotFound() {
   );
 }
 
-/** Returns a notice if this user or this cluster cannot have the view. */
+/** Returns a notice if the view is unavailable to this user or in this cluster. */
 function unavailableNotice(view: View) {
   if (!isViewEnabled(view)) return <NotFound />;
   if (view.needs !== undefined && session.value?.isTestCluster === true)

@@ -1,18 +1,25 @@
 import { signal } from '@preact/signals';
 
 /**
- * The cluster's clock, which all ages, charts, timers and animations follow. It may differ from the
- * browser's, and in a tab it can be paused or run at another speed.
+ * The cluster's clock, which all ages, charts, timers and animations follow. It may differ from the browser's
+ * clock, and an in-browser cluster can be paused or run at another speed.
  */
 export interface ClockReading {
   readonly nowMs: number;
-  /** Seconds of the cluster per real second. 0: the cluster is paused. */
+  /** Cluster seconds per real second, or 0 while the cluster is paused. */
   readonly speed: number;
 }
 
-/** Outside of these speeds, a moving dot would seem to stand still, or could not be seen. */
+/**
+ * Animation speed is clamped to this range, so that animated messages neither look frozen nor move too fast
+ * to see.
+ */
 const animationSpeeds = { min: 0.2, max: 2 };
 
+/**
+ * The value of each clock at the last `setClusterClock` call. Current times are extrapolated from these
+ * values.
+ */
 let latest = { nowMs: Date.now(), browserMs: Date.now(), animationMs: 0, frameMs: 0 };
 
 export const clockSpeed = signal(1);

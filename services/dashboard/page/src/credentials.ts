@@ -5,9 +5,15 @@
  */
 const storageKey = 'kubelab-session';
 
-/** Kubernetes' method of sending a bearer token over a WebSocket, because a page cannot set its headers. */
+/**
+ * Kubernetes' method of sending a bearer token over a WebSocket, because browsers cannot set WebSocket
+ * headers.
+ */
 const bearerProtocol = 'base64url.bearer.authorization.k8s.io.';
-/** The server selects one of the offered protocols, but never the one that contains the token. */
+/**
+ * Offered when the caller names no subprotocol. The server must select a subprotocol, and never selects the
+ * bearer token.
+ */
 const pageProtocol = 'v1.page.kubelab.dev';
 
 export function authorization(): { readonly authorization?: string } {

@@ -10,8 +10,8 @@ export type Lazy = Pick<View, 'title' | 'load'>;
 
 const loaded = new Map<Lazy, ComponentType>();
 /**
- * Only the first import of a view waits for its styles and fails if they are missing, so all callers share
- * it.
+ * Caches each import promise. A repeated import would neither wait for the view's stylesheet nor fail if it
+ * is missing.
  */
 const loading = new Map<Lazy, ReturnType<Lazy['load']>>();
 

@@ -13,7 +13,7 @@ import { startTheme } from './theme.js';
 import { viewOf } from './views.js';
 
 reloadAfterFailedLoad();
-// `kubelab site` adds this element.
+// `kubelab site` adds this element to a static build, in which the cluster runs inside the browser tab.
 const build = document.querySelector<HTMLMetaElement>('meta[name=kubelab-tab]')?.content;
 // Load the session and the first view in parallel.
 void (build === undefined ? loadSession() : startTab(build).then(loadSession));

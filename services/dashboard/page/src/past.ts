@@ -1,6 +1,9 @@
 import { json } from './api.js';
 
-/** Calls `history.METHOD` of history-0 (packages/history) as the signed-in user. Throws ApiError. */
+/**
+ * Calls `history.METHOD` of the history service (packages/history), which stores logs, traces and object
+ * changes, as the signed-in user. Throws ApiError.
+ */
 export function queryHistory<Result>(
   method: string,
   body: object = {},

@@ -2,8 +2,8 @@ const delayMs = 1_000;
 
 /**
  * Reloads the page once if a script or a style fails to load before the user has done anything. Browsers
- * abort requests when the machine's interfaces change, as when Docker starts containers, and do not repeat a
- * failed import.
+ * abort requests when the machine's network interfaces change, as when Docker starts containers, and do not
+ * repeat a failed import.
  */
 export function reloadAfterFailedLoad(): void {
   const [visit] = performance.getEntriesByType('navigation');

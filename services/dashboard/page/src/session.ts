@@ -7,7 +7,7 @@ export interface Session {
   readonly groups: readonly string[];
   /** Operators may read the components' messages and inject faults. */
   readonly operator: boolean;
-  /** The cluster is that of `kubelab test` or startCluster(). */
+  /** Whether the cluster was started by `kubelab test` or startCluster(). */
   readonly isTestCluster?: boolean;
 }
 
@@ -33,8 +33,8 @@ export async function loadSession(): Promise<void> {
 }
 
 /**
- * Exchanges the link's one-time token for a session and removes the token from the address. Returns why the
- * link was rejected, or ''.
+ * Exchanges the link's one-time token for a session and removes the token from the URL. Returns why the link
+ * was rejected, or ''.
  */
 async function signInByLink(): Promise<string> {
   if (location.pathname !== '/login') return '';

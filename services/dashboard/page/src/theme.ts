@@ -11,7 +11,7 @@ function stored(): Theme {
 }
 
 export const theme = signal<Theme>(stored());
-/** The current theme. Canvases read their colours again when it changes. */
+/** The theme in use, with `system` resolved. Canvases read their colours again when it changes. */
 export const shownTheme = signal<'light' | 'dark'>('light');
 
 export function startTheme(): void {

@@ -17,7 +17,10 @@ export interface Transport {
   openSocket(path: string, protocols?: readonly string[]): Socket;
 }
 
-/** Reaches the server that the page came from, unless the cluster runs in this tab. */
+/**
+ * By default, sends requests to the dashboard's server. An in-browser cluster replaces this with a transport
+ * to its Web Worker.
+ */
 export let transport: Transport = {
   fetch: (path, request) => fetch(path, { ...request, headers: { ...request.headers, ...authorization() } }),
   openSocket: openServerSocket,

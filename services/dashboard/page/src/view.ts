@@ -1,6 +1,6 @@
 import type { ComponentType } from 'preact';
 
-/** An entry of the menu. Its views answer one question, and a row of tabs switches between them. */
+/** An entry in the dashboard's navigation menu. A row of tabs switches between its views. */
 export interface MenuEntry {
   readonly title: string;
   readonly question: string;
@@ -10,14 +10,16 @@ export interface MenuEntry {
 }
 
 /**
- * A view is loaded when it is first shown. It has no properties, and reads the rest of the path and the query
- * from router.ts.
+ * A lazily loaded screen of the dashboard. Its component takes no props, and reads the rest of the path and
+ * the query from router.ts.
  */
 export interface View {
   /** The view is shown for this path and all paths below it. */
   readonly path: string;
   readonly title: string;
-  /** The part of a full cluster that the view needs, if a test cluster lacks it. */
+  /**
+   * Set if the view is unavailable in a test cluster. Names what is missing, such as "the history service".
+   */
   readonly needs?: string;
   readonly isForOperators?: boolean;
   readonly isOnlyInTab?: boolean;

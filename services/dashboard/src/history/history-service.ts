@@ -18,11 +18,11 @@ export interface HistorySources {
 
 /**
  * Handles the requests below /dashboard/history/, only for operators, because the store has no finer
- * permissions. The responses keep the fields of earlier releases; /dashboard/past/ has all that history-0
- * offers.
+ * permissions. The response format is fixed for backward compatibility. /dashboard/past/ exposes the full API
+ * of the history service.
  * - `changes` { group?, resource?, namespace?, name?, after?, without? } -> { revision, changes, ... }
  * - `object` { group, resource, namespace, name, revision } -> { revision, object?, modRevision? }
- * - `differencesBetween` { from, to, namespace? } -> { differences }
+ * - between { from, to, namespace? } -> { differences }
  */
 export async function handleHistory(sources: HistorySources, path: string, body: unknown): Promise<unknown> {
   const fields = isObject(body) ? body : {};
@@ -31,7 +31,7 @@ export async function handleHistory(sources: HistorySources, path: string, body:
   return path === 'between' ? differencesBetween(sources, fields) : undefined;
 }
 
-/** Handles /dashboard/traces. The response keeps the fields of earlier releases. */
+/** Handles /dashboard/traces. The extra response fields exist for backward compatibility. */
 export async function listTraces({ query }: Pick<HistorySources, 'query'>): Promise<unknown> {
   const { traces } = (await query('traces', { routine: true })) as TraceList;
   return {
@@ -49,7 +49,7 @@ async function listChanges({ world, store, query }: HistorySources, { after, ...
   const revisions = list.changes.map(({ revision }) => revision);
   return {
     revision: Math.max(status?.header.revision ?? 0, ...revisions),
-    // The history reaches further back than the store.
+    // The history service may have revisions that etcd has already compacted.
     oldestRevision: Math.max(1, Math.min(status?.compactRevision ?? 1, ...revisions)),
     reading: false,
     more: list.more,
@@ -72,7 +72,10 @@ async function differencesBetween({ store, query }: HistorySources, fields: Json
   return differences === undefined ? query('differences', fields) : { differences };
 }
 
-/** The store is queried first. It also has the states that were written before the history began. */
+/**
+ * Returns an object at a revision. Queries etcd first, because etcd also has the states that were written
+ * before the history began.
+ */
 async function objectAt({ world, store, query }: HistorySources, fields: JsonObject) {
   const { revision } = fields;
   const place = parseObjectRef(fields);

@@ -3,8 +3,9 @@ import { parseObjectKey } from '@kubelab/history/object-key';
 import { prefixEnd, type Store, StoreError } from '@kubelab/store';
 
 const prefix = Buffer.from('/registry/');
-/** The number of keys per read, and the limit of keys per state. */
+/** The number of keys per etcd range request. */
 const pageKeys = 2_000;
+/** The maximum number of keys that are read at one revision. */
 const keysMax = 50_000;
 const deadlineMs = 3_000;
 

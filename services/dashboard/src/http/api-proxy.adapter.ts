@@ -20,8 +20,8 @@ const socketsMax = 256;
 const roundsMax = 2;
 
 /**
- * Headers that are not forwarded: they apply only to this connection, or are set again for the next one, like
- * Impersonate-*.
+ * Headers that are not forwarded: they apply only to this connection, or are set again for the upstream
+ * connection, like Impersonate-*.
  */
 const droppedRequestHeaders: ReadonlySet<string> = new Set([
   'authorization',
@@ -57,8 +57,8 @@ export interface ApiProxyOptions {
 
 export interface ApiProxy {
   /**
-   * Forwards a request to an apiserver with the visitor's identity. Responds with 503 (a
-   * Status) if none can be reached.
+   * Forwards a request to an apiserver as the signed-in user. Responds with 503 (a Status) if none can be
+   * reached.
    */
   serve(request: IncomingMessage, response: ServerResponse, path: string, visitor: Identity): Promise<void>;
   /**
@@ -75,7 +75,7 @@ export interface ApiProxy {
 
 interface Target {
   readonly path: string;
-  /** The Impersonate-* headers with the visitor's identity. */
+  /** The Impersonate-* headers with the user's identity. */
   readonly visitor: OutgoingHttpHeaders;
   readonly address: Address;
   /** The number of previous attempts. */
@@ -99,8 +99,8 @@ function withAccept(path: string): Pick<Target, 'path' | 'accept'> {
 }
 
 /**
- * Creates a proxy to the Kubernetes API that acts with the visitor's permissions. dashboard-0 itself may only
- * impersonate others, and does so in each request.
+ * Creates a proxy to the Kubernetes API that impersonates the signed-in user in every request. dashboard-0
+ * has no API permission other than impersonation.
  */
 export function createApiProxy(options: ApiProxyOptions): ApiProxy {
   const proxy = new UpstreamPool(options);

@@ -21,8 +21,8 @@ const types: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reads the built page, by path, including the compressed versions from scripts/build/page.mjs.
- * Empty if the page was not built.
+ * Reads the dashboard's built static files into a map by URL path, including the compressed versions from
+ * scripts/build/page.mjs. Empty if the dashboard was not built.
  */
 export async function loadAssets(world: World, site: string): Promise<ReadonlyMap<string, Asset>> {
   const assets = new Map<string, Asset>();

@@ -8,8 +8,8 @@ interface CredentialRequest {
 const bearerProtocol = 'base64url.bearer.authorization.k8s.io.';
 
 /**
- * Returns the session in the header `Authorization: Bearer` or in a subprotocol of a WebSocket. Removes the
- * subprotocol from the request, because it must neither be selected nor forwarded to the apiserver.
+ * Returns the session token from the header `Authorization: Bearer` or from a WebSocket subprotocol. Removes
+ * the subprotocol from the request, because it must neither be selected nor forwarded to the apiserver.
  */
 export function takeBearer({ headers }: CredentialRequest): string | undefined {
   const [, token] = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '') ?? [];
@@ -28,8 +28,8 @@ export function cookie({ headers }: CredentialRequest, name: string): string | u
 }
 
 /**
- * Returns whether a user opened this address in a browser. Browsers ask for HTML when
- * they open a page, programs do not.
+ * Returns whether a user navigated to this URL in a browser. Unlike other clients, browsers request HTML when
+ * they navigate.
  */
 export function isBrowser({ headers }: CredentialRequest): boolean {
   return headers['sec-fetch-mode'] === 'navigate' || /text\/html/i.test(headers.accept ?? '');

@@ -1,8 +1,8 @@
 /**
- * The input of rejectionReason(). The server protects itself against foreign pages that make a browser send
- * requests here, in three ways: browsers send the session only from the page's own scripts
- * (credentials.adapter.ts); requests that change something must have the page's own Origin; and over plain
- * HTTP only names of this machine are accepted, which prevents DNS rebinding.
+ * The input of rejectionReason(). The dashboard has three defences against cross-site requests. First,
+ * browsers send the session in a header, which only the dashboard's scripts can set (credentials.adapter.ts).
+ * Second, mutating requests must have the dashboard's Origin. Third, plain HTTP accepts only loopback host
+ * names, which prevents DNS rebinding.
  */
 export interface RequestFacts {
   readonly method: string;
@@ -10,7 +10,7 @@ export interface RequestFacts {
   readonly host: string;
   readonly origin: string | undefined;
   readonly upgrade: boolean;
-  /** The client has a certificate, so the request was not caused by a foreign page in a browser. */
+  /** Whether the client presented a valid certificate. Such a client may omit the Origin header. */
   readonly certificate: boolean;
 }
 
@@ -50,8 +50,8 @@ export const pageHeaders: Readonly<Record<string, string>> = {
 };
 
 /**
- * Headers for responses of apiservers, which may include pages of pods. The browser treats them as data and
- * runs no scripts with the user's permissions.
+ * Headers for responses of apiservers, which may include HTML proxied from pods. The browser treats them as
+ * data and runs no scripts with the user's permissions.
  */
 export const dataHeaders: Readonly<Record<string, string>> = {
   'content-security-policy': "sandbox; default-src 'none'; frame-ancestors 'none'",

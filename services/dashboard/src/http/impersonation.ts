@@ -1,9 +1,9 @@
 import { headerValue, type Identity, survivesHeader } from '@kubelab/world';
 
 /**
- * Returns the headers that tell an apiserver the user's identity, one per group, because names of groups
- * may contain commas. Returns undefined if a name cannot be sent unchanged, because the user must not be
- * mistaken for another user or for dashboard-0.
+ * Returns the Impersonate-User and Impersonate-Group headers for an identity. Each group gets a separate
+ * header, because group names may contain commas. Returns undefined if a name cannot be sent unchanged,
+ * because the user must not be mistaken for another user or for dashboard-0.
  */
 export function impersonationHeaders({
   commonName,

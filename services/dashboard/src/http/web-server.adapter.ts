@@ -34,7 +34,7 @@ const notBuilt = 'The dashboard is not built: run `npm run build` and restart da
 
 /** The dashboard's own API for signed-in users. Paths are relative to /dashboard/. */
 export interface DashboardService {
-  /** Returns undefined if there is no such path. A WireError is reported to the page. */
+  /** Returns undefined if there is no such path. A WireError is sent to the browser as an error response. */
   answer(path: string, body: unknown, visitor: Identity): Promise<unknown>;
   /** Accepts the WebSocket or rejects it with `refuse`, which sends a status code. */
   upgrade(
@@ -65,7 +65,9 @@ interface RequestContext {
   readonly sealed: string | undefined;
 }
 
-/** Serves the page and its service over HTTPS for everybody, and over HTTP for browsers on this machine. */
+/**
+ * Serves the dashboard's files and API over HTTPS for everybody, and over HTTP for browsers on this machine.
+ */
 export async function serveWeb(
   options: WebServerOptions,
 ): Promise<{ readonly plainPort: number | undefined; close(): void }> {
@@ -120,7 +122,10 @@ async function listen(server: Server, { host, port }: Address): Promise<void> {
   });
 }
 
-/** Determines the visitor from the certificate, the session in a header, or the cookie of a program. */
+/**
+ * Identifies the user by the client certificate, the bearer session token, or the session cookie that
+ * non-browser clients use.
+ */
 function authenticate(
   { sessions }: WebServerOptions,
   request: IncomingMessage,

@@ -24,7 +24,8 @@ export class ApiMonitor {
   health(): ApiHealth {
     const states = this.#states();
     const instances = (kind: string) => states.filter(({ component }) => component === kind);
-    // A test cluster has no etcd members, and etcd can be external.
+    // A kind without instances does not count as failed: a test cluster has no etcd members, and etcd can be
+    // external.
     const failed = ['apiserver', 'etcd-raft'].filter(
       (kind) => instances(kind).length > 0 && !instances(kind).some(({ ready }) => ready),
     );
@@ -33,7 +34,10 @@ export class ApiMonitor {
     return { state: instances('apiserver').some(isResponding) ? 'cached' : 'unreachable', asOfMs };
   }
 
-  /** Uses a WebSocket, because requests that wait for the API can occupy all of a browser's connections. */
+  /**
+   * Pushes each change of the API's health to a browser. Uses a WebSocket, because requests that wait for the
+   * API can occupy all of a browser's connections.
+   */
   join(): SocketHandler {
     let timer: { cancel(): void } | undefined;
     let sent = '';

@@ -9,7 +9,10 @@ import {
 import type { Clock } from '@kubelab/world';
 import { RecentConnections } from '../../page/src/model/recent-connections.js';
 
-/** Assembles the hops that components report into connections, for the dashboard. */
+/**
+ * Each proxy reports only its hop of a connection. This class joins the hops into end-to-end connections for
+ * the dashboard.
+ */
 export class ConnectionFeed {
   readonly recent = new RecentConnections();
   readonly #joiner = new ConnectionJoiner();
@@ -19,7 +22,10 @@ export class ConnectionFeed {
     this.#clock = clock;
   }
 
-  /** Returns the messages that the record stands for on the links between components. */
+  /**
+   * Adds a record, and returns the messages to draw for it on the topology's links. A record that is not part
+   * of a connection is returned unchanged.
+   */
   add(record: MessageRecord): MessageRecord[] {
     if (!this.#joiner.add(record, this.#clock.monotonicMs())) return [record];
     const { hop, ...message } = record;
@@ -31,7 +37,7 @@ export class ConnectionFeed {
     ];
   }
 
-  /** Returns the connections that are complete since the last call, as many as a page keeps. */
+  /** Returns the connections assembled since the last call, up to the limits of `RecentConnections`. */
   take(): Connection[] {
     const fresh = new RecentConnections();
     for (const { connection } of this.#joiner.take(this.#clock.monotonicMs()))

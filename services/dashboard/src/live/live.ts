@@ -9,21 +9,22 @@ import { type ComponentState, pollStatus } from './status-polls.js';
 import { Viewers } from './viewers.js';
 
 /**
- * The dashboard's live data. Streams are open only while a page is connected. The components' states are
- * always polled, but less often without a page, so that restarts are counted.
+ * The dashboard's live data. Streams from the components are open only while a browser is connected.
+ * Component states are polled even without a browser, though less often, so that restarts are counted.
  */
 export interface LiveData {
   states(): readonly ComponentState[];
-  /** Returns current states, even if no page was connected for a while. */
+  /** Returns current states, even if no browser was connected for a while. */
   freshStates(): Promise<readonly ComponentState[]>;
-  /** Called when the dashboard is used, even without live data. */
+  /** Call on any user request. Keeps the status polls at their fast rate. */
   used(): void;
-  /** Connects the WebSocket on which a page receives all live data. */
+  /** Returns the handler of the WebSocket on which a browser receives all live data. */
   join(): SocketHandler;
-  /** Connects the WebSocket that tells any signed-in user whether the API works. */
+  /** Returns the handler of the WebSocket that tells any signed-in user whether the API works. */
   joinApiHealth(): SocketHandler;
   /**
-   * Forwards a component's stream, one head per frame. The page's first message is the head of the request.
+   * Forwards a component's RPC stream to a browser, one message per frame. The browser's first frame contains
+   * the request parameters.
    */
   relay(component: string, method: string, visitor?: Identity): SocketHandler;
   readonly openMessage: MessageFeed['open'];

@@ -7,14 +7,17 @@ import { ConnectionFeed } from './connection-feed.js';
 import { Traffic } from './traffic.js';
 
 const reconnectMs = 500;
-/** Older recorded messages do not count as current traffic. */
+/** Messages older than this are archived, but do not count as current traffic. */
 const liveMs = 2_000;
-/** Limit of buffered messages for each direction of a link and each rank. */
+/**
+ * Limit of buffered messages in each list of the `MessageArchive`, which has several lists for each direction
+ * of a link.
+ */
 const messagesPerList = 100;
 
 /**
- * Reads `debug.messages` of every component while a page is connected. Each message counts once: as recorded
- * by its sender or, if the sender is not a component, by its receiver.
+ * Reads `debug.messages` of every component while a browser is connected. Each message counts once: as
+ * recorded by its sender or, if the sender is not a component, by its receiver.
  */
 export class MessageFeed {
   readonly traffic = new Traffic();
@@ -46,7 +49,7 @@ export class MessageFeed {
     signal.addEventListener('abort', stopFollowing, { once: true });
   }
 
-  /** Starts or ends the capture of contents. Its end also drops those that were captured. */
+  /** Turns the capture of message contents on or off. Either change discards the contents captured so far. */
   capture(wantsContents: boolean): void {
     if (wantsContents === this.#wantsContents) return;
     this.#wantsContents = wantsContents;
@@ -54,7 +57,10 @@ export class MessageFeed {
     for (const stream of this.#streams) stream.abort();
   }
 
-  /** Opens `{ from, to, kind, key, timeMs, id? }`. The id tells equal messages of one millisecond apart. */
+  /**
+   * Returns the details of the archived message that matches `{ from, to, kind, key, timeMs, id? }`. The ID
+   * distinguishes identical messages within the same millisecond.
+   */
   open(wanted: unknown): OpenedMessage {
     if (!isRecord(wanted)) throw new WireError('invalidArgument', 'expected { from, to, kind, key, timeMs }');
     const [found] = this.archive.select(

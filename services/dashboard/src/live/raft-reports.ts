@@ -3,9 +3,12 @@ import { isRecord } from '@kubelab/world/helpers';
 import type { ComponentClients } from '../calls.js';
 import { type ComponentState, isResponding } from './status-polls.js';
 
-/** A round waits this long for slow members. A longer wait would make the other responses stale. */
+/** A polling round waits this long for slow members. A longer wait would make the other responses stale. */
 const waitTimeoutMs = 30;
-/** After this many rounds, an outdated leader is taken to be unresponsive, and the followers are reported. */
+/**
+ * Reports are withheld while the leader's status is older than a follower's, but for at most this many
+ * rounds. After that, the leader is assumed to be unresponsive.
+ */
 const skippedRoundsMax = 3;
 
 type Status = Readonly<Record<string, unknown>>;
@@ -34,7 +37,7 @@ export class RaftReports {
     this.#report = report;
   }
 
-  /** Makes the next report complete, for a new page. */
+  /** Makes the next report include every member, for a newly connected browser. */
   repeatAll(): void {
     this.#sent.clear();
     this.#latest.clear();
@@ -45,7 +48,8 @@ export class RaftReports {
     // Only the status polls decide whether a member responds. Two sources would make its state flicker.
     const names = configured.filter(isResponding).map(({ name }) => name);
     await this.#query(names);
-    // The connection of a killed member ends immediately. This is reported before another leader is elected.
+    // Also check the connection, which closes as soon as a member is killed. The outage is then reported
+    // before the new leader is.
     const disconnected = configured
       .map(({ name }) => name)
       .filter((name) => !names.includes(name) || this.#calls.client(name)?.connected === false);
@@ -67,7 +71,10 @@ export class RaftReports {
     return true;
   }
 
-  /** No follower commits more than its leader has, so such a leader has responded before the follower. */
+  /**
+   * Returns the leaders whose last index is below a follower's commit index in the same term. Raft never
+   * allows that state, so the leader's status was sampled before the follower's.
+   */
   #outdatedLeaders(): string[] {
     const all = [...this.#latest.values()];
     const isBehind = ({ term, lastIndex }: Status) =>

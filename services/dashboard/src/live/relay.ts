@@ -5,7 +5,9 @@ import type { ComponentClients } from '../calls.js';
 import type { SocketHandler } from './socket.adapter.js';
 
 /**
- * Sends frames to the page: { head } for each message, then { end: true } or { error: { code, message } }.
+ * Forwards a component's RPC stream to a browser's WebSocket. The browser's first frame contains the request
+ * parameters. The browser then receives { head } for each message, then { end: true } or { error: { code,
+ * message } }.
  */
 export function relay(
   calls: Pick<ComponentClients, 'openStream'>,
@@ -18,7 +20,7 @@ export function relay(
   let close: (reason: string) => void = () => {};
   let hasStarted = false;
   const sendOrClose = (frame: object) => {
-    // Disconnect a page that reads too slowly, because a stream with missing changes would be wrong.
+    // Disconnect a browser that reads too slowly, because a stream with missing changes would be wrong.
     if (!send(JSON.stringify(frame))) close('the client read too slowly');
   };
   const follow = async (head: unknown) => {
@@ -40,7 +42,8 @@ export function relay(
     message: (head) => {
       if (hasStarted) return;
       hasStarted = true;
-      // chaos-0 checks a scenario against the permissions of `as`, so the page must not choose it.
+      // Overwrite the request's `as` field with the authenticated user, because chaos-0 authorizes scenarios
+      // with that identity.
       const as = visitor && { commonName: visitor.commonName, organizations: visitor.organizations };
       void follow(as === undefined ? head : { ...propertiesOf(head), as });
     },

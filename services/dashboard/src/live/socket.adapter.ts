@@ -4,10 +4,10 @@ import { closeReason } from '@kubelab/world';
 import { WebSocketServer } from 'ws';
 
 const messageBytesMax = 1 << 20;
-/** If a page does not read its frames, no more are queued beyond this size. `send` then returns false. */
+/** The limit of unsent data for a slow browser. Above it, `send` drops the frame and returns false. */
 const bufferedBytesMax = 4 << 20;
 
-/** The server's side of a page's WebSocket. Frames are JSON texts. */
+/** The server's side of a browser's WebSocket. Frames are JSON texts. */
 export interface SocketHandler {
   opened(send: (frame: string) => boolean, close: (reason: string) => void): void;
   message(value: unknown): void;

@@ -4,11 +4,11 @@ import { isRecord } from '@kubelab/world/helpers';
 import type { ComponentClients } from '../calls.js';
 
 const pollMs = 1_000;
-/** The interval while no page is in use, when only restarts are counted. */
+/** The interval while the dashboard is not in use, when only restarts are counted. */
 const idlePollMs = 15_000;
 /** The dashboard counts as in use for this long after its last request. */
 const idleAfterMs = 30_000;
-/** On a busy machine, the query extends this timeout. */
+/** The base timeout of a status request. It is extended automatically when the machine is busy. */
 const timeoutMs = 800;
 /** After this many polls without a response, a component counts as unresponsive and not just busy. */
 const unresponsiveAfterPolls = 3;
@@ -27,7 +27,7 @@ export interface ComponentState {
    */
   readonly sinceMs: number;
   readonly role: string;
-  /** The name of a program that runs in the component's place: the last reported value. */
+  /** The name of a custom program that replaces the built-in component, as last reported. */
   readonly program?: string;
   readonly ready: boolean;
   readonly memoryBytes: number | null;
@@ -39,7 +39,8 @@ export interface ComponentState {
 
 /**
  * Requests the state of every component from its debug service, which works for processes and containers.
- * Once a second while the dashboard is in use, otherwise less often. A process exit is noticed immediately.
+ * Polls once a second while the dashboard is in use, otherwise less often. A process exit is noticed
+ * immediately.
  */
 export interface StatusPolls {
   /** Returns the last known states. Calling this counts as using the dashboard. */
@@ -97,7 +98,7 @@ export function pollStatus(
     }
     if (isStarting(name)) return;
     const lastMs = respondedAtMs.get(name) ?? requestedAtMs;
-    // A later request got a response, on a new connection.
+    // Ignore this failure if a later request, on a new connection, has already succeeded.
     if (lastMs > requestedAtMs && isResponding(stateOf(name))) return;
     const polls = (missedPolls.get(name) ?? 0) + 1;
     missedPolls.set(name, polls);
@@ -207,7 +208,8 @@ function stateFromResponse(
 }
 
 /**
- * `sinceMs` does not change when an unresponsive component turns out to be down. Only a response ends `down`.
+ * `sinceMs` does not change when an unresponsive component turns out to be down. A component stays `down`
+ * until it responds.
  */
 function stateWithoutResponse(
   before: ComponentState,

@@ -8,15 +8,21 @@ import type { ComponentClients } from '../calls.js';
 export interface TraceResponse {
   readonly spans: readonly SpanRecord[];
   readonly roots: readonly TraceNode[];
-  /** Spans whose cause no component has recorded. */
+  /** Spans whose parent span is missing. */
   readonly orphans: readonly TraceNode[];
-  /** Components whose spans are missing. It is empty unless history-0 is down or lacks the trace. */
+  /**
+   * Components that did not respond, so their spans are missing. Empty unless history-0 is down or lacks the
+   * trace.
+   */
   readonly silent: readonly string[];
-  /** The trace is too large, so spans are left out. */
+  /** Whether the trace was truncated because it is too large. */
   readonly isCut: boolean;
 }
 
-/** Joins the spans of a trace. If history-0 has none, they are collected from the components. */
+/**
+ * Loads a trace and builds its span tree. If the history service has no spans for the trace, queries every
+ * component instead.
+ */
 export async function collectTrace(
   calls: ComponentClients,
   traceId: string,

@@ -6,8 +6,8 @@ const kindsMax = 500;
 const otherKind = '(other)';
 
 /**
- * Counts the messages of all components by edge and kind. The names of edges and kinds are sent
- * once, then replaced by numbers.
+ * Counts the messages of all components by edge (sender and receiver) and kind. To keep frames small, the
+ * browser gets each edge and kind name once, and afterwards only its number.
  */
 export class Traffic {
   readonly #edges: (readonly [string, string])[] = [];
@@ -39,7 +39,7 @@ export class Traffic {
     return frame;
   }
 
-  /** Returns all names, or those from the given numbers on. */
+  /** Returns the edge and kind names, starting at the numbers in `from`. */
   names(from = { edges: 0, kinds: 0 }): Pick<TrafficFrame, 'edges' | 'kinds'> {
     return {
       edges: { first: from.edges, names: this.#edges.slice(from.edges) },

@@ -10,7 +10,10 @@ import type { ComponentState } from './status-polls.js';
 const frameMs = 100;
 const raftMs = 200;
 const statesMs = 1_000;
-/** Streams stay open for this long after the last page has disconnected, for pages that are reloaded. */
+/**
+ * Streams stay open for this long after the last browser has disconnected, so that a page reload does not
+ * restart them.
+ */
 const lingerMs = 10_000;
 const viewersMax = 50;
 /** Limit of messages of one edge per frame. */
@@ -18,21 +21,23 @@ const edgeMessagesMax = 200;
 const firstMessagesMax = 3_000;
 
 interface Viewer {
-  /** Returns false if the page reads too slowly and missed this frame. */
+  /** Returns false if the browser reads too slowly and missed this frame. */
   readonly send: (frame: string) => boolean;
-  /** Whether the page has received all current names of edges and kinds. */
+  /**
+   * Whether the browser has the complete tables that map the numbers in traffic frames to edges and kinds.
+   */
   knowsNames: boolean;
-  /** The link whose messages the page shows, in both directions. */
+  /** The link whose messages the browser shows, in both directions. */
   edge: readonly [string, string] | undefined;
   messages: MessageRecord[];
   wantsContents: boolean;
 }
 
 /**
- * The connected pages, each with one WebSocket. A page receives { hello }, then { states }, {
- * traffic } ten times a second, { raft } after changes, and { messages } of the link that it selects
- * with { edge: [from, to] | null }; `*` stands for any component. Contents are captured while a page adds
- * { contents: true }.
+ * Sends live data to the connected browsers, each over one WebSocket. A browser receives { hello }, then {
+ * states }, { traffic } ten times a second, { raft } after changes, and { messages } of the link that it
+ * selects with { edge: [from, to] | null }; `*` stands for any component. Message contents are captured while
+ * any browser requests { contents: true }.
  */
 export class Viewers {
   readonly #context: WireContext;
@@ -155,7 +160,10 @@ export class Viewers {
     }
   }
 
-  /** Sends all names again to pages that have just connected or missed a frame. */
+  /**
+   * Sends the message counts. Includes the complete name tables for browsers that have just connected or
+   * missed a frame.
+   */
   #sendTraffic(): void {
     const { traffic } = this.#feed;
     const frame = traffic.take();
@@ -180,7 +188,10 @@ function isOnEdge([end, otherEnd]: readonly [string, string], { from, to }: Mess
   return leads(end, otherEnd) || leads(otherEnd, end);
 }
 
-/** The diagram has one box for all clients. Those that use the wire have names of their own. */
+/**
+ * The diagram has one `client` box, so `client` also matches kubectl and kubelab, whose messages carry their
+ * real names.
+ */
 function matchesEnd(end: string, name: string): boolean {
   return end === '*' || end === name || (end === 'client' && /^(kubectl|kubelab)/.test(name));
 }

@@ -29,10 +29,11 @@ export class AnswerCache {
     return { answer: entry.answer, ageSeconds: Math.floor((nowMs - entry.atMs) / 1_000) };
   }
 
-  /** Failures and truncated responses are not kept. */
+  /** Caches only complete responses with the rcode NOERROR (0) or NXDOMAIN (3). */
   add(key: string, answer: UpstreamResponse, nowMs: number): void {
     const { rcode, isTruncated, ttlSeconds = 0 } = answer;
     if (isTruncated || (rcode !== 0 && rcode !== 3)) return;
+    // Offset 6 of the DNS header holds the number of answer records.
     const isEmpty = rcode === 3 || answer.message.readUInt16BE(6) === 0;
     const keepMs = Math.min(ttlSeconds * 1_000, isEmpty ? keepEmptyMs : keepMsMax);
     if (keepMs === 0) return;

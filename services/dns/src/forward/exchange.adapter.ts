@@ -13,15 +13,15 @@ const connectHeadBytesMax = 4_096;
 
 export interface ExchangeOptions {
   /**
-   * A Unix socket that opens connections outside of this network (HTTP CONNECT). All queries are tunnelled
+   * The Unix socket of an HTTP CONNECT proxy that can reach outside networks. All queries are tunnelled
    * through it, and reach the server by UDP or TCP as requested. Undefined: connect directly.
    */
   readonly egressSocket?: string | undefined;
 }
 
 /**
- * Queries upstream servers over the network. Each query has a random id and source port, against spoofed
- * responses.
+ * Queries upstream servers over the network. Each query has a random id and source port, to defend against
+ * spoofed responses.
  */
 export class NetworkExchange implements Exchange {
   readonly #world: World;
@@ -60,7 +60,10 @@ export class NetworkExchange implements Exchange {
     });
   }
 
-  /** Through the egress socket, datagrams are framed like messages over TCP. */
+  /**
+   * Sends a query over TCP or the egress socket. On the egress socket, UDP queries also use the length prefix
+   * of DNS over TCP.
+   */
   #queryStream(
     server: Address,
     query: Query,
@@ -110,8 +113,8 @@ interface TunnelHandlers {
 }
 
 /**
- * Asks for a connection to `server` (RFC 9110, 9.3.6), and passes on everything
- * after the head of the response.
+ * Sends an HTTP CONNECT request for `server` (RFC 9110, 9.3.6), and passes on everything after the response
+ * headers.
  */
 function tunnel(
   socket: Socket,

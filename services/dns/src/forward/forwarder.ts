@@ -56,7 +56,7 @@ export class Forwarder {
     for (const server of (await servers()).slice(0, serversMax)) {
       try {
         const answer = await exchange.query(server, query, transport);
-        // After SERVFAIL or REFUSED, try the next server.
+        // NOERROR (0) and NXDOMAIN (3) are final. After SERVFAIL or REFUSED, try the next server.
         if (answer.rcode === 0 || answer.rcode === 3) return answer;
         failure = new Error(`${server.host} answered with the status ${answer.rcode}`);
       } catch (error) {
@@ -72,7 +72,7 @@ export class Forwarder {
  */
 function keyOf({ flags, questionBytes, edns }: Query): string {
   const text = Buffer.from(questionBytes).toString('latin1');
-  // The last four bytes are the type and the class, which are numbers.
+  // Lowercase only the name. The last four bytes are the numeric type and class.
   const question = text.slice(0, -4).toLowerCase() + text.slice(-4);
   return `${flags} ${edns === undefined ? '' : edns.dnssecOk} ${question}`;
 }

@@ -29,7 +29,7 @@ export function sliceNameOf(server: string): string {
   return `${serviceName}-${server}`;
 }
 
-/** The EndpointSlice of one server. Each server writes its own, so that they never compete. */
+/** The EndpointSlice of one server. Each DNS server has a separate slice, which avoids write conflicts. */
 export function dnsSlice(server: string, { host, port }: Address, ready: boolean): EndpointSlice {
   return {
     apiVersion: 'discovery.k8s.io/v1',

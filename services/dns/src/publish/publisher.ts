@@ -17,11 +17,14 @@ const retryDelayMs = 1_000;
 const lastWriteMs = 1_000;
 const checkIntervalMs = 2_000;
 /**
- * A peer counts as unresponsive after this many checks without a connection. Counting checks instead of time
- * ignores pauses of this process.
+ * A peer counts as unresponsive after this many checks without a connection. Checks are counted instead of
+ * elapsed time, so that a pause of this process does not make peers look unresponsive.
  */
 const unresponsiveAfterChecks = 3;
-/** The address of kube-dns is also refused while another server is creating that Service. */
+/**
+ * How often to try creating the Service when its cluster IP is rejected. The rejection can be temporary,
+ * while another DNS server is creating the same Service.
+ */
 const createAttemptsMax = 10;
 
 export interface PublisherOptions {
@@ -145,7 +148,7 @@ export class Publisher {
     try {
       await client.for<Service>(serviceKind).create(wanted);
     } catch (error) {
-      if (reasonOf(error) === 'AlreadyExists') return; // Another server was faster.
+      if (reasonOf(error) === 'AlreadyExists') return; // Another DNS server created it.
       if (reasonOf(error) !== 'Invalid') throw error;
       if (attempt < createAttemptsMax) {
         this.#options.world.timers.setTimeout(() => {
@@ -174,7 +177,7 @@ export class Publisher {
     await this.#write(dnsSlice(peer, { host, port }, false));
   }
 
-  /** Writes the slice if it differs from the wanted one. */
+  /** Writes the slice if it differs from the desired state. */
   async #write(wanted: EndpointSlice): Promise<void> {
     const { client, slices } = this.#options;
     const api = client.for<EndpointSlice>(endpointSliceKind);

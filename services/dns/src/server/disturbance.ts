@@ -8,10 +8,14 @@ export const wrongAddress = '127.255.255.254';
 
 export interface FaultEffect {
   readonly delayMs: number;
+  /** The faulty response to send, such as SERVFAIL, or undefined to respond normally. */
   readonly answer: DnsFault['answer'];
 }
 
-/** Combines the faults that concern a name: delays add up, and the first wrong response counts. Pure. */
+/**
+ * Combines the injected DNS faults that match a query name. Delays add up, and the first fault that overrides
+ * the response wins.
+ */
 export function faultEffectOf(faults: readonly DnsFault[], name: string): FaultEffect | undefined {
   const matching = faults.filter(
     ({ names }) => names?.some((prefix) => name === prefix || name.startsWith(`${prefix}.`)) ?? true,

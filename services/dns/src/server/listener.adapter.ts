@@ -6,7 +6,8 @@ import type { Transport } from '../forward/contract.js';
 import { FrameDecoder, framed } from '../wire/frames.js';
 
 /**
- * Returns the response to a packet, or undefined for none. Never rejects. `source` is the sender's socket.
+ * Returns the response to a packet, or undefined for none. Never rejects. `source` is the sender's address
+ * and port.
  */
 export type QueryHandler = (
   message: Buffer,
@@ -32,9 +33,9 @@ export interface DnsListener {
 }
 
 /**
- * Listens by UDP and TCP at the same address. If the port is in use, it takes another one, because
- * another cluster of this machine may have the same addresses; the result has the port. Rejects if
- * the host is not an address of this machine.
+ * Listens on UDP and TCP at the same address. Falls back to a free port if the port is in use, for example by
+ * another cluster on this machine. The result contains the actual port. Rejects if the host is not an address
+ * of this machine.
  */
 export async function listenForQueries(
   world: World,
@@ -116,8 +117,7 @@ function listenTcp({ host, port }: Address, accept: (socket: Socket) => void): P
     server.once('error', reject);
     server.listen(port, host, () => {
       server.off('error', reject);
-      // A connection that could not be accepted, for example without a free file
-      // descriptor, concerns only its client.
+      // Ignore accept errors, such as running out of file descriptors. They affect only that one connection.
       server.on('error', () => {});
       resolve(server);
     });

@@ -20,7 +20,7 @@ import { type FaultEffect, faultEffectOf, wrongAddress } from './disturbance.js'
 
 export interface ResponderOptions {
   readonly zone: string;
-  /** Undefined until the API's objects are known. */
+  /** Returns undefined until the informers have synced. */
   readonly objects: () => ClusterObjects | undefined;
   readonly forwarder: Forwarder;
   readonly random: Random;
@@ -63,7 +63,7 @@ export class Responder {
     this.#responses = metrics.counter('coredns_dns_responses_total', 'DNS responses.', ['rcode']);
   }
 
-  /** Undefined: the packet gets no response. Never rejects. */
+  /** Returns the response to a DNS packet, or undefined if the packet is dropped. Never rejects. */
   handle(
     message: Buffer,
     transport: Transport,
@@ -86,7 +86,7 @@ export class Responder {
     return answer.then((bytes) => this.#record(query, bytes, source));
   }
 
-  /** Returns the response that a fault prescribes, or undefined to drop the query. */
+  /** Returns the response that an injected fault prescribes, or undefined to drop the query. */
   async #answerWithFault(
     query: Query,
     transport: Transport,
@@ -199,7 +199,10 @@ export class Responder {
   }
 }
 
-/** Only addresses and names are shown, because a TXT record may hold a token. */
+/**
+ * Formats the answer records for the message trace. Includes only the data of address and name records,
+ * because a TXT record may hold a token.
+ */
 function recordTexts(answer: Buffer): string[] {
   return (decode(answer).answers ?? []).map(
     (record) =>
@@ -207,7 +210,10 @@ function recordTexts(answer: Buffer): string[] {
   );
 }
 
-/** Clients often use the first address, so each response begins with a random one. Aliases stay in front. */
+/**
+ * Clients often use the first address, so each response begins with a random address. CNAME records stay
+ * first.
+ */
 function rotateRandomly(answers: readonly ResourceRecord[], random: Random): readonly ResourceRecord[] {
   const aliases = answers.filter(({ type }) => type === 'CNAME').length;
   const others = answers.length - aliases;

@@ -1,8 +1,8 @@
 import { headerBytes, type Query } from './query.js';
 
 /**
- * A response from another server, as it was received. It is passed on byte by byte, so that records of any
- * type survive; only the id, the spelling of the question and the TTLs are replaced.
+ * A response from another server, as it was received. It is forwarded without re-encoding, so that records of
+ * any type survive; only the id, the letter case of the question and the TTLs are replaced.
  */
 export interface UpstreamResponse {
   readonly message: Buffer;
@@ -35,8 +35,10 @@ export function readUpstreamResponse(
   const lifetimes: number[] = [];
   let ttlSeconds: number | undefined;
   let at = end;
+  // These header offsets hold the numbers of answer, authority and additional records.
   const count = [6, 8, 10].reduce((sum, position) => sum + message.readUInt16BE(position), 0);
   for (let record = 0; record < count; record += 1) {
+    // Ten fixed bytes follow a record's name: type (2), class (2), TTL (4) and data length (2).
     const fields = endOfName(message, at);
     if (fields === undefined || fields + 10 > message.length) return undefined;
     if (message.readUInt16BE(fields) !== optionType) {

@@ -5,7 +5,7 @@ export function framed(message: Uint8Array): Buffer {
   return Buffer.concat([length, message]);
 }
 
-/** Cuts a stream of bytes into the messages that it carries. */
+/** Splits a TCP byte stream into length-prefixed DNS messages. */
 export class FrameDecoder {
   readonly #onMessage: (message: Buffer) => void;
   #rest: Buffer = Buffer.alloc(0);

@@ -1,13 +1,16 @@
 import { CHECKING_DISABLED, decode, type OptAnswer, RECURSION_DESIRED } from 'dns-packet';
 import type { Question } from '../zone/answer.js';
 
-/** A query as it was received. */
+/** A parsed DNS query, with the fields that are needed to write its response. */
 export interface Query {
   readonly id: number;
   /** The flags of the request that its response repeats. */
   readonly flags: number;
   readonly question: Question;
-  /** The question section as it was sent, whose spelling the response repeats. */
+  /**
+   * The question section as the client sent it. The response echoes these bytes, which preserves the case of
+   * the name.
+   */
   readonly questionBytes: Uint8Array;
   /** Undefined without EDNS (RFC 6891). */
   readonly edns: Edns | undefined;
@@ -17,7 +20,7 @@ export interface Edns {
   /** The size of responses that the client accepts by UDP. */
   readonly bytesMax: number;
   readonly version: number;
-  /** The client wants signatures, too. */
+  /** The DO flag: the client accepts DNSSEC records. */
   readonly dnssecOk: boolean;
 }
 
@@ -34,8 +37,8 @@ export const rcodes = {
 export type Rcode = (typeof rcodes)[keyof typeof rcodes];
 
 /**
- * A `broken` request gets a reply with its `rcode`, and packets that are not requests get no response at all
- * (undefined).
+ * The result of `readQuery`. A malformed or unsupported request is `broken`, and gets an error response with
+ * `rcode`.
  */
 export type Received =
   | { readonly kind: 'query'; readonly query: Query }
@@ -48,11 +51,14 @@ const classInternet = 1;
 const labelLengthMax = 63;
 /**
  * A query has one question, and additional records only for EDNS and signatures.
- * Larger counts would only cost time.
+ * Requests with more records are rejected before they are decoded.
  */
 const additionalsMax = 2;
 
-/** Reads a request. Never throws, and takes time in proportion to the request's length. */
+/**
+ * Parses a DNS request. Returns undefined for a packet that is not a request and must be ignored. Never
+ * throws, and takes time in proportion to the request's length.
+ */
 export function readQuery(message: Buffer): Received | undefined {
   if (message.length < headerBytes) return undefined;
   const id = message.readUInt16BE(0);

@@ -8,13 +8,14 @@ import {
 } from 'dns-packet';
 import { headerBytes, type Query, type Rcode, rcodes } from './query.js';
 
+/** The content of a DNS response, which `writeResponse` encodes in the wire format. */
 export interface Response {
   readonly rcode: Rcode;
   readonly isAuthoritative: boolean;
   readonly answers: readonly ResourceRecord[];
   readonly authorities: readonly ResourceRecord[];
   readonly additionals: readonly ResourceRecord[];
-  /** Sets the flag TC although all these records fit: others are known to be missing. */
+  /** Sets the TC (truncated) flag even if all records fit, because the list is known to be incomplete. */
   readonly isTruncated?: boolean;
 }
 
@@ -37,7 +38,7 @@ export function udpLimit({ edns }: Query): number {
 
 /**
  * Writes the response to a query. If it would be longer than `bytesMax`, records are left out: additional
- * ones silently, others with the flag TC.
+ * records are dropped silently, while a dropped answer or authority record sets the TC (truncated) flag.
  */
 export function writeResponse(query: Query, response: Response, bytesMax: number): Buffer {
   const { id, flags, edns, questionBytes } = query;
@@ -85,13 +86,16 @@ function optionRecord(rcode: Rcode, dnssecOk: boolean): Buffer {
   return recordBytes({ type: 'OPT', name: '.', ...option, flags, flag_do: dnssecOk });
 }
 
-/** The query that asks another server the same question. */
+/** Encodes a query for forwarding to an upstream server. */
 export function writeQuery(id: number, { flags, questionBytes, edns }: Query): Buffer {
   const option = edns === undefined ? [] : [optionRecord(rcodes.noError, edns.dnssecOk)];
   return Buffer.concat([header(id, flags, [1, 0, 0, option.length]), questionBytes, ...option]);
 }
 
-/** Encodes a record alone. The name is the root, which takes one byte. */
+/**
+ * Encodes a single record without a header. Its owner name is replaced by the root name, which takes one
+ * byte.
+ */
 function recordBytes(record: ResourceRecord): Buffer {
   return encode({ type: 'response', answers: [{ ...record, name: '.' }] }).subarray(headerBytes);
 }

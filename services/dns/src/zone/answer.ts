@@ -5,7 +5,7 @@ import { reverseAddress, reverseNames } from './reverse.js';
 import { findTargets, type Target } from './targets.js';
 
 /**
- * The time for which clients may keep a response, also a negative one. CoreDNS has 5 s, kubeadm sets 30 s.
+ * How long clients may cache a response, including a negative response. CoreDNS has 5 s, kubeadm sets 30 s.
  */
 export const ttlSeconds = 5;
 const versionTtlSeconds = 28_800;
@@ -23,6 +23,7 @@ export interface Question {
   readonly type: string;
 }
 
+/** The result of a lookup in the cluster's DNS zone. `noName` corresponds to NXDOMAIN. */
 export type Answer =
   | {
       readonly kind: 'records';
@@ -80,7 +81,10 @@ function resolve(objects: ClusterObjects, zone: string, question: Question, alia
     : targetRecords;
 }
 
-/** As in CoreDNS, an alias within the cluster is left out unless it leads to records. So is a loop. */
+/**
+ * As in CoreDNS, a CNAME that points into the cluster is omitted if its target has no records or the chain is
+ * a loop.
+ */
 function answerAlias(
   { name, type, alias }: { readonly name: string; readonly type: string; readonly alias: string },
   query: (type: string) => Answer,
@@ -127,7 +131,10 @@ function answerTargets(
   return records([...services.values()], [...hosts.values()]);
 }
 
-/** Returns the record of an address; none for a name, or if `type` is that of the other family. */
+/**
+ * Returns the A or AAAA record for an address. The list is empty if `address` is a host name, or if `type`
+ * asks for the other IP family.
+ */
 function addressRecord(name: string, address: string, type?: string): ResourceRecord[] {
   if (isIP(address) === 0) return [];
   const addressType = isIP(address) === 6 ? 'AAAA' : 'A';
@@ -194,7 +201,10 @@ function serverAddresses(objects: ClusterObjects): readonly string[] {
   return service === undefined ? [] : clusterIpsOf(service);
 }
 
-/** The record in negative responses. Its minimum limits how long clients keep them (RFC 2308). */
+/**
+ * The zone's SOA record, which negative responses include. Its `minimum` limits how long clients cache such
+ * responses (RFC 2308).
+ */
 export function authority(zone: string, ttl = ttlSeconds): SoaAnswer {
   return {
     type: 'SOA',

@@ -8,7 +8,10 @@ interface Informers {
   readonly slices: Informer<EndpointSlice>;
 }
 
-/** Reads the objects from informers, so the next query sees each change. */
+/**
+ * Gives the DNS server its Namespaces, Services and EndpointSlices directly from informer caches, so every
+ * query sees the latest cached state.
+ */
 export function informedObjects({ namespaces, services, slices }: Informers): ClusterObjects {
   const byService = slices.index(({ metadata }) => [
     `${metadata.namespace}/${metadata.labels?.[serviceNameLabel] ?? ''}`,

@@ -1,6 +1,9 @@
 import { type EndpointSlice, formatIp, parseIp, type Service, standardIp } from '@kubelab/api';
 
-/** The objects that cluster names come from. Readers must not change them. */
+/**
+ * Looks up the API objects from which the DNS server derives its records. Callers must not modify the
+ * results.
+ */
 export interface ClusterObjects {
   hasNamespace(name: string): boolean;
   service(namespace: string, name: string): Service | undefined;
@@ -20,7 +23,10 @@ export function canonical(address: string): string | undefined {
   return parsed === undefined ? undefined : formatIp(parsed);
 }
 
-/** Like canonical(), for a part of a question. Only stored objects may have leading zeros in IPv4. */
+/**
+ * Like `canonical`, for an address inside a queried name. Rejects IPv4 octets with leading zeros, which are
+ * only accepted in stored objects.
+ */
 export function queriedAddress(text: string): string | undefined {
   return /(^|\.)0\d/.test(text) && text.includes('.') ? undefined : canonical(text);
 }

@@ -15,7 +15,10 @@ export function reverseAddress(labels: readonly string[]): string | undefined {
   return isIpv6 ? formatIp({ version: 6, bits: BigInt(`0x${parts.join('')}`) }) : undefined;
 }
 
-/** Returns the names of an address, as labels below `svc`: of the Service, or of each Service's endpoint. */
+/**
+ * Returns the names for a PTR response, as the labels in front of `svc`: `[service, namespace]` for a
+ * ClusterIP, or `[host, service, namespace]` for each ready endpoint with this address.
+ */
 export function reverseNames(objects: ClusterObjects, address: string): readonly (readonly string[])[] {
   const services = objects.servicesAt(address);
   if (services.length > 0) return services.map(({ metadata: { name, namespace = '' } }) => [name, namespace]);

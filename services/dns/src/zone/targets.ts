@@ -1,19 +1,21 @@
 import { type Endpoint, type EndpointSlice, isHollowEndpoint, isIP, type Service } from '@kubelab/api';
 import { type ClusterObjects, canonical, clusterIpsOf } from './objects.js';
 
-/** An address behind a name, and a port if there is one. */
+/** An address, with an optional port, that the DNS name of a Service resolves to. */
 export interface Target {
   /**
    * The labels of the target's own name below `svc`: `['web', 'default']`, or with
    * the endpoint's host name first.
    */
   readonly name: readonly string[];
-  /** An IP address, or the name of an ExternalName Service or in a slice of the type FQDN. */
+  /** An IP address, or a domain name from an ExternalName Service or an FQDN EndpointSlice. */
   readonly address: string;
   readonly port: number | undefined;
 }
 
-/** `targets` is empty if the name exists and has none, and `noName` means that it does not exist. */
+/**
+ * `targets` is empty if the name exists but has no addresses. `noName` means that the name does not exist.
+ */
 export type LookupResult = { readonly targets: readonly Target[] } | 'noName';
 
 const labelLengthMax = 63;
@@ -66,7 +68,10 @@ function externalName({ spec }: Service): LookupResult {
   return address === undefined ? 'noName' : { targets: [{ name: [], address, port: 0 }] };
 }
 
-/** An address in place of a name, or a name that DNS cannot carry, counts as no answer, as in CoreDNS. */
+/**
+ * Normalizes a domain name. Returns undefined for an IP address or an invalid DNS name, which get no records,
+ * as in CoreDNS.
+ */
 function domainName(text: string): string | undefined {
   const name = text.toLowerCase().replace(/\.$/, '');
   const isName = name.split('.').every((label) => label !== '' && label.length <= labelLengthMax);
@@ -93,7 +98,7 @@ function sliceTargets(
   const numbers = ports
     .filter((port) => isRequested(port, requested.port))
     .map(({ port }) => (port !== undefined && port >= 0 && port <= 65_535 ? port : undefined));
-  // A headless Service may have no ports. Its endpoints have addresses all the same.
+  // A headless Service may have no ports. Its endpoints still get address records.
   if (ports.length === 0 && requested.port === undefined) numbers.push(undefined);
   return endpoints.filter(isReady).flatMap((endpoint) =>
     endpoint.addresses.flatMap((text) => {

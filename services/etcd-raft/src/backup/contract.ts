@@ -4,15 +4,18 @@ import type { Address } from '@kubelab/world';
  * The steps of a restore on one member (docs/tasks/backup.md). The caller finishes each step on all members
  * before it begins the next. So no member of the old store runs when the first one of the new store starts.
  *
- * `id` names one attempt. A member only installs for the attempt that fenced it last, so two attempts at
- * the same time cannot both get a majority. Each step can be repeated.
+ * `id` names one attempt. A member accepts install() only with the `id` of its latest fence() call, so two
+ * attempts at the same time cannot both get a majority. Each step can be repeated.
  */
 export interface RestorableMember {
   /** Stores a snapshot next to the member's data. The member is not affected. */
   stage(id: string, snapshot: AsyncIterable<Uint8Array>): Promise<void>;
   /** Deletes a staged snapshot. */
   unstage(id: string): Promise<void>;
-  /** From its next start on, the member does not use its data, until install() has finished. */
+  /**
+   * Marks the member as being restored. After its next start, the member does not use its data until
+   * install() has finished.
+   */
   fence(id: string): Promise<void>;
   /** Replaces the data. The member must have been stopped or restarted since fence(). */
   install(id: string, store: NewStore): Promise<void>;
@@ -21,18 +24,24 @@ export interface RestorableMember {
 export interface NewStore {
   /** A member that is not listed is left with an empty folder, so that it can join later. */
   readonly members: Readonly<Record<string, Address>>;
-  /** The new store continues after this revision. */
+  /** The revisions of the restored store start above this number. */
   readonly revision: number;
 }
 
-/** Methods of a member's wire port. The restore methods need `--remote-restore`. */
+/**
+ * The RPC methods that an etcd member serves for backup and restore. The restore methods need
+ * `--remote-restore`.
+ */
 export const backupMethods = {
   /**
    * A stream: { serializable } -> the head { revision, bytes }, then the file of `etcdctl snapshot save` as
-   * payloads. Without `serializable` it has every write that was acknowledged before, which needs a quorum.
+   * payloads. Without `serializable`, the snapshot includes every acknowledged write, which needs a quorum.
    */
   snapshot: 'backup.snapshot',
-  /** A stream: { id }, then the snapshot as payloads. The member ends it when the file is on its disk. */
+  /**
+   * A stream: { id }, then the snapshot as payloads. The member closes the stream when the file is on its
+   * disk.
+   */
   stage: 'restore.stage',
   /** { id } */
   unstage: 'restore.unstage',

@@ -6,14 +6,14 @@ import { membersGroup } from '../server/peers/raft-transport.js';
 
 /*
  * A member without a log cannot tell whether it is new or has lost its disk. In the second case it has
- * forgotten its votes and the entries that it acknowledged, so it must not run under its id again. The other
- * members know which case it is (etcd: "member has already been bootstrapped").
+ * forgotten its votes and the entries that it acknowledged, so it must not run under its id again. This RPC
+ * asks the other members whether the member has run before (etcd: "member has already been bootstrapped").
  */
 const method = 'peer.founding';
 const requestDeadlineMs = 1_000;
 const retryMs = 20;
 
-/** A member's knowledge of the store. Null if that member has no log. */
+/** What the queried member knows about the etcd cluster. Null if that member has no log. */
 export type BootstrapState = {
   /** Empty if a store exists, but the member cannot read it. */
   readonly clusterId: ClusterId;

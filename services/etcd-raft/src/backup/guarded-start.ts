@@ -79,7 +79,10 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
   }
 }
 
-/** Without a quorum, a member cannot find out whether it is new or has lost its data. The supervisor can. */
+/**
+ * Adds `waitsToJoin` to the debug status. Without a quorum, a member cannot find out whether it is new or has
+ * lost its data, so the supervisor decides.
+ */
 function withJoinStatus(debug: WireService): WireService {
   const status: UnaryHandler = async (request, context) => {
     const response = await debug.unary?.['debug.status']?.(request, context);
@@ -98,6 +101,7 @@ function restoreServices(world: World, config: GuardedConfig, isStandingBy: bool
   return remoteRestore === true ? [restoreService(folder, { isStandingBy })] : [];
 }
 
+/** Serves restore requests on the member's port, without running Raft or the store. */
 async function standBy(context: WireContext, config: GuardedConfig, role: string): Promise<RunningComponent> {
   const server = await serveWithoutStore(context, config, [
     ...restoreServices(context.world, config, true),
@@ -117,7 +121,7 @@ async function requireFirstStart(
   const { world } = context;
   const record = await readDataDirectory(world, config.dataDirectory);
   const joins = record === undefined && config.initialClusterState === 'existing';
-  // A restored member has a snapshot. It does not depend on the others.
+  // A restored member starts from its snapshot, so it does not wait for the other members.
   const waits = joins
     ? config.remoteRestore === true
     : config.waitForMembers === true && !(await hasFiles(world, `${config.dataDirectory}/snapshots`));
@@ -129,6 +133,10 @@ async function requireFirstStart(
 const otherMembers = ({ name, initialCluster }: GuardedConfig) =>
   Object.entries(initialCluster).filter(([other]) => other !== name);
 
+/**
+ * Queries the other members, and throws UnusableDataError if a response shows that this member has run
+ * before.
+ */
 async function requireNeverStarted(
   context: WireContext,
   config: GuardedConfig,

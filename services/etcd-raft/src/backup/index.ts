@@ -1,3 +1,5 @@
+// The exports that code outside this service uses to back up and restore etcd.
+
 export { BoltError } from '../bolt/format.js';
 export type { SnapshotSource } from '../bolt/load-state.js';
 export { checkingHash } from '../bolt/with-hash.js';

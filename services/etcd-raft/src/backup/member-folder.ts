@@ -4,11 +4,17 @@ import { checkingHash } from '../bolt/with-hash.js';
 import { restoreSnapshot } from '../server/bootstrap/saved-snapshot.js';
 import type { NewStore, RestorableMember } from './contract.js';
 
-/** This file contains the id of the attempt that fenced the member. */
+/**
+ * A marker file that keeps the member from using its data during a restore. It contains the id of the restore
+ * attempt.
+ */
 const fenceName = 'restoring';
 const stagedName = (id: string) => `staged-${id}.db`;
 const isStaged = (name: string) => name.startsWith('staged-');
-/** member.json is deleted first, so that no crash leaves an identity without its log. */
+/**
+ * The files and directories that a restore deletes. member.json comes first, so that a crash cannot leave the
+ * member's id on disk without its WAL.
+ */
 const dataNames = ['member.json', 'wal', 'snapshots', 'state'];
 
 export const isFenced = ({ disk }: World, directory: string): Promise<boolean> =>

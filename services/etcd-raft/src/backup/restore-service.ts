@@ -4,11 +4,15 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { backupMethods, type NewStore, type RestorableMember } from './contract.js';
 
 /**
- * Only this group has access. Other operators, such as chaos-0 and the dashboard, must not replace the store.
+ * Only this group has access. Other privileged clients, such as the chaos controller and the dashboard, must
+ * not replace the store.
  */
 const administrators = 'system:masters';
 
-/** Serves the steps of a restore, for a command that cannot see the member's folder. */
+/**
+ * Serves the restore steps over RPC, for when `kubelab restore` has no direct access to the etcd member's
+ * data directory.
+ */
 export function restoreService(
   folder: RestorableMember,
   { isStandingBy }: { readonly isStandingBy: boolean },

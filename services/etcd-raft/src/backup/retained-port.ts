@@ -1,8 +1,8 @@
 import type { Listener, ListenOptions, Network, World } from '@kubelab/world';
 
 /**
- * Returns a world in which a later listen() takes the port over from the earlier one, so all calls must name
- * the same address. The port never refuses a connection in between, which other members would treat as a
+ * Wraps a World so that a second listen() call reuses the listening socket of the first call. All calls must
+ * name the same address. The port never refuses a connection in between, which other members would treat as a
  * crash.
  */
 export function withRetainedPort(world: World): World {

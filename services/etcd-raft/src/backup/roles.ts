@@ -1,14 +1,16 @@
 import type { Step } from '@kubelab/telemetry';
 
-/** The role of a member that was started after RestorableMember.fence(). */
+/**
+ * The role that an etcd member reports during a restore, when it was started after RestorableMember.fence().
+ */
 export const fencedRole = 'restoring';
 
 /** The role of a member whose data is missing or damaged. It does not vote, and only serves a restore. */
 export const lostRole = 'lost';
 
 /**
- * Returns the incident step for a member that has lost its data, after it has started or, if it cannot stand
- * by, exited.
+ * Returns the incident timeline step that reports a member's data loss. `after` is the preceding step: the
+ * member either started and waits for a restore, or exited.
  */
 export function dataLossStep(name: string, after: 'component.started' | 'component.exited'): Step {
   const subject = `component/${name}` as const;

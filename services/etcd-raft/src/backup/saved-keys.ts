@@ -9,7 +9,10 @@ import type { StoreState } from '../state/state-machine.js';
 
 const encoder = new TextEncoder();
 
-/** The keys of a saved snapshot in memory. They can be changed, and saved again. */
+/**
+ * An etcd snapshot file loaded into memory, so that its keys can be read, edited and written to a new
+ * snapshot.
+ */
 export class SavedKeys {
   /** The revision of the snapshot. */
   readonly revision: number;
@@ -32,7 +35,7 @@ export class SavedKeys {
     };
     try {
       const { state } = await loadState(file, options);
-      // Clear the old members' alarms. A new member raises its own if the cause remains.
+      // Clear the old members' alarms. A new member raises the alarm again if the cause remains.
       state.alarms.deactivate(noMember, 'none');
       return new SavedKeys(world, state);
     } catch (error) {

@@ -20,8 +20,8 @@ const storeMethods = [
 ].map((name) => `store.${name}`);
 
 /**
- * Serves the port of a member that takes no part in the store. Clients of the store fail over to another
- * member.
+ * Starts the RPC server of an etcd member whose store is not running, for example during a restore. Store
+ * requests get a retryable error, so clients fail over to another member.
  */
 export function serveWithoutStore(
   context: WireContext,

@@ -1,6 +1,9 @@
 import * as protobuf from '@kubelab/wire/protobuf';
 
-/** The buckets in the database of etcd 3.4. The comments give the format of keys and values. */
+/**
+ * The buckets in etcd 3.4's bbolt database, which is also the format of snapshot files. The comments give the
+ * format of keys and values.
+ */
 export const bucketNames = {
   /** All versions of all keys; see key-value.ts. */
   keys: 'key',
@@ -19,14 +22,20 @@ export const bucketNames = {
   cluster: 'cluster',
 } as const;
 
-/** Compactions are stored as revision keys, the index as u64, big-endian. */
+/**
+ * The keys of the `meta` bucket. The compaction revisions are encoded like revision keys, and the consistent
+ * index is a big-endian u64.
+ */
 export const metaKeys = {
   consistentIndex: 'consistent_index',
   scheduledCompaction: 'scheduledCompactRev',
   finishedCompaction: 'finishedCompactRev',
 } as const;
 
-/** `enabled` is one byte, `revision` a u64, big-endian. */
+/**
+ * The keys of the `auth` bucket. The value of `enabled` is one byte, and that of `revision` is a big-endian
+ * u64.
+ */
 export const authNames = { enabled: 'authEnabled', revision: 'authRevision' } as const;
 
 /** The oldest version of etcd that understands all this data. Older versions refuse to start with it. */

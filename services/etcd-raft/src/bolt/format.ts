@@ -77,7 +77,7 @@ export function writeMeta(target: Buffer, at: number, meta: Meta): void {
   target.writeBigUInt64LE(fnv64a(target.subarray(at, at + checksumAt)), at + checksumAt);
 }
 
-/** Returns undefined for an invalid meta page; the other one may be valid. */
+/** Returns undefined for an invalid meta page; a file has two meta pages, so the caller can try the other. */
 export function readMeta(bytes: Buffer): Meta | undefined {
   if (bytes.byteLength < metaBytes || bytes.readUInt32LE(0) !== magic) return undefined;
   if (bytes.readUInt32LE(4) !== formatVersion) return undefined;
@@ -85,8 +85,8 @@ export function readMeta(bytes: Buffer): Meta | undefined {
   return {
     pageBytes: bytes.readUInt32LE(8),
     root: readUint64(bytes, 16),
-    // 2^64 - 1 means that the file has no freelist, and bbolt rebuilds it when it opens
-    // the file. It is not used here.
+    // 2^64 - 1 means that the file has no freelist, and bbolt rebuilds it when it opens the file. The reader
+    // ignores the freelist.
     freelist: Number(bytes.readBigUInt64LE(32)),
     pages: readUint64(bytes, 40),
     transaction: readUint64(bytes, 48),

@@ -1,3 +1,6 @@
+// Encodes and decodes the entries of the `key` bucket in an etcd snapshot. Each entry is one version of a
+// key: its bbolt key is the revision, and its value is an mvccpb.KeyValue.
+
 import { varintBytes } from '@kubelab/wire';
 import * as protobuf from '@kubelab/wire/protobuf';
 import {
@@ -17,6 +20,7 @@ import { BoltError } from './format.js';
 
 /** The trace context is stored in an additional field that etcd ignores. */
 const traceField = 1001;
+/** The protobuf tag of `traceField`, with wire type 2 (length-delimited). */
 const traceTag = traceField * 8 + 2;
 
 const keyValue = protobuf.message({
@@ -57,7 +61,10 @@ export function writeTracedKeyValue(target: Buffer, start: number, version: Vers
   if (traceLength > 0) writeField(target, at, traceTag, body.subarray(bodyLength - traceLength, bodyLength));
 }
 
-/** Decodes a version and the parts of its body, which are views of `value`. */
+/**
+ * Decodes a version of a key. `parts` holds the key, value and trace context, which share memory with
+ * `value`.
+ */
 export function readVersion(
   key: Buffer,
   value: Buffer,

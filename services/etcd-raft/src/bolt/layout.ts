@@ -1,8 +1,9 @@
 import { BoltError, elementBytes, keyBytesMax, pageBytes, pageHeadBytes } from './format.js';
 
 /**
- * Some entries of a bucket, in order. They are read twice: first only their sizes, because the start of the
- * file contains its length, then their content. Both must agree.
+ * Consecutive entries of a bbolt bucket. The snapshot writer reads them in two passes: first their sizes,
+ * because the meta pages need the file's length, and then their content. The entries must not change between
+ * the passes.
  */
 export interface EntryPiece {
   readonly length: number;
@@ -12,15 +13,15 @@ export interface EntryPiece {
   write(at: number, target: Buffer, offset: number): void;
 }
 
-/** Keys must be in ascending byte order over all pieces. */
+/** Keys must be in ascending byte order across all batches. */
 export interface BoltBucket {
   readonly name: string;
   readonly pieces: readonly EntryPiece[];
 }
 
 /**
- * Fills a leaf with as many entries as fit into one page. A larger entry gets pages of its own. Planning and
- * writing use this class, so they agree.
+ * Fills a leaf with as many entries as fit into one page. A larger entry gets pages of its own. The planner
+ * and the writer share this class, so they split leaves at the same entries.
  */
 export class LeafPacker {
   #used = pageHeadBytes;
@@ -63,6 +64,7 @@ export interface BucketLayout {
   readonly pages: number;
 }
 
+/** Computes the pages that a bucket's B+tree needs from the sizes of its entries. */
 export class BucketPlanner {
   readonly #packer = new LeafPacker();
   #leaves = 0;
@@ -103,7 +105,7 @@ export class BucketPlanner {
 }
 
 /**
- * With this fanout and evenly distributed children, every branch has at least two. bbolt relies on that when
- * it deletes.
+ * With this fanout and evenly distributed children, every branch has at least two children. bbolt relies on
+ * that when it deletes keys.
  */
 const fanoutMin = 4;

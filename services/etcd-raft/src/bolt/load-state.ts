@@ -14,8 +14,8 @@ import { type BoltReader, openBolt } from './reader.js';
 import { hashBytes } from './with-hash.js';
 
 /**
- * The hash follows the database. Pages are a multiple of 512 bytes, so the length of the file
- * shows whether there is a hash.
+ * A snapshot file is a bbolt database followed by its SHA-256 hash. Pages are a multiple of 512 bytes, so the
+ * length of the file shows whether there is a hash.
  */
 const hashedAlignment = 512;
 const readBytes = 1 << 20;
@@ -32,15 +32,18 @@ export interface LoadOptions {
   readonly timers: Pick<Timers, 'setImmediate'>;
   readonly nowMs: () => number;
   /**
-   * Maps the snapshot's revision to a later one. The store continues there, and counts everything before it
-   * as compacted.
+   * Maps the snapshot's revision to a higher revision, at which the restored store starts. All earlier
+   * revisions count as compacted.
    */
   readonly bump?: ((revision: number) => number) | undefined;
 }
 
 export interface LoadedState {
   readonly state: StoreState;
-  /** Users whose passwords are hashes of another kind. They need new passwords. */
+  /**
+   * Users whose passwords are hashed with an unsupported algorithm, such as etcd's bcrypt. These users need
+   * new passwords.
+   */
   readonly foreignPasswords: readonly string[];
 }
 
@@ -204,8 +207,8 @@ function loadAuth(
 }
 
 /**
- * Derives the key that signs tokens from the file. Every member computes the same key, nobody without the
- * file can, and tokens of the previous cluster are invalid.
+ * Derives the key that signs tokens from the file. Every member computes the same key, the key cannot be
+ * computed without the file, and tokens of the previous cluster are invalid.
  */
 function tokenKey(clusterId: ClusterId, digest: Buffer): Uint8Array {
   const writer = new ByteWriter().text('kubelab token key').text(clusterId).bytes(digest);

@@ -18,18 +18,24 @@ import {
 const depthMax = 40;
 const pageBytesMin = 512;
 const pageBytesMax = 64 * 1024;
-/** Limit for a page with its overflow. Requests limit the size of values. */
+/**
+ * Limit for a page with its overflow. Valid pages are smaller, because the request size limit bounds each
+ * value.
+ */
 const nodeBytesMax = 256 * 1024 * 1024;
 /** Bytes to read at once, because neighbouring pages are usually read one after the other. */
 const windowBytes = 256 * 1024;
 
 export interface BoltEntry {
-  /** Views of the page. */
+  /** The key and value share memory with the page buffer. */
   readonly key: Buffer;
   readonly value: Buffer;
 }
 
-/** `bytes`: length of the database in the file. */
+/**
+ * Opens a bbolt database, such as an etcd snapshot, for reading. `bytes` is the length of the database,
+ * without any trailing hash.
+ */
 export async function openBolt(file: Pick<DiskFile, 'path' | 'read'>, bytes: number): Promise<BoltReader> {
   const first = await metaAt(file, 0, bytes);
   // The first meta page gives the position of the second. If the first is damaged,
@@ -81,7 +87,7 @@ export class BoltReader {
 
   /**
    * Yields the entries of a bucket in the order of keys, one leaf at a time; none if the bucket does not
-   * exist. The entries stay valid.
+   * exist. Later reads do not overwrite the yielded buffers.
    */
   async *entries(bucket: string): AsyncGenerator<readonly BoltEntry[], void, undefined> {
     const value = await this.#bucket(bucket);
@@ -160,7 +166,7 @@ export class BoltReader {
     return head.overflow === 0 ? first : this.#read(page * pageBytes, bytes);
   }
 
-  /** The result is not overwritten later. */
+  /** Reads through a read-ahead window. Each window is a new buffer, so callers can hold on to the result. */
   async #read(position: number, bytes: number): Promise<Buffer> {
     const { position: from, bytes: window } = this.#window;
     const at = position - from;

@@ -42,8 +42,8 @@ export async function saveState(state: StoreState, nextTurn: () => Promise<void>
 }
 
 /**
- * Yields one step per turn, and calls `release` at the end. This is not an async generator, because one that
- * was never started would not call `release`.
+ * Yields one chunk per turn of the event loop, and calls `release` at the end. This is not an async
+ * generator, because one that was never started would not call `release`.
  */
 function releasingIterator(
   steps: Generator<Uint8Array, void, undefined>,
@@ -129,7 +129,7 @@ function roles({ auth }: StoreState): readonly Entry[] {
   });
 }
 
-/** Only for people who inspect the file; a restored cluster gets new members. */
+/** The member list is written only for information, because a restored cluster gets new members. */
 function memberEntries(state: StoreState): readonly Entry[] {
   return state.members.list.map(({ id, name, peerUrls, clientUrls, isLearner }) => {
     const decimal = BigInt(`0x${id}`);
@@ -170,8 +170,8 @@ function entryPiece(entries: readonly (readonly [Uint8Array, Uint8Array])[]): En
 }
 
 /**
- * Versions without those that a compaction removed but has not freed yet. The result
- * does not change during the write.
+ * A batch of key versions to write. It skips versions that are compacted but not yet freed, and stays the
+ * same while the snapshot is written.
  */
 class VersionPiece implements EntryPiece {
   readonly #all: readonly Version[];
@@ -201,7 +201,7 @@ class VersionPiece implements EntryPiece {
     writeTracedKeyValue(target, offset + revisionKeyBytes(version), version, this.#view.body(version));
   }
 
-  /** Computed only when the piece is needed, because there may be a million versions. */
+  /** Computed only when the batch is needed, because there may be a million versions. */
   get #versions(): readonly Version[] {
     this.#retained ??= this.#retainedVersions();
     return this.#retained;

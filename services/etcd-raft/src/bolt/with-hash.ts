@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 
+/** The length of the SHA-256 hash at the end of an etcd snapshot file. */
 export const hashBytes = 32;
 const pieceBytesMax = 1 << 20;
 
 /**
- * Yields a database in pieces that fit into a message, and then its SHA-256, as a saved snapshot has it. The
- * pieces are copies: a stream keeps them until they are sent, but the database's writer reuses its buffers.
+ * Yields a snapshot file: the database in chunks that fit into an RPC message, followed by its SHA-256 hash.
+ * The chunks are copied, because streams queue them while the database writer reuses its buffers.
  */
 export async function* withHash(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');

@@ -1,3 +1,6 @@
+// Writes a bbolt database, the format of etcd snapshots, as a stream. `planBolt` computes the page layout,
+// and `writeBolt` then produces the bytes.
+
 import {
   bucketBytes,
   bucketFlag,
@@ -36,7 +39,7 @@ export interface BoltPlan {
   readonly buckets: readonly PlannedBucket[];
 }
 
-/** Plans the layout of the file without reading any values. Calls `nextTurn` after each piece. */
+/** Plans the layout of the file without reading any values. Calls `nextTurn` after each batch of entries. */
 export async function planBolt(
   buckets: readonly BoltBucket[],
   nextTurn: () => Promise<void>,
@@ -161,7 +164,7 @@ interface Branch {
   readonly from: number;
   readonly to: number;
   readonly page: number;
-  /** Number of pages. If the keys are short, the last ones stay empty. */
+  /** Number of pages. If the keys are short, the last pages stay empty. */
   readonly pages: number;
 }
 
@@ -286,8 +289,8 @@ class TreeLevel {
 }
 
 /**
- * The buffer for consecutive pages. After a chunk was returned, its memory is
- * reused when the next one is full.
+ * Collects consecutive pages into chunks. It alternates between two buffers, so a returned chunk is
+ * overwritten after the next chunk is full.
  */
 class ChunkBuffer {
   #target = Buffer.alloc(0);

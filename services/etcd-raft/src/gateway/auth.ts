@@ -5,6 +5,7 @@ import { type Call, unary } from './calls.js';
 
 const { authMethods: methods } = etcdServices;
 
+/** The handlers of etcd's gRPC Auth service, which manages users, roles and tokens. */
 export function authCalls({ auth }: EtcdServer): readonly Call[] {
   return [
     unary(methods.enable, async (_request, caller) => ({ header: await auth.enable(caller) })),

@@ -3,7 +3,7 @@ import type { Identity } from '@kubelab/world';
 import type { Caller } from '../etcd-server.js';
 
 export interface CallInfo {
-  /** Returns the metadata value of a key in lower case. */
+  /** Returns the value of a gRPC metadata key. The key must be lowercase. */
   readonly metadata: (key: string) => string | undefined;
   readonly identity: Identity | undefined;
   readonly signal: AbortSignal;

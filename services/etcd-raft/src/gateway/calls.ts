@@ -2,8 +2,8 @@ import type { Method } from '@kubelab/store/etcd';
 import type { Caller } from '../etcd-server.js';
 
 /**
- * A gRPC call as a function from bytes to bytes. Only the adapters know the network, so all
- * conversions can be tested without it.
+ * The handler of a gRPC method, which maps request bytes to response bytes. Handlers do no network I/O, so
+ * they can be tested without a server.
  */
 export type Call = UnaryCall | StreamCall;
 
@@ -25,7 +25,7 @@ export interface StreamCall {
 
 /** Sends messages to the client. */
 export interface Output {
-  /** Accepts every message. Callers that send much should check `writable` first. */
+  /** Queues the message without a limit. Callers that send a lot of data should check `writable` first. */
   send(message: Buffer): void;
   /** False while too much data is waiting to be sent. */
   readonly writable: boolean;

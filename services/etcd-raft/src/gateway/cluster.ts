@@ -4,6 +4,7 @@ import { type Call, unary } from './calls.js';
 
 const { clusterMethods: methods } = etcdServices;
 
+/** The handlers of etcd's gRPC Cluster service, which lists and changes the members. */
 export function clusterCalls(server: EtcdServer): readonly Call[] {
   return [
     unary(methods.memberList, (request, caller) => server.memberList(request, caller)),

@@ -14,14 +14,17 @@ import { type Call, serverStream, unary } from './calls.js';
 import { runOperation } from './kv.js';
 
 /**
- * Locks and elections, built from keys as in etcd. A client that wants one creates the key
- * `<name>/<lease in hex>` with its lease, and holds the lock when no older key exists under the name. It
+ * Locks and elections, built from keys as in etcd. A client that requests a lock or leadership creates the
+ * key `<name>/<lease in hex>` with its lease, and holds the lock when no older key exists under the name. It
  * loses the lock when its lease expires or is revoked. Clients that do this themselves (etcdctl lock, elect)
  * and clients of these methods therefore exclude each other.
  */
 const { electionMethods, lockMethods, observeMethod } = etcdServices;
 
-/** Time to live, in seconds, of the lease for callers that give none. Nothing renews it. */
+/**
+ * Time to live, in seconds, of the lease that is created for a request without a lease. That lease is never
+ * renewed.
+ */
 const defaultTtl = 60;
 
 interface Candidate {

@@ -32,7 +32,7 @@ export interface GatewayOptions {
    * which of them may use the store.
    */
   readonly tls: TlsMaterial;
-  /** Same limit as in the server. */
+  /** The maximum size of a request. Must match the EtcdServer's limit. */
   readonly maxRequestBytes: number;
 }
 
@@ -106,8 +106,8 @@ function registerUnary(grpc: Server, call: UnaryCall, context: Context): void {
 }
 
 /**
- * Also registers calls with one request and a stream of responses. On the wire they equal a bidirectional
- * stream whose client closes its side after one message.
+ * Registers a streaming method as bidirectional. That covers server-streaming methods too, which on the wire
+ * equal a bidirectional stream whose client closes its side after one message.
  */
 function registerStream(grpc: Server, call: StreamCall, context: Context): void {
   const handle = (incoming: ServerDuplexStream<Buffer, Buffer>) => {
@@ -149,8 +149,8 @@ function registerStream(grpc: Server, call: StreamCall, context: Context): void 
 }
 
 /**
- * The caller's signal aborts with a StoreError if this member ends the call, and
- * without one if the client does.
+ * Creates the `Caller` of an incoming call. Its signal's abort reason is a StoreError if this member
+ * terminates the call, but not if the client cancels.
  */
 function beginCall(
   path: string,
@@ -184,7 +184,10 @@ function accessError({ identity }: Caller, path: string, { telemetry }: Context)
   return storeError('permissionDenied');
 }
 
-/** The header with which etcd's clients require a member that has a leader. */
+/**
+ * Whether the call has the `hasleader` metadata, with which etcd's clients require a member that has a
+ * leader.
+ */
 function requiresLeader({ metadata }: AnyCall): boolean {
   return firstMetadataValue(metadata, 'hasleader') === 'true';
 }

@@ -5,6 +5,7 @@ import { type Call, unary } from './calls.js';
 
 const { kvMethods: methods } = etcdServices;
 
+/** The handlers of etcd's gRPC KV service. */
 export function kvCalls(server: EtcdServer): readonly Call[] {
   return [
     unary(methods.range, (request, caller) => server.range(checkRange(request), caller)),

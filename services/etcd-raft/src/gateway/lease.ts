@@ -4,6 +4,7 @@ import { type Call, stream, unary } from './calls.js';
 
 const { leaseMethods: methods, leaseKeepAliveMethod } = etcdServices;
 
+/** The handlers of etcd's gRPC Lease service. */
 export function leaseCalls(server: EtcdServer): readonly Call[] {
   return [
     unary(methods.grant, (request, caller) => server.leaseGrant(request, caller)),

@@ -12,7 +12,10 @@ export interface Gateway {
   close(): Promise<void>;
 }
 
-/** Listens for etcd's clients. Most members never have one, so gRPC is loaded for the first connection. */
+/**
+ * Listens for gRPC clients such as etcdctl. Most members never get such a client, so the gRPC library is
+ * loaded lazily on the first connection.
+ */
 export async function serveGateway(server: EtcdServer, options: GatewayOptions): Promise<Gateway> {
   const { host, port } = options.address;
   const { log } = options.telemetry;
@@ -35,7 +38,7 @@ export async function serveGateway(server: EtcdServer, options: GatewayOptions):
     close: async () => {
       listener.close();
       await (await grpc)?.close();
-      // gRPC does not know the connections whose handshake is incomplete.
+      // The gRPC server does not close connections that are still in the TLS handshake.
       for (const socket of sockets) socket.destroy();
     },
   };

@@ -5,6 +5,7 @@ import { type Call, type MessageOutput, serverStream, unary } from './calls.js';
 
 const { maintenanceMethods: methods, snapshotMethod } = etcdServices;
 
+/** The handlers of etcd's gRPC Maintenance service. */
 export function maintenanceCalls(server: EtcdServer): readonly Call[] {
   return [
     unary(methods.alarm, (request, caller) => server.alarm(request, caller)),

@@ -16,11 +16,12 @@ type CreateRequest = NonNullable<WatchRequest['create']>;
 type WatchId = CreateRequest['watchId'];
 type WatchOutput = MessageOutput<MessageInput<typeof etcdMessages.watchResponse>>;
 
-/** Refers to no watch. A response with it concerns the whole stream. */
+/** The watch ID of responses that apply to the whole stream instead of a single watch. */
 const noWatchId = -1;
 /** Limit per stream. Clients that need more can open another stream. */
 const watchesMax = 10_000;
 
+/** The handler of etcd's gRPC Watch service, which multiplexes many watches on one stream. */
 export function watchCalls(server: EtcdServer): readonly Call[] {
   return [
     stream(etcdServices.watchMethod, async (input, output, caller) => {
@@ -42,8 +43,9 @@ interface OpenWatch {
 }
 
 /**
- * The watches of one gRPC stream. Each has a number, given by the client or counted from 0. Invariant:
- * `created` is sent before any other response of a watch, and `canceled` after all others.
+ * The watches of one gRPC stream. Each watch has an ID, which the client chooses or the session assigns,
+ * starting at 0. Invariant: `created` is sent before any other response of a watch, and `canceled` after all
+ * others.
  */
 export class WatchSession {
   readonly #server: EtcdServer;
@@ -54,9 +56,9 @@ export class WatchSession {
   /** The latest known header. etcd's clients fail on a response without one. */
   #header: Partial<ResponseHeader> = {};
   /**
-   * State of a progress request for the whole stream: the watches that have not responded yet, and
-   * the lowest revision of the others. Clients apply the response to all their watches, so all of them
-   * must have reached its revision.
+   * State of a progress request for the whole stream: the watches that have not responded yet, and the header
+   * with the lowest revision among those that have responded. Clients apply the response to all their
+   * watches, so all of them must have reached its revision.
    */
   #progress: { readonly waiting: Set<WatchId>; header: ResponseHeader | undefined } | undefined;
 
@@ -105,7 +107,7 @@ export class WatchSession {
     let isCreatedSent = false;
     const watch = this.#server.watch(etcdRange(request), this.#caller, {
       deliver: (response) => {
-        // Progress notices are few and small, so they are sent even if the stream is full.
+        // Progress notifications are few and small, so they are sent even if the stream is full.
         if (!isCreatedSent || (!this.#output.writable && response.events.length > 0)) return false;
         this.#deliver(id, response);
         return true;

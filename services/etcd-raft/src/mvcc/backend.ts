@@ -1,8 +1,12 @@
+// The storage interface of the MVCC store. A version is one put or delete of a key, and its body is the bytes
+// of its key, value and trace context. In memory, bodies share large buffers called slabs.
+
 import type { Version } from './version.js';
 
 /**
- * Other durable state, such as leases, users, alarms and members, committed together with the versions. Reads
- * see uncommitted changes. It is part of snapshots and of hash(), so it must be equal on all members.
+ * Metadata: the durable state other than keys, such as leases, users, alarms and members, committed together
+ * with the versions. Reads see uncommitted changes. It is part of snapshots and of hash(), so it must be
+ * equal on all members.
  */
 export interface BackendMeta {
   get(key: string): Uint8Array | undefined;
@@ -12,7 +16,7 @@ export interface BackendMeta {
   entries(prefix: string): readonly (readonly [string, Uint8Array])[];
 }
 
-/** Numbers that are committed together with the versions. */
+/** The revisions and the log position, which are committed together with the versions. */
 export interface BackendState {
   readonly revision: number;
   readonly compactRevision: number;
@@ -24,8 +28,8 @@ export const emptyState: BackendState = { revision: 1, compactRevision: 0, appli
 
 /**
  * Stores the versions' bodies and meta. The index over them (KeyIndex, VersionLog) is always in memory.
- * Changes by add(), clear() and meta.put() are applied together by the next commit(): after a crash
- * there are all of them or none.
+ * Changes by add(), clear() and meta.put() are applied together by the next commit(): either all of the
+ * changes survive a crash, or none do.
  */
 export interface Backend {
   readonly meta: BackendMeta;
@@ -50,9 +54,8 @@ export interface Backend {
   /** Reads the body of a version whose `slab` is undefined. */
   body(version: Version): Uint8Array;
   /**
-   * Removes versions that a compaction dropped. Only committed versions may be removed. It happens after
-   * earlier commits, but not atomically with the next one: the state's compactRevision is correct
-   * whether they still exist or not.
+   * Removes versions that a compaction dropped. Only committed versions may be removed. The removal need not
+   * be atomic with the next commit, because compacted versions are ignored even if they are still stored.
    */
   remove(versions: readonly Version[]): void;
   /**
@@ -78,7 +81,7 @@ export interface Backend {
 
 export const backlogBytesMax = 64 * 1024 * 1024;
 
-/** Meta in memory, for backends that can hold all of it. */
+/** An in-memory `BackendMeta` that tracks which keys have changed. */
 export class MetaMap implements BackendMeta {
   readonly #values = new Map<string, Uint8Array>();
   readonly #dirty = new Set<string>();

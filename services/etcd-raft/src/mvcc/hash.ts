@@ -15,8 +15,8 @@ export interface HashedVersions {
 /**
  * Selects the versions that the hash at `revision` covers. Of the versions up to the compacted revision, the
  * hash includes only those that still define the state of a key at `revision`; so it does not matter how many
- * of the others a member has already freed. If no key exists at `revision`, etcd hashes all versions that it
- * stores, so this selects all that the compaction keeps.
+ * compacted versions a member has already freed. If no key exists at `revision`, etcd hashes all versions
+ * that it stores, so this selects all that the compaction keeps.
  */
 export function retainedAt(options: {
   readonly revision: number;
@@ -32,7 +32,9 @@ export function retainedAt(options: {
   };
 }
 
-/** Each step hashes one piece. */
+/**
+ * Computes the hash. Yields after each segment of the version log, so that the caller can let other work run.
+ */
 export function* hashVersions({ pieces, kept, body }: HashedVersions): Generator<void, number, undefined> {
   let crc = crc32c(Buffer.from('key'));
   let scratch = Buffer.allocUnsafe(4096);
@@ -51,7 +53,10 @@ export function* hashVersions({ pieces, kept, body }: HashedVersions): Generator
   return crc;
 }
 
-/** Continues the hash over meta. etcd has other data there, so the result differs from etcd's. */
+/**
+ * Extends a hash with the store's metadata, such as leases and users. etcd stores different metadata, so the
+ * result differs from etcd's.
+ */
 export function hashMeta(seed: number, meta: readonly (readonly [string, Uint8Array])[]): number {
   let crc = seed;
   for (const [key, value] of meta) crc = crc32c(value, crc32c(Buffer.from(key), crc));

@@ -6,14 +6,14 @@ export interface Interval {
   readonly high: KeyName | undefined;
 }
 
-/** Greater than every name, because the characters of names go up to 0xff. */
+/** Sorts after every key name, because a KeyName has one character of at most 0xff per byte. */
 const noEnd = '\u0100';
 
 /**
- * Finds all intervals that contain a name, in O(log n + found). It is an augmented tree in a sorted list (see
- * Cormen et al., Interval trees): the middle of each slice is its root, and `maxHigh` there is the largest
- * end in the slice. Changes only mark the index as unsorted. It is sorted at the next lookup, so thousands
- * of changes in one turn cost a single sort.
+ * Finds all key ranges that contain a given key, in O(log n + found). It is an augmented tree in a sorted
+ * list (see Cormen et al., Interval trees): the middle of each slice is its root, and `maxHigh` there is the
+ * largest end in the slice. Changes only mark the index as unsorted. It is sorted at the next lookup, so
+ * thousands of changes between two lookups cost a single sort.
  */
 export class IntervalIndex<T extends Interval> {
   readonly #all = new Set<T>();

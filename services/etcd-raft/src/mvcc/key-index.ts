@@ -4,7 +4,7 @@ import { type KeyName, keyName, type Version } from './version.js';
 /** A leaf with more keys is split in two. */
 const leafLengthMax = 512;
 
-/** Reads the newest state, including changes of the transaction in progress. */
+/** Pass this as a revision to read the newest state, including changes of the transaction in progress. */
 export const now = Number.POSITIVE_INFINITY;
 
 /** A key's versions, oldest first. Most keys have only one, which needs no list. */
@@ -17,7 +17,7 @@ interface Leaf {
   live: number;
 }
 
-/** Names from `low` up to, but without, `high`. `high` undefined: no end. */
+/** The key names in [low, high). The range is unbounded if `high` is undefined. */
 export interface NameRange {
   readonly low: KeyName;
   readonly high: KeyName | undefined;
@@ -91,7 +91,7 @@ export class KeyIndex {
     return leaf.names[at] === name ? liveVersion(leaf.versions[at], revision) : undefined;
   }
 
-  /** All versions of a key that are kept, oldest first. */
+  /** All stored versions of a key, oldest first. */
   versionsOf(name: KeyName): readonly Version[] {
     const leaf = this.#leaves[this.#leafIndexOf(name)];
     if (leaf === undefined) return [];

@@ -3,9 +3,10 @@ import { bigVarintBytes, varintBytes, writeBigVarint, writeVarint } from '@kubel
 import type { Version } from './version.js';
 
 /**
- * Format of a version in etcd's bucket `key`. The key is u64 main, '_' and u64 sub, big-endian, followed by
- * 't' for a delete. The value is the protobuf message mvccpb.KeyValue, which for a delete has only the key.
- * These functions write at a position of a large buffer, because a state has millions of versions.
+ * This file encodes a key version as etcd stores it in the bbolt bucket `key`. The entry's key is the u64
+ * main revision, '_' and the u64 sub revision, big-endian, followed by 't' for a delete. The value is the
+ * protobuf message mvccpb.KeyValue, which for a delete has only the key. These functions write into the
+ * caller's buffer to avoid allocations, because a store can have millions of versions.
  */
 export const revisionBytes = 17;
 export const tombstoneBytes = revisionBytes + 1;

@@ -23,7 +23,10 @@ export interface LmdbBackendOptions {
    * (etcd: backend-batch-interval).
    */
   readonly writeIntervalMs?: number;
-  /** Size of the newest bodies that stay in memory, for watches and for reads shortly after a write. */
+  /**
+   * How many bytes of recently written keys and values are cached in memory, for watches and for reads
+   * shortly after a write.
+   */
   readonly cacheBytesMax?: number;
 }
 
@@ -69,10 +72,11 @@ function emptyBatch(): WriteBatch {
 }
 
 /**
- * Stores bodies and meta in an LMDB file (npm lmdb). Each transaction contains whole commits and the applied
- * index of the last one. A thread of the library writes and syncs one transaction at a time, while further
- * commits are collected for the next. Until a transaction is durable, its bodies stay in memory and
- * `durableIndex` stays the same. A crash therefore loses only whole commits, which the log applies again.
+ * The on-disk backend of the MVCC store. Stores version bodies (key, value and trace context) and metadata in
+ * an LMDB file (npm lmdb). Each transaction contains whole commits and the applied index of the last one. A
+ * thread of the library writes and syncs one transaction at a time, while further commits are collected for
+ * the next. Until a transaction is durable, its bodies stay in memory and `durableIndex` stays the same. A
+ * crash therefore loses only whole commits, which are replayed from the Raft log.
  */
 export class LmdbBackend implements Backend {
   readonly meta = new MetaMap();
@@ -226,7 +230,7 @@ export class LmdbBackend implements Backend {
 
   /** Copies the data in use to a new file, which then replaces the old one. Reads continue meanwhile. */
   async defragment(): Promise<void> {
-    // Another call may have waited for the same write, and begun its copy first.
+    // Loop, because a concurrent defragment() call may have started its copy while this call waited.
     do await this.settled();
     while (this.#writing !== undefined);
     this.#defragments += 1;
@@ -334,7 +338,7 @@ export class LmdbBackend implements Backend {
     });
   }
 
-  /** Keeps bodies in memory for a while after the file has them. */
+  /** Adds the bodies of a written batch to the cache, and evicts the oldest batches if the cache is full. */
   #cache({ added }: WriteBatch): void {
     let bytes = 0;
     for (const { bodyLength } of added) bytes += bodyLength;

@@ -2,10 +2,16 @@ import { type Backend, type BackendState, emptyState, MetaMap } from './backend.
 import { Arena } from './slab.js';
 import type { Version } from './version.js';
 
-/** Memory per version besides its body, measured: the object, its name, and its entries in index and log. */
+/**
+ * The measured memory overhead of a key version, in addition to its key and value bytes: the object, its
+ * name, and its entries in index and log.
+ */
 const versionOverheadBytes = 200;
 
-/** Keeps everything in memory. After a restart, the log and its snapshots restore the state. */
+/**
+ * The default backend of the MVCC store, which holds all data in memory. After a restart, the Raft log and
+ * its snapshots restore the state.
+ */
 export class MemoryBackend implements Backend {
   readonly meta = new MetaMap();
   readonly durableIndex = 0;

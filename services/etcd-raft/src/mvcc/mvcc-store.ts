@@ -35,8 +35,8 @@ export interface MvccStoreOptions {
   readonly backend: Backend;
   readonly leases: Leases;
   /**
-   * Long work (compaction, hashes, restore, watches that read history) runs in pieces,
-   * one per turn of the event loop.
+   * Long work (compaction, hashes, restore, watches that read history) runs in small steps, one per turn of
+   * the event loop.
    */
   readonly timers: Pick<Timers, 'setImmediate'>;
   /** Returns the header of a watch response. */
@@ -57,8 +57,8 @@ export interface HashResult {
  *
  * txn(), deleteKeys() and compact() carry out log entries. They are deterministic, and reads see their
  * effects immediately. commit() then makes a batch of them durable as one unit, and notifies watchers. Reads
- * use the index in memory and load bodies from memory or the backend. A compaction takes effect immediately
- * and frees its space gradually.
+ * use the index in memory and load bodies (the key and value bytes) from memory or the backend. A compaction
+ * takes effect immediately and frees its space gradually.
  */
 export class MvccStore {
   readonly hub: WatchHub;
@@ -138,7 +138,7 @@ export class MvccStore {
     return this.#backend.durableIndex;
   }
 
-  /** Durable state of other parts, committed together with the keys. */
+  /** Metadata such as leases, users and members, committed together with the keys. */
   get meta(): BackendMeta {
     return this.#backend.meta;
   }
@@ -156,7 +156,7 @@ export class MvccStore {
     return this.#backend.backlogBytes;
   }
 
-  /** Numbers of keys and of versions that are kept, including deleted keys. */
+  /** The numbers of stored keys and versions, including deleted keys. */
   get counts(): { readonly keys: number; readonly versions: number } {
     return { keys: this.#index.size, versions: this.#log.length };
   }
@@ -336,8 +336,8 @@ export class MvccStore {
   }
 
   /**
-   * Like etcd's HashKV: hashes the keys at `revision` (0: the current one), and the changes between
-   * the compacted revision and it.
+   * Like etcd's HashKV: hashes the keys at `revision` (0: the current one), and the changes from the
+   * compacted revision up to `revision`.
    */
   async hashKv(revision: number): Promise<HashResult | StoreError> {
     const error = this.#checkNotRestoring() ?? this.#checkRevision(revision);
@@ -346,7 +346,7 @@ export class MvccStore {
     return { ...result, hash: await this.#readers.inPieces(hashVersions(hashed)) };
   }
 
-  /** hash() in a single turn, for simulations that compare members at each step. */
+  /** A synchronous hash(), for simulations that compare members at each step. */
   hashNow(): HashResult {
     const { hashed, result } = this.#prepareHash(this.#revision);
     return { ...result, hash: hashMeta(runToCompletion(hashVersions(hashed)), this.meta.entries('')) };

@@ -9,8 +9,9 @@ export interface RangeResult {
 }
 
 /**
- * Reads the keys of the range at `revision`. As in etcd, `count` includes all keys of the range, regardless
- * of bounds on revisions and of `limit`. With countOnly, no keys are returned and `more` is false.
+ * Executes an etcd Range request against the key index at `revision`. As in etcd, `count` includes all keys
+ * of the range, ignoring `limit` and filters such as `minModRevision`. With countOnly, no keys are returned
+ * and `more` is false.
  */
 export function readRange(
   index: KeyIndex,
@@ -71,8 +72,8 @@ function revisionFilter(request: RangeRequest): ((version: Version) => boolean) 
 }
 
 /**
- * Equal elements stay in the order of keys. Without an order, results sorted by anything but the
- * key are ascending, as in etcd.
+ * Sorts by the request's `sortTarget`; ties stay in key order. As in etcd, the default order is ascending.
+ * For the target `key`, this is only called for descending order.
  */
 function sorted(
   found: readonly Version[],

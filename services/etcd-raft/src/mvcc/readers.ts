@@ -2,9 +2,9 @@ import { storeError } from '@kubelab/store';
 import type { Timers } from '@kubelab/world';
 
 /**
- * Tracks the readers that need one state of the store for several turns of the event loop: hashes and
- * snapshots. While there are readers, compaction frees nothing. When the state is replaced, all such work is
- * aborted.
+ * Tracks the readers that need a consistent view of the MVCC store for several turns of the event loop:
+ * hashes and snapshots. While there are readers, compaction frees nothing. When the state is replaced, all
+ * such work is aborted.
  */
 export class Readers {
   readonly #timers: Pick<Timers, 'setImmediate'>;
@@ -16,18 +16,24 @@ export class Readers {
     this.#timers = timers;
   }
 
-  /** Changes when the state is replaced. Work that has seen another value must end. */
+  /**
+   * Increases when the store is restored from a snapshot or closed. Work that started in an earlier
+   * generation must stop.
+   */
   get generation(): number {
     return this.#generation;
   }
 
-  /** Ends all work on the current state. */
+  /** Aborts all work on the current state. */
   abandon(): void {
     this.#generation += 1;
     this.#wake();
   }
 
-  /** Keeps all versions until the returned function is called. Further calls of it do nothing. */
+  /**
+   * Prevents compaction from freeing versions until the returned function is called. Calling that function
+   * again has no effect.
+   */
   hold(): () => void {
     let isHeld = true;
     this.#count += 1;
@@ -45,7 +51,10 @@ export class Readers {
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Runs one piece of the work per turn. Rejects with `unavailable` if the state is replaced meanwhile. */
+  /**
+   * Runs one step of the generator per turn of the event loop. Rejects with `unavailable` if the state is
+   * replaced meanwhile.
+   */
   async inPieces<T>(work: Generator<void, T, undefined>): Promise<T> {
     const generation = this.#generation;
     const release = this.hold();
@@ -61,7 +70,7 @@ export class Readers {
     }
   }
 
-  /** Passes the chunks on, and counts as a reader until the last one, or until return(). */
+  /** Wraps an iterator so that it counts as a reader until it is exhausted or return() is called. */
   held(chunks: Iterator<Uint8Array, void, undefined>): IterableIterator<Uint8Array> {
     const generation = this.#generation;
     const release = this.hold();

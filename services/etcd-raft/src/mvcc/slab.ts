@@ -1,3 +1,6 @@
+// A slab allocator for the MVCC store. It holds the body of each key version: the bytes of its key, value and
+// trace context.
+
 import { PackedBytes } from '@kubelab/component';
 
 /**
@@ -8,7 +11,10 @@ const slabBytesMin = 4 * 1024;
 const slabBytesMax = 1024 * 1024;
 /** A larger body gets a slab of its own, so that at most a quarter of a slab stays unused. */
 const sharedBodyBytesMax = slabBytesMax / 4;
-/** A larger arena packs nothing, because reads that are spread over it would unpack too much. */
+/**
+ * An arena above this size compresses no slabs, because scattered reads would have to decompress too much
+ * data.
+ */
 const packedArenaBytesMax = 64 * slabBytesMax;
 
 /**
@@ -43,7 +49,9 @@ export class Slab {
     return this.#unpacked;
   }
 
-  /** Returns whether the slab has not been read since the last call. If so, its unpacked copy is released. */
+  /**
+   * Returns whether the slab has not been read since the last call. If so, its decompressed copy is released.
+   */
   cool(): boolean {
     const isCold = !this.#wasRead;
     this.#wasRead = false;
@@ -81,7 +89,7 @@ export class Arena {
   #bytes = 0;
   #live = 0;
 
-  /** Size of all slabs, as if none were packed. */
+  /** Size of all slabs, as if none were compressed. */
   get bytes(): number {
     return this.#bytes;
   }

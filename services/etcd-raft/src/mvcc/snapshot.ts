@@ -4,9 +4,9 @@ import { crc32c } from './crc32c.js';
 import { readRecord, recordBytes, type Version, writeRecord } from './version.js';
 
 /**
- * Format of a snapshot of the state: the text `kubelab-mvcc`, a u8 format version, then frames,
- * big-endian. A frame is: u32 length of the payload, u32 CRC-32C over kind and payload, u8 kind,
- * payload. The kinds, in this order:
+ * The format of the MVCC store's snapshots: the text `kubelab-mvcc`, a u8 format version, then frames,
+ * big-endian. A frame is: u32 length of the payload, u32 CRC-32C over kind and payload, u8 kind, payload. The
+ * kinds, in this order:
  *   1 state (once)     f64 revision, f64 compactRevision, f64 appliedIndex
  *   2 meta (each)      u32 length of the key, key (UTF-8), value
  *   3 versions (each)  records (version.ts), each after its u32 length, in the order of (main, sub)
@@ -19,7 +19,7 @@ const chunkBytes = 256 * 1024;
 const frameHeadBytes = 9;
 /**
  * Limit for valid frames. A frame has the size of a chunk, or contains a single larger version or meta entry;
- * requests limit their sizes.
+ * the request size limit keeps both far below this value.
  */
 const payloadBytesMax = 64 * 1024 * 1024;
 

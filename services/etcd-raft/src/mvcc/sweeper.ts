@@ -12,7 +12,10 @@ interface SweeperDependencies {
   readonly isPaused: () => boolean;
 }
 
-/** Frees the space of compacted versions, one piece per turn of the event loop. */
+/**
+ * Frees the space of compacted key versions in the background, one segment of the version log per turn of the
+ * event loop.
+ */
 export class Sweeper {
   readonly #dependencies: SweeperDependencies;
   /** The revision of the latest committed compaction. */
@@ -25,7 +28,7 @@ export class Sweeper {
     this.#dependencies = dependencies;
   }
 
-  /** Starts a sweep. If one is running, the next begins after it. */
+  /** Starts to free the versions that a compaction at `revision` removed. A running sweep finishes first. */
   freeThrough(revision: number): void {
     this.#targetRevision = revision;
     if (this.#running !== undefined || revision <= this.#freedRevision || this.#dependencies.isPaused())
@@ -36,7 +39,7 @@ export class Sweeper {
     });
   }
 
-  /** A snapshot has replaced the state. */
+  /** Called after a snapshot has replaced the store's state, which leaves nothing to free. */
   restored(compactRevision: number): void {
     this.#targetRevision = compactRevision;
     this.#freedRevision = compactRevision;
@@ -65,7 +68,9 @@ export class Sweeper {
     this.#freedRevision = through;
   }
 
-  /** Moves bodies out of memory that is mostly unused. */
+  /**
+   * Moves the remaining keys and values out of mostly empty memory slabs, so that those slabs can be freed.
+   */
   async moveSparse(): Promise<void> {
     const { backend, log, readers } = this.#dependencies;
     const { generation } = readers;

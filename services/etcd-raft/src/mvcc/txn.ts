@@ -1,3 +1,5 @@
+// Validates etcd Txn requests and evaluates their comparisons.
+
 import {
   type Compare,
   compareKeys,
@@ -22,8 +24,8 @@ const sortTargets = ['key', 'version', 'createRevision', 'modRevision', 'value']
 const sortOrders = ['none', 'ascend', 'descend'];
 
 /**
- * Checks what is independent of the state. Returns undefined if the request is valid, otherwise an error with
- * etcd's text (rpctypes/error.go).
+ * Runs the checks that do not depend on the store's content. Returns undefined if the request is valid,
+ * otherwise an error with etcd's text (rpctypes/error.go).
  */
 export function validateTxn(request: TxnRequest): StoreError | undefined {
   return validateLevel(request, txnLimits.operationsMax) ?? validateIntervals(request);
@@ -93,10 +95,10 @@ function validateIntervals(request: TxnRequest): StoreError | undefined {
 /**
  * Collects the changes of a branch; undefined if it changes a key twice. Follows etcd's checkIntervals: first
  * the deletes of this level, then each nested transaction, then the puts of this level. Both branches of a
- * nested transaction may put the same key, because only one is executed. As in etcd, a delete without end
+ * nested transaction may put the same key, because only one is executed. As in etcd, an open-ended delete
  * ("from this key on") never counts as a conflict, so that one transaction can delete everything and put new
- * keys. A key that is deleted and put in it then has two changes with the same main revision and different
- * subs.
+ * keys. A key that is deleted and put in that transaction gets two changes, with the same main revision and
+ * different sub revisions.
  */
 function collectChanges(branch: readonly Operation[]): Changes | undefined {
   const puts = new Map<KeyName, PutOperation>();
@@ -132,7 +134,7 @@ export function compareHolds(compare: Compare, kv: KeyValue | undefined): boolea
   const { result } = compare;
   switch (compare.target) {
     case 'value':
-      // In etcd the value of an absent key equals nothing, not even an empty value.
+      // As in etcd, every value comparison fails for an absent key, even a comparison with an empty value.
       return kv !== undefined && matchesResult(compareKeys(kv.value, compare.bytes), result);
     case 'lease': {
       const lease = kv?.lease ?? 0n;

@@ -4,9 +4,9 @@ import type { Version } from './version.js';
 const chunkLength = 2048;
 
 /**
- * All versions in the order of (main, sub), like etcd's key bucket. Watches, snapshots and hashes
- * read it. Compaction processes one chunk at a time. Readers that need several turns of the event
- * loop must hold compaction off.
+ * The history of the MVCC store: every version of every key, ordered by main and sub revision, like etcd's
+ * key bucket. Watches, snapshots and hashes read it. Compaction processes one chunk at a time. Readers that
+ * need several turns of the event loop must pause compaction (see readers.ts).
  */
 export class VersionLog {
   #chunks: Version[][] = [];
@@ -36,8 +36,8 @@ export class VersionLog {
   }
 
   /**
-   * Returns the current content in pieces of at most `chunkLength`. Later additions
-   * and compactions do not change it.
+   * Returns the current content in segments of at most `chunkLength`. Later additions and compactions do not
+   * change the result.
    */
   pieces(): readonly (readonly Version[])[] {
     const last = this.#chunks.at(-1);
@@ -81,7 +81,7 @@ export class VersionLog {
     const merged: Version[][] = [];
     for (const chunk of this.#chunks) {
       const last = merged.at(-1);
-      // Create a new list, because a result of pieces() may contain the old ones.
+      // Create a new list, because readers may still hold the old chunks.
       if (last !== undefined && last.length + chunk.length <= chunkLength)
         merged[merged.length - 1] = [...last, ...chunk];
       else if (chunk.length > 0) merged.push(chunk);
@@ -89,7 +89,10 @@ export class VersionLog {
     this.#chunks = merged;
   }
 
-  /** Finds the chunk in which the versions from `from` on start. During a compaction, chunks may be empty. */
+  /**
+   * Finds the chunk that holds the first version at or after revision `from`. During a compaction, chunks may
+   * be empty.
+   */
   #seek(from: number): number {
     let low = 0;
     let high = this.#chunks.length;

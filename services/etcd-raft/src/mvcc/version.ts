@@ -24,8 +24,9 @@ export interface VersionFields {
 
 /**
  * One change of one key. Its revision is {main, sub} as in etcd, where `sub` is its position in the
- * transaction. A delete has version 0. The body (key, value and trace context) is in a slab or in the
- * backend. A store often has a million of these objects, so they have few and simple fields.
+ * transaction. A delete has version 0. The body (key, value and trace context) is in a slab (a shared memory
+ * buffer) or on disk in the backend. A store often has a million of these objects, so they have few and
+ * simple fields.
  */
 export class Version implements VersionFields {
   readonly name: KeyName;
@@ -80,7 +81,10 @@ export class Version implements VersionFields {
 
 const noValue = new Uint8Array(0);
 
-/** The result has views of `body`, where the version starts at `at`. */
+/**
+ * Builds the KeyValue of a version whose bytes start at offset `at` of `body`. The key and value are not
+ * copied.
+ */
 export function toKeyValue(version: Version, body: Uint8Array, at: number): KeyValue {
   const { buffer } = body;
   const keyAt = body.byteOffset + at;

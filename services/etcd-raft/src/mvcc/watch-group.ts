@@ -1,3 +1,5 @@
+// Helpers of the WatchHub: they group watches with identical filters, and split events into watch responses.
+
 import {
   eventBytes,
   isUnbounded,
@@ -11,20 +13,23 @@ import type { Interval } from './interval-index.js';
 import { type KeyName, keyName, type Version } from './version.js';
 
 /**
- * Approximate limit of a response. A new response starts with the first event beyond it that starts a
- * revision, or with any event if fragments are allowed.
+ * The approximate size limit of a watch response. Larger results are split between revisions, or between any
+ * two events if the watch allows fragments.
  */
 export const responseBytesMax = 1024 * 1024;
 
 export type WatchResponse = Parameters<WatchSink['deliver']>[0];
 
-/** The first change that was not delivered. */
+/** A watch's position: the main and sub revision of the next change to deliver. */
 export interface Position {
   readonly main: number;
   readonly sub: number;
 }
 
-/** A response with its first change. A watch that does not take the response continues there. */
+/**
+ * A response and the position of its first event. If the client is too slow to accept the response, the watch
+ * later resumes at `start`.
+ */
 export interface PositionedResponse {
   readonly response: WatchResponse;
   readonly start: Position;
@@ -80,7 +85,8 @@ export function covers(filter: WatchFilter, name: KeyName): boolean {
 
 /**
  * Converts versions to responses of up to about `responseBytesMax`. A revision is only split if fragments are
- * allowed. The versions are complete up to revision `through`, which the last header has.
+ * allowed. `versions` holds all matching changes up to revision `through`, which becomes the revision in the
+ * last response's header.
  */
 export function* toResponses(
   versions: readonly Version[],

@@ -35,8 +35,8 @@ const pieceVersions = 4096;
 
 /**
  * State of a watch:
- * - synced: it has received everything up to `#published`, and belongs to its group.
- * - reading: it is behind, and history is being read for it in pieces.
+ * - synced: it has received everything up to `#publishedRevision`, and belongs to its group.
+ * - reading: it is behind, and history is being read for it in batches.
  * - waiting: its reader is behind; the watch continues when the sink is writable.
  * - future: it starts at a revision that does not exist yet.
  * - ended: it was canceled.
@@ -49,7 +49,10 @@ interface Watcher {
   readonly sink: WatchSink;
   readonly progressNotify: boolean;
   state: WatchState;
-  /** The watch continues from here. For a synced watch, `#published` determines it. */
+  /**
+   * The watch continues from here. A synced watch ignores this field and continues after
+   * `#publishedRevision`.
+   */
   position: Position;
   progressRequested: boolean;
   /** The watch has received nothing since the last tick(). */
@@ -66,7 +69,7 @@ interface Group extends WatchFilter {
 /**
  * Delivers changes to watches, like etcd's watchableStore. It finds the watches of a change by a map of keys
  * and an index of intervals. Equal watches form a group and share responses. A watch whose reader is behind
- * leaves its group, and later reads from history, so it delays no others and needs no queue.
+ * leaves its group, and later reads from history, so it does not delay other watches and needs no queue.
  */
 export class WatchHub {
   readonly #source: WatchSource;
@@ -76,7 +79,7 @@ export class WatchHub {
   readonly #groups = new Map<string, Group>();
   readonly #groupsByKey = new Map<KeyName, Group[]>();
   readonly #groupsByRange = new IntervalIndex<Group>();
-  /** In the order in which they get their next piece. */
+  /** The watches that are catching up from history, in round-robin order. */
   readonly #reading = new Set<Watcher>();
   readonly #future = new Set<Watcher>();
   /** The smallest start of all future watches. */
@@ -110,7 +113,7 @@ export class WatchHub {
       sink,
       progressNotify: request.progressNotify === true,
       state: 'waiting',
-      // A negative start lies below compactRevision, so #readPiece() cancels the watch as compacted.
+      // A negative start lies below compactRevision, so `#readPiece` cancels the watch as compacted.
       position: { main: startRevision === 0 ? revision + 1 : startRevision, sub: 0 },
       progressRequested: false,
       idle: true,
@@ -152,14 +155,14 @@ export class WatchHub {
     }
   }
 
-  /** Stops reading history until restored(), because it is about to be replaced. */
+  /** Stops reading history while the store is restored from a snapshot. */
   pause(): void {
     this.#isPaused = true;
   }
 
   /**
-   * History was replaced by another member's. Each watch continues in it, or is canceled if its position was
-   * compacted.
+   * Called after a snapshot has replaced the store's history. Each watch resumes at its position, or is
+   * canceled if its position was compacted.
    */
   restored(): void {
     this.#isPaused = false;
@@ -274,7 +277,10 @@ export class WatchHub {
     void this.#readHistoryLoop();
   }
 
-  /** Reads one piece for each watch in turn, and about `pieceVersions` per turn of the event loop. */
+  /**
+   * Reads one batch of history per watch, round-robin. Yields to the event loop after about `pieceVersions`
+   * versions.
+   */
   async #readHistoryLoop(): Promise<void> {
     await this.#nextTurn();
     let visited = 0;

@@ -19,7 +19,10 @@ import type { RangeResult } from './range.js';
 import { compareHolds } from './txn.js';
 import { type KeyName, keyName, Version } from './version.js';
 
-/** Tells the lessor which keys are attached to leases. It may keep the given keys without copying them. */
+/**
+ * The part of the lessor (the lease manager) that transactions use to attach keys to leases. The lessor may
+ * retain the given keys without copying them.
+ */
 export interface Leases {
   exists(id: LeaseId): boolean;
   attach(key: Key, id: LeaseId): void;
@@ -46,10 +49,13 @@ export interface TxnTarget {
 
 const noLease: LeaseId = 0n;
 const noBytes = new Uint8Array(0);
-/** The length must fit into one byte of a version's head. A valid traceparent has 55 characters. */
+/** The length must fit into one byte of a stored version's header. A valid traceparent has 55 characters. */
 const traceLengthMax = 255;
 
-/** A transaction in progress. Its changes have the main revision `before` + 1 and consecutive subs. */
+/**
+ * A transaction in progress. Its changes share the store's next main revision, and get consecutive sub
+ * revisions.
+ */
 export class Transaction {
   readonly #baseRevision: number;
   readonly #target: TxnTarget;

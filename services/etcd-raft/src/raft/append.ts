@@ -9,7 +9,7 @@ export type AppendOutcome =
   | Pick<Reply & { ok: false }, 'ok' | 'rejectedIndex' | 'hintIndex' | 'hintTerm'>;
 
 /**
- * Adds the entries of an AppendEntries message to a follower's log (paper, figure 2: AppendEntries RPC,
+ * Adds the entries of an AppendEntries message to a follower's log (Raft paper, figure 2: AppendEntries RPC,
  * receiver). Entries from `firstNew` on still have to be written to this member's disk.
  */
 export function appendToFollower(

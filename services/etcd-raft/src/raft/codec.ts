@@ -1,3 +1,5 @@
+// The binary encoding of the Raft messages that etcd members exchange.
+
 import { ByteReader, BytesError, ByteWriter } from '@kubelab/store';
 import { decodeEntries, encodedRuns } from './entries.js';
 import type { RaftMessage } from './types.js';
@@ -92,7 +94,8 @@ export function decodeMessage(encoded: EncodedMessage): RaftMessage {
   const term = reader.uint();
   const from = reader.text();
   const to = reader.text();
-  // Each object is written out: building it from parts would cost more than the decoding.
+  // Each case builds a complete object literal, because spreading the common fields would be slower than the
+  // decoding itself.
   switch (type) {
     case 'preVote': {
       const lastIndex = reader.uint();

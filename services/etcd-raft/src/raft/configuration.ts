@@ -1,3 +1,5 @@
+// Queries, changes and encodes a Raft configuration: the cluster's voters and learners.
+
 import { ByteReader, ByteWriter, type MemberId } from '@kubelab/store';
 import { type Configuration, InvalidMembershipChangeError, type MembershipChange } from '../contract.js';
 

@@ -5,6 +5,7 @@ import { Outbox } from './outbox.js';
 import { Quorum } from './quorum.js';
 import type { HardState, RaftConfig, RaftMessage, Role } from './types.js';
 
+/** A Raft message without the fields that send() fills in. */
 export type MessageBody = RaftMessage extends infer M
   ? M extends RaftMessage
     ? Omit<M, 'from' | 'to' | 'term'> & { readonly term?: number }
@@ -12,8 +13,8 @@ export type MessageBody = RaftMessage extends infer M
   : never;
 
 /**
- * State shared by the parts of one member: its term and vote, its log, the configuration, and its outgoing
- * messages. Only Raft (raft.ts) changes role and term.
+ * The state of one Raft member that its leader, follower and election logic share: its term and vote, its
+ * log, the configuration, and its outgoing messages. Only Raft (raft.ts) changes role and term.
  */
 export class Core {
   readonly config: RaftConfig;

@@ -1,8 +1,8 @@
 import type { Core } from './core.js';
 
 /**
- * Ticks between the elections of two voters after their leader's process exited: long enough
- * for a pre-vote and its replies.
+ * After the leader's process exits, the voters start elections one after another, this many ticks apart. That
+ * is long enough for a pre-vote and its replies.
  */
 const staggerTicks = 4;
 
@@ -15,7 +15,8 @@ export class ElectionTimer {
   /**
    * True if there is probably no leader: this member has heard from none since its start, the leader's
    * process exited, or the election timeout passed. The member then requests pre-votes at short intervals.
-   * That is harmless, because members that hear from a leader refuse. Always false with leader leases.
+   * That is harmless, because members that still hear from a leader reject pre-votes. Always false with
+   * leader leases.
    */
   #isLeaderless: boolean;
   /**
@@ -77,8 +78,8 @@ export class ElectionTimer {
   }
 
   /**
-   * Draws a new timeout. It differs each time, so that two members that started together
-   * do not do so again (paper, 5.2).
+   * Picks a new random timeout, so that two members whose elections collided are unlikely to collide again
+   * (paper, 5.2).
    */
   draw(): void {
     const { electionTicks, config } = this.#core;

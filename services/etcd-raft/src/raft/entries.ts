@@ -2,9 +2,9 @@ import { ByteReader, BytesError, varintBytes, writeVarint } from '@kubelab/wire'
 import type { Entry } from './types.js';
 
 /*
- * Format of an entry: [u8 type][index][term][length of data][data], with numbers as LEB128. An entry is
- * encoded once, when it is proposed; followers and logs copy the same bytes. Entries proposed together are
- * adjacent in one buffer, so that a batch is a single view.
+ * The binary format of a Raft log entry: [u8 type][index][term][length of data][data], with numbers as
+ * LEB128. An entry is encoded once, when it is proposed; followers and logs copy the same bytes. Entries
+ * proposed together are adjacent in one buffer, so that a batch is a single view.
  */
 const typeCodes = { normal: 0, configuration: 1 } as const;
 const headBytesMax = 1 + 3 * 8;
@@ -39,7 +39,10 @@ export function makeEntries(
   });
 }
 
-/** Returns the encoded entries in as few views as possible: one for all adjacent entries of a buffer. */
+/**
+ * Returns the encoded entries in as few views as possible: entries that are adjacent in a buffer share one
+ * view.
+ */
 export function encodedRuns(entries: readonly Entry[]): Uint8Array[] {
   const runs: Uint8Array[] = [];
   let buffer: ArrayBufferLike | undefined;

@@ -7,7 +7,10 @@ import type { RaftMessage } from './types.js';
 export class Follower {
   readonly #core: Core;
   readonly #handover: Handover;
-  /** The round of the latest heartbeat of this term that was acknowledged. */
+  /**
+   * The leader numbers its heartbeats in rounds, and needs one reply per round. This is the latest round that
+   * was acknowledged in this term.
+   */
   #acknowledgedRound = 0;
 
   constructor(core: Core, handover: Handover) {
@@ -16,7 +19,7 @@ export class Follower {
   }
 
   append(message: RaftMessage & { type: 'appendEntries' }): void {
-    if (this.#handover.restoring) return; // Ignored as if lost: the snapshot will replace the log.
+    if (this.#handover.restoring) return; // Drop the message: a snapshot is replacing the log.
     const outcome = appendToFollower(this.#core.log, message);
     if (!outcome.ok) {
       this.#core.send(message.from, { type: 'appendReply', ...outcome });
@@ -35,8 +38,8 @@ export class Follower {
 
   commit(leaderCommit: number): void {
     const { log } = this.#core;
-    // The leader knows that these entries were on this member's disk. If the disk has lost some, the log is
-    // shorter, hence the minimum.
+    // The leader only reports entries as committed that this member has acknowledged. Cap the index anyway,
+    // in case this member's disk has lost entries since then.
     const index = Math.min(leaderCommit, log.lastIndex);
     if (index > log.commit && !this.#handover.restoring) log.commit = index;
   }

@@ -2,8 +2,8 @@ import type { RaftLog } from './log.js';
 import type { HardState, Ready } from './types.js';
 
 /**
- * Tracks which entries the caller has been given to persist and to apply, and determines what the next Ready
- * contains.
+ * Raft does no I/O itself: it hands work to its caller in batches called Ready, as in etcd. This class tracks
+ * which entries were already handed out to be persisted and applied, and selects those for the next Ready.
  */
 export class Handover {
   readonly #log: RaftLog;

@@ -26,7 +26,7 @@ export type MembershipOutcome = ProposalOutcome | 'changing' | 'learnerNotReady'
 const noBytes = new Uint8Array(0);
 
 /**
- * The leader's part of a member. It is created when the member wins an election
+ * The state and logic of a Raft member while it is the leader. It is created when the member wins an election
  * and dropped when it steps down.
  */
 export class Leader {
@@ -43,8 +43,8 @@ export class Leader {
   #transferee: MemberId | undefined;
   #transferTicks = 0;
   /**
-   * A TimeoutNow may still be on its way, however slow. Its receiver can win an election although members
-   * hear from this leader, so the lease is not used again in this term.
+   * Set when a TimeoutNow message is sent, because that message can be delayed indefinitely. Its receiver can
+   * win an election although members hear from this leader, so the lease is not used again in this term.
    */
   #leaseBroken = false;
   #heartbeatElapsed = 0;
@@ -213,8 +213,8 @@ export class Leader {
 
   /**
    * Called before this leader steps down because it is no longer a voter. Sends the commit index to all
-   * members, and asks one with the whole log to start an election immediately, which saves an election
-   * timeout.
+   * members, and asks a voter that has the whole log to start an election immediately, which saves an
+   * election timeout.
    */
   retire(): void {
     const { log, configuration } = this.#core;
@@ -419,8 +419,8 @@ export class Leader {
   /* ------------------------------------------------------------ followers */
 
   /**
-   * Whether a majority can commit without this member: enough other voters have at least as much of the log,
-   * and leadership is not being transferred to it.
+   * Whether a majority can commit without `member`: enough other voters have at least as much of the log, and
+   * leadership is not being transferred to it.
    */
   isSpare(member: MemberId): boolean {
     const { configuration, id } = this.#core;

@@ -2,13 +2,13 @@ import { sizeOf } from './entries.js';
 import { type Compress, dataBytesOf, type LogEntry, packEntries, unpackEntry } from './packed-entries.js';
 import type { Entry } from './types.js';
 
-/** The entry before the first one in the log. */
+/** The index and term of the last compacted entry, which precedes the log's first entry. */
 export interface LogBase {
   readonly index: number;
   readonly term: number;
 }
 
-/** Throws if an invariant of Raft is broken. The process must end then. */
+/** Throws if an invariant of Raft is broken. The error is fatal: the process must exit. */
 export function assertRaft(holds: boolean, what: string): asserts holds {
   if (!holds) throw new Error(`raft invariant broken: ${what}`);
 }
@@ -102,7 +102,7 @@ export class RaftLog {
 
   /**
    * Compresses the next applied entries up to the index `through` into a block of about `bytesMax`, unless
-   * they have less than `bytesMin`. The results of all other methods stay the same.
+   * they have less than `bytesMin`. Other methods decompress entries transparently.
    */
   pack(bounds: Readonly<Record<'through' | 'bytesMin' | 'bytesMax', number>>, compress: Compress): void {
     const start = this.packedIndex - this.#snapshot.index;
@@ -193,8 +193,8 @@ export class RaftLog {
   }
 
   /**
-   * Replaces the log after a leader's snapshot replaced the state. All entries go, including later ones,
-   * which may conflict with the leader's.
+   * Replaces the log after a leader's snapshot replaced the state. All entries are discarded, including later
+   * ones, which may conflict with the leader's.
    */
   reset({ index, term }: LogBase): void {
     const snapshot = { index, term };

@@ -18,14 +18,20 @@ interface Outgoing {
   readonly snapshotsWanted: readonly MemberId[];
 }
 
-/** A member's outgoing messages and requests, collected for the next Ready. */
+/**
+ * A member's outgoing messages and requests, collected for the next Ready (the batch of work that Raft hands
+ * to its caller).
+ */
 export class Outbox {
   #messages: RaftMessage[] = [];
   #afterPersist: RaftMessage[] = [];
   #readStates: ReadState[] = [];
   #snapshotsWanted: MemberId[] = [];
 
-  /** `diskFree`: no write is in progress, so messages that wait for a write may be taken too. */
+  /**
+   * Whether take() would return nothing. Messages that wait for a disk write only count if no write is in
+   * progress.
+   */
   isEmpty(diskFree: boolean): boolean {
     const deferredCount = diskFree ? this.#afterPersist.length : 0;
     return (
@@ -34,8 +40,8 @@ export class Outbox {
   }
 
   /**
-   * `termDurable`: the sender's term is on its disk. A heartbeat reply confirms nothing else, so it need not
-   * wait for entries that are being written. That keeps reads fast.
+   * Queues a message. `termDurable` is true if the sender's current term is on disk. A heartbeat reply
+   * confirms only the term, so it need not wait for entries that are being written. That keeps reads fast.
    */
   send(message: RaftMessage, termDurable: boolean): void {
     const mustPersistFirst =

@@ -1,3 +1,6 @@
+// Compresses ("packs") applied Raft log entries in memory. Consecutive entries share one compressed block,
+// which is decompressed on demand.
+
 import type { Entry } from './types.js';
 
 interface Block {
@@ -7,7 +10,7 @@ interface Block {
 /** Compresses the concatenation of `parts`. The block must not refer to their buffers. */
 export type Compress = (parts: readonly Uint8Array[]) => Block;
 
-/** An entry whose head and data are in a compressed block. */
+/** An entry whose header and data are in a compressed block. */
 interface PackedEntry extends Omit<Entry, 'data'> {
   readonly block: Block;
   readonly dataStart: number;

@@ -1,7 +1,7 @@
 import { raftLimits } from './types.js';
 
 /**
- * A leader's knowledge of one follower, in one of three states:
+ * A Raft leader's view of one follower's replication progress, in one of three states:
  * - probe: the leader does not know where the logs agree, and sends one AppendEntries at a time to find out.
  * - replicate: the logs agree up to `match`. The leader sends further AppendEntries without waiting for
  *   replies, so `next` runs ahead.
@@ -16,8 +16,8 @@ export class Progress {
   /** The follower has responded since the last quorum check. */
   recentActive: boolean;
   /**
-   * The value of recentActive before the last quorum check, because right after a check
-   * recentActive is false for all.
+   * The value of recentActive before the last quorum check, because right after a check recentActive is false
+   * for every follower.
    */
   #activeBefore = false;
   /** The last commit index sent to the follower. */
@@ -82,7 +82,7 @@ export class Progress {
     this.#inflightBytes += bytes;
   }
 
-  /** Records that the follower has all entries up to `index`. Returns whether that is new. */
+  /** Records that the follower has all entries up to `index`. Returns whether `match` has advanced. */
   acknowledged(index: number): boolean {
     while (this.#inflight[0] !== undefined && this.#inflight[0].lastIndex <= index) {
       this.#inflightBytes -= this.#inflight.shift()?.bytes ?? 0;

@@ -15,7 +15,7 @@ export class Quorum {
     this.#sets = votersOutgoing.length === 0 ? [voters] : [voters, votersOutgoing];
   }
 
-  /** The largest value that a quorum has reached. */
+  /** The largest value, such as a log index or heartbeat round, that a quorum of members has reached. */
   reached(levelOf: (member: MemberId) => number): number {
     return Math.min(...this.#sets.map((voters) => reachedByMajority(voters, levelOf)));
   }

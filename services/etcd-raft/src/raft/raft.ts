@@ -14,11 +14,11 @@ import type { HardState, RaftConfig, RaftMessage, Ready, Role, SnapshotMetadata 
 
 /**
  * One member of a Raft group, as a state machine without I/O, clock or promises. It receives messages, ticks
- * and proposals; takeReady() returns what its owner must do. This file has terms, roles and elections;
- * leader.ts and follower.ts have the two sides of replication.
+ * and proposals; takeReady() returns the I/O that the caller must perform. This file has terms, roles and
+ * elections; leader.ts and follower.ts have the two sides of replication.
  *
- * Section numbers refer to the extended Raft paper. Pre-vote and ReadIndex are in sections
- * 9.6 and 6.4 of the dissertation.
+ * Section numbers refer to the extended Raft paper. Pre-vote and ReadIndex are in sections 9.6 and 6.4 of the
+ * dissertation.
  */
 export class Raft {
   readonly #core: Core;
@@ -86,7 +86,7 @@ export class Raft {
   }
 
   /**
-   * On a leader: whether a majority can commit without this member, as long as the others keep their pace.
+   * On a leader: whether a majority can commit without `member`, assuming that the other followers keep up.
    */
   isSpare(member: MemberId): boolean {
     return this.#leading?.isSpare(member) ?? false;
@@ -229,7 +229,10 @@ export class Raft {
     this.#leading?.configurationApplied();
   }
 
-  /** A leader's snapshot is about to replace the state. restored() follows, or the process exits. */
+  /**
+   * A leader's snapshot is about to replace the state. The caller must then report that the restore has
+   * finished, or exit the process.
+   */
   beginRestore(): void {
     this.#handover.beginRestore();
   }
@@ -294,8 +297,8 @@ export class Raft {
   }
 
   /**
-   * Returns what the owner has to do. `diskFree` is false while an earlier Ready is being written; then the
-   * result has nothing to write and no `messagesAfterPersist`.
+   * Returns the messages to send and the entries to persist and apply. `diskFree` is false while an earlier
+   * Ready is being written; then the result has nothing to write and no `messagesAfterPersist`.
    */
   takeReady(diskFree: boolean): Ready {
     const { messages, messagesAfterPersist, readStates, snapshotsWanted } = this.#core.outbox.take(diskFree);

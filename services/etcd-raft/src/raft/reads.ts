@@ -17,16 +17,17 @@ const unassignedRound = Number.POSITIVE_INFINITY;
 const retainedRounds = 64;
 
 /**
- * Linearizable reads that wait for their barrier on a leader (dissertation, 6.4). Two conditions must hold.
- * First, the leader has committed an entry of its own term; before that it does not know the commit index.
- * Second, a majority has acknowledged a heartbeat that was sent after the read arrived; that proves that it
- * still leads. Heartbeats have round numbers, each read waits for the next round, and replies return the
- * number.
+ * Linearizable reads that a leader holds until they are safe to serve (ReadIndex; Raft dissertation, 6.4).
+ * Two conditions must hold. First, the leader has committed an entry of its own term; before that it does not
+ * know the commit index. Second, a majority has acknowledged a heartbeat that was sent after the read
+ * arrived; that proves that this member is still the leader. Heartbeats have round numbers, each read waits
+ * for the next round, and replies return the number.
  *
  * With a lease (dissertation, 6.4.1) reads need not wait. A voter that acknowledged a heartbeat elects nobody
- * else for one election timeout after its arrival. So this leader is the only one for an election timeout
- * after it sent a round that a majority acknowledged. This assumes that the voters' clocks run faster than
- * its own by no more than the margin that leaseMs leaves. ReadIndex needs no such assumption.
+ * else for one election timeout after its arrival. So once a majority acknowledges a round, no other leader
+ * can exist for one election timeout, counted from when the round was sent. This assumes that clock drift
+ * between members stays within the margin between `leaseMs` and the election timeout. ReadIndex needs no such
+ * assumption.
  */
 export class ReadBarriers {
   #reads: PendingRead[] = [];

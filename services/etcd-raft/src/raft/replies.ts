@@ -8,7 +8,7 @@ export function replyToOutdated(core: Core, message: RaftMessage): void {
     case 'heartbeat':
     case 'commit':
       // The outdated leader learns the newer term from this reply and steps down. Otherwise a member that
-      // reached a higher term while it was cut off could never follow it again.
+      // reached a higher term during a partition would ignore that leader forever, and never rejoin.
       core.send(message.from, { type: 'heartbeatReply', round: 0 });
       return;
     case 'preVote':

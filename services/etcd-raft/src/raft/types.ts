@@ -11,9 +11,9 @@ export interface Entry {
   readonly type: 'normal' | 'configuration';
   readonly data: Uint8Array;
   /**
-   * Length of the encoded head, which lies directly before `data` in the same buffer. Head and
-   * data are encoded once, and then sent to every follower and written to every log unchanged. 0
-   * if the entry is not encoded yet.
+   * Length of the encoded header, which lies directly before `data` in the same buffer. Header and data are
+   * encoded once, and then sent to every follower and written to every log unchanged. 0 if the entry is not
+   * encoded yet.
    */
   readonly headBytes: number;
 }
@@ -26,7 +26,8 @@ export interface HardState {
   readonly term: number;
   readonly votedFor: MemberId | undefined;
   /**
-   * The paper does not persist it, but it saves a restarted member from waiting for a leader's commit index.
+   * The Raft paper does not persist the commit index, but doing so saves a restarted member from waiting for
+   * a leader's commit index.
    */
   readonly commit: number;
 }
@@ -106,8 +107,8 @@ export interface ReadState {
 }
 
 /**
- * The owner's tasks, collected between two calls of takeReady(). Raft is safe only
- * if the owner keeps this order:
+ * A batch of work that Raft hands to the caller of takeReady(). Raft is safe only if the caller follows this
+ * order:
  * 1. Send `messages` at any time.
  * 2. Write `hardState` and `entries` to disk, and sync.
  * 3. Call persisted(), then send `messagesAfterPersist`, which promise what step 2 made durable.

@@ -24,8 +24,7 @@ import { createEtcdServer } from './requests/create-etcd-server.js';
 /** A single member holds no elections, but the minimum time to live of leases is derived from this. */
 const electionTimeoutMs = 1_000;
 /**
- * Limit of events that a watch's reader has not taken yet. Beyond it the watch pauses,
- * and later continues from history.
+ * The size limit of a watch's unread events. Beyond it the watch pauses, and later continues from history.
  */
 const watchBytesMax = 4 * 2 ** 20;
 const noTls: TlsMaterial = {
@@ -51,14 +50,19 @@ export function openSoloStore(world: World, telemetry: Telemetry): Store & SoloS
   return Object.assign(store, snapshots);
 }
 
-/** Carries the content of a store, with its revisions and history, from one process to a later one. */
+/**
+ * Saves and restores a solo store's content, including its revisions and history, so that it can survive a
+ * process restart.
+ */
 export interface SoloSnapshots {
   snapshot(): Uint8Array;
   /** Call it before any other method. Rejects if the snapshot is damaged. */
   restore(snapshot: Uint8Array): Promise<void>;
 }
 
-/** The server behind that store, for tests of its other interfaces. */
+/**
+ * Opens the EtcdServer that `openSoloStore` wraps. Tests use it for the APIs that `Store` does not expose.
+ */
 export function openSoloServer(
   world: World,
   telemetry: Telemetry,
@@ -163,7 +167,7 @@ class SoloNode implements RaftNode {
     };
   }
 
-  /** It always leads, so the status never changes. */
+  /** The only member is always the leader, so the status never changes. */
   onStatusChange(): () => void {
     return () => {};
   }
@@ -233,8 +237,8 @@ function callerOf(options: StoreCallOptions | undefined): Caller {
 }
 
 /**
- * A watch on the server, registered immediately. If its reader has more than watchBytesMax to take, the
- * server later continues from history.
+ * A watch on the server, registered immediately. If more than `watchBytesMax` is unread, the server pauses
+ * the watch and later continues from history.
  */
 class SoloWatch implements StoreWatch {
   readonly #watch: ServerWatch | undefined;
@@ -252,7 +256,7 @@ class SoloWatch implements StoreWatch {
     }
     try {
       this.#watch = server.watch(request, callerOf({ signal }), this.#sink());
-      // As on the wire, a watch that starts now first gets the current revision.
+      // As with a remote store, a watch without a start revision first gets the current revision.
       if ((request.startRevision ?? 0) === 0) this.#push({ header: this.#watch.header, events: [] });
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;

@@ -105,8 +105,8 @@ export function startEtcdRaft(world: World, config: EtcdRaftConfig): Promise<Run
 }
 
 /**
- * The caller holds the lock of the data directory. `services` are served in addition to the member's
- * services.
+ * Starts a member whose data directory the caller has already locked. `services` are served in addition to
+ * the member's services.
  */
 export async function startMember(
   world: World,
@@ -251,8 +251,8 @@ function memberNameResolver(
 }
 
 /**
- * Opens the connections to the other members. Their addresses come from this member's state, or from
- * other members if it is behind.
+ * Opens the connections to the other members. Their addresses come from this member's state, or from other
+ * members if that state is out of date.
  */
 function openLinks(
   context: WireContext,
@@ -300,7 +300,7 @@ async function serveClients(
 
 /**
  * Determines the member's identity. The data directory takes precedence over the flags. A new member of an
- * existing cluster queries the others.
+ * existing cluster gets its id from the other members.
  */
 async function resolveIdentity(
   context: WireContext,

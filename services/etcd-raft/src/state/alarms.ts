@@ -12,8 +12,8 @@ const prefix = 'alarm/';
 const alarmTypes = ['noSpace', 'corrupt'] as const satisfies readonly AlarmType[];
 
 /**
- * Alarms of the members. They are replicated, so that every member refuses the same entries. noSpace refuses
- * puts and new leases, but allows deletes and compactions; corrupt refuses all writes.
+ * The active alarms of all etcd members. They are replicated, so that every member refuses the same entries.
+ * noSpace refuses puts and new leases, but allows deletes and compactions; corrupt refuses all writes.
  */
 export class AlarmTable {
   readonly #meta: () => BackendMeta;
@@ -33,7 +33,7 @@ export class AlarmTable {
       });
   }
 
-  /** Returns the matching alarms. noMember and the type none match all. */
+  /** Returns the matching alarms. `noMember` matches every member, and 'none' matches every alarm type. */
   list(memberId: MemberId = noMember, alarm: AlarmType = 'none'): readonly Alarm[] {
     return this.#alarms.filter(
       (raised) =>

@@ -145,7 +145,10 @@ export class AuthStore {
     return permitted ? undefined : storeError('permissionDenied');
   }
 
-  /** `user` is undefined if no user is needed. */
+  /**
+   * Looks up the request's user. The result's `user` is undefined if authentication is disabled or the
+   * request is internal.
+   */
   #resolveUser(principal: Principal): { readonly user: User | undefined } | { readonly error: StoreError } {
     if (!this.#enabled || principal.internal) return { user: undefined };
     if (principal.user === undefined || principal.user === '') return { error: storeError('userEmpty') };

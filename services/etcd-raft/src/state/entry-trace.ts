@@ -7,14 +7,14 @@ const traceAt = 3;
 const traceLength = 55;
 
 /**
- * Reads the sampled trace context in the head of an entry (entry.ts) without decoding the
- * entry, since most entries have none.
+ * Returns the W3C traceparent of a Raft log entry (see entry.ts) if its trace is sampled. Reads only the
+ * header, because most entries are not traced.
  */
 export function sampledTraceOf(data: Uint8Array): Traceparent | undefined {
   if (data.byteLength < traceAt + traceLength) return undefined;
   if (((data[flagsByteAt] ?? 0) & traceFlag) === 0 || data[lengthAt] !== traceLength) return undefined;
-  // Sampling is the lowest bit of the last hexadecimal digit. Only '0' is excluded here;
-  // isSampled() checks the others.
+  // The sampled flag is the lowest bit of the last hex digit. Return early for '0' (0x30), the common case,
+  // to avoid creating a string.
   const digit = data[traceAt + traceLength - 1] ?? 0;
   if (digit === 0x30) return undefined;
   const text = Buffer.from(data.buffer, data.byteOffset + traceAt, traceLength).toString('latin1');

@@ -1,3 +1,5 @@
+// The commands that etcd members replicate as Raft log entries, and their binary encoding.
+
 import { ByteReader, BytesError, ByteWriter, type LeaseId, type MemberId } from '@kubelab/store';
 import type { Traceparent } from '@kubelab/telemetry';
 import type { AlarmType, Permission } from '../etcd-server.js';
@@ -208,7 +210,7 @@ function writeAuth(writer: ByteWriter, operation: AuthOperation): void {
 }
 
 /**
- * Throws BytesError for any other input. Such a log is damaged or from another
+ * Throws BytesError for data that `encodeEntry` did not produce. The log is then damaged or from another
  * version, and the member must stop.
  */
 export function decodeEntry(data: Uint8Array): { readonly command: Command; readonly origin: Origin } {

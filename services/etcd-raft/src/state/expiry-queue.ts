@@ -6,9 +6,9 @@ interface Item<T> {
 }
 
 /**
- * Items by the time when they are due, earliest first. If an item gets a new time, its old element stays in
- * the heap and is skipped later. The heap is rebuilt when more than half of its elements are outdated, so it
- * never has more than about twice the number of items.
+ * A priority queue of deadlines, earliest first, used for lease expiry and lease checkpoints. If an item gets
+ * a new time, its old element stays in the heap and is skipped later. The heap is rebuilt when more than half
+ * of its elements are outdated, so it never has more than about twice the number of items.
  */
 export class ExpiryQueue<T> {
   readonly #current = new Map<T, Item<T>>();
@@ -31,7 +31,9 @@ export class ExpiryQueue<T> {
     this.#heap.clear();
   }
 
-  /** The time when an item is due, also after take() returned it. */
+  /**
+   * The deadline that was set for an item. Taking the item and scheduling its retry do not change the result.
+   */
   at(id: T): number | undefined {
     return (this.#taken.get(id) ?? this.#current.get(id))?.atMs;
   }

@@ -30,12 +30,12 @@ interface MutableLease extends Lease {
 const metaPrefix = 'lease/';
 
 /**
- * Leases. Their ids, ttls and checkpoints are replicated: only entries change them, and `meta` stores them.
- * The keys of a lease follow from the versions. Only the leader tracks time: `#deadlines` is empty on all
- * other members, and a lease ends by an entry that the leader proposes.
+ * Holds the leases, like etcd's lessor. Their ids, TTLs and checkpoints are replicated through the Raft log
+ * and stored in `meta`. The keys attached to each lease are rebuilt from the MVCC store. Only the leader
+ * tracks deadlines, and proposes a revocation when a lease expires.
  *
- * Invariant: on the leader, each lease has a deadline that is at least its ttl after
- * the last acknowledged renewal.
+ * Invariant: on the leader, each lease has a deadline that is at least its ttl after the last acknowledged
+ * renewal.
  */
 export class Lessor {
   readonly #meta: () => BackendMeta;
@@ -54,7 +54,10 @@ export class Lessor {
 
   /* ------------------------------------------------------------ replicated: called by apply() only */
 
-  /** Loads the leases from `meta`. attach() reports their keys separately, before or after. */
+  /**
+   * Loads the leases from `meta`. Their keys are added by attach(), which may be called before or after this
+   * method.
+   */
   load(): void {
     this.#leases.clear();
     for (const [key, value] of this.#meta().entries(metaPrefix)) {

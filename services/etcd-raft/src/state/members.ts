@@ -12,7 +12,10 @@ import {
 } from '../raft/configuration.js';
 import { readTexts, writeTexts } from './entry.js';
 
-/** Data about a new member in the context of a configuration entry. */
+/**
+ * Describes a new member. It is stored in the `context` field of the Raft configuration entry that adds the
+ * member.
+ */
 export interface MemberInfo {
   readonly id: MemberId;
   /** Empty if the member was added and has not started yet. */
@@ -70,8 +73,8 @@ interface StoredMember extends MemberInfo {
 }
 
 /**
- * The members with their addresses, and the configuration. Replicated. Ids of
- * removed members are never used again.
+ * The replicated list of etcd members with their addresses, and the Raft configuration. Ids of removed
+ * members are never used again.
  */
 export class MemberTable {
   readonly #meta: () => BackendMeta;
@@ -117,7 +120,7 @@ export class MemberTable {
     return this.#removed.has(id);
   }
 
-  /** Replaces all members when another cluster takes over this state. */
+  /** Replaces all members when a snapshot is restored into a new cluster. */
   begin(configuration: Configuration, context: Uint8Array): void {
     const meta = this.#meta();
     for (const prefix of [memberPrefix, removedPrefix])
@@ -127,7 +130,10 @@ export class MemberTable {
     this.applyConfiguration(configuration, context);
   }
 
-  /** Members that are already known keep their data, which the entry does not contain. */
+  /**
+   * Adds and removes members to match a configuration. `context` describes only the new members; existing
+   * members keep their names and addresses.
+   */
   applyConfiguration(configuration: Configuration, context: Uint8Array): void {
     const ids = new Set(membersOf(configuration));
     for (const info of decodeMemberInfo(context))

@@ -17,7 +17,7 @@ export interface PasswordHasher {
   hash(password: string, salt: Uint8Array): Promise<string>;
   /**
    * If `hash` is not a valid hash ('' for a missing password or user), it takes the same time and returns
-   * false. Rejects if `signal` aborted before its turn.
+   * false. Rejects if `signal` aborts while the check is queued.
    */
   matches(password: string, hash: string, signal?: AbortSignal): Promise<boolean>;
 }
@@ -35,7 +35,7 @@ type Derive = (
   signal?: AbortSignal,
 ) => Promise<Buffer>;
 
-/** Uses Node's thread pool, so the member keeps working meanwhile. */
+/** Uses Node's thread pool, so hashing does not block the event loop. */
 export function createPasswordHasher(): PasswordHasher {
   let running = 0;
   const waiting: (() => void)[] = [];

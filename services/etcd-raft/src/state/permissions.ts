@@ -1,7 +1,7 @@
 import { compareKeys, isUnbounded, type Key, type KeyRange } from '@kubelab/store';
 import type { Permission } from '../etcd-server.js';
 
-/** The range [begin, end). Without an end it reaches to the last key. */
+/** The range [begin, end). It is unbounded if `end` is undefined. */
 interface Interval {
   readonly begin: Key;
   readonly end: Key | undefined;
@@ -22,7 +22,10 @@ export function mergePermissions(permissions: readonly Permission[]): RangePermi
   return { read: intervalsFor('read'), write: intervalsFor('write') };
 }
 
-/** Whether the range is permitted. Intervals do not touch, so one of them must contain the whole range. */
+/**
+ * Whether the range is permitted. Adjacent intervals were merged, so a single interval must contain the whole
+ * range.
+ */
 export function covers(intervals: readonly Interval[], range: KeyRange): boolean {
   const { begin, end } = intervalOf(range);
   return intervals.some(

@@ -49,8 +49,8 @@ function checkOperation(
 }
 
 /**
- * A put with a lease needs write permission for all keys of that lease, because the caller can
- * then also influence when they end.
+ * A put with a lease needs write permission for all keys of that lease, because the caller can then also
+ * influence when those keys expire.
  */
 function checkPut(
   put: PutOperation,
@@ -78,7 +78,7 @@ export function checkLeaseKeys(
   return undefined;
 }
 
-/** Whether either branch may put a key. Such transactions are refused if there is no space. */
+/** Whether either branch may put a key. Such transactions are refused if the storage quota is exceeded. */
 export function mayPut(request: TxnRequest): boolean {
   return [...request.success, ...request.failure].some(
     (operation) => operation.type === 'put' || (operation.type === 'txn' && mayPut(operation)),

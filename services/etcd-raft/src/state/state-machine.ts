@@ -36,9 +36,9 @@ export interface StoreStateOptions {
 }
 
 /**
- * The replicated state: keys, leases, users and roles, alarms, members. It applies log entries, and its
- * results depend only on them and on the state. Everything is stored in the store's backend and committed
- * together with the applied index, in one transaction per batch.
+ * The state machine that Raft replicates: keys, leases, users and roles, alarms, members. It applies log
+ * entries, and its results depend only on them and on the state. Everything is stored in the store's backend
+ * and committed together with the applied index, in one transaction per batch.
  */
 export class StoreState implements StateMachine {
   readonly store: MvccStore;
@@ -156,7 +156,7 @@ export class StoreState implements StateMachine {
   #checkCommand(command: Command, origin: Origin): StoreError | undefined {
     switch (command.type) {
       case 'txn':
-        return undefined; // Checked after decoding.
+        return undefined; // `#txn` runs the checks after it decodes the request.
       case 'compact':
         return this.#corruptError() ?? this.auth.checkUser(origin);
       case 'leaseGrant':
@@ -255,7 +255,10 @@ export class StoreState implements StateMachine {
   }
 }
 
-/** Decodes a transaction. An invalid one is refused equally on every member. */
+/**
+ * Decodes a transaction. Returns an error instead of throwing, so that every member rejects a malformed entry
+ * in the same way.
+ */
 export function readTxn(bytes: Uint8Array): TxnRequest | StoreError {
   try {
     return decodeTxn(bytes);

@@ -4,8 +4,8 @@ import type { AuthStore } from './auth.js';
 /** Lifetime of a token after its last use on a member, as for etcd's simple tokens (--auth-token-ttl). */
 export const tokenTtlMs = 300_000;
 /**
- * Limit of remembered tokens. Beyond it the one that was unused for the longest time is forgotten; it then
- * expires at the time in its signature.
+ * The size of the LRU cache of verified tokens. An evicted token loses its extensions, and expires at the
+ * time that it was signed with.
  */
 const verifiedMax = 1_000;
 
@@ -17,11 +17,11 @@ interface Token {
 }
 
 /**
- * Signed tokens: `user.passwordRevision.expiresAtMs.HMAC-SHA256`, with the user in base64url. The key is
- * replicated, and renewed by the entry that enables authentication. So every member accepts the tokens of the
- * others, also after a restart, and logins need no log entries. As in etcd, each use extends the token on the
- * member that handled the request. Tokens become invalid when the user gets a new password or is deleted, or
- * when authentication is enabled again.
+ * Issues and verifies etcd auth tokens, which have the form `user.passwordRevision.expiresAtMs.HMAC-SHA256`,
+ * with the user in base64url. The key is replicated, and renewed by the entry that enables authentication. So
+ * every member accepts tokens that other members issued, even after a restart, and logins need no log
+ * entries. As in etcd, each use extends the token on the member that handled the request. Tokens become
+ * invalid when the user gets a new password or is deleted, or when authentication is enabled again.
  */
 export class Tokens {
   readonly #auth: AuthStore;

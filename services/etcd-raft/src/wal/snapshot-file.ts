@@ -20,7 +20,7 @@ const frameBytesMax = 64 * 2 ** 20;
 /** Number of snapshots to keep, in case the newest is damaged. */
 const retainedSnapshots = 2;
 const fileNamePattern = /^[0-9a-f]{16}\.snap$/;
-/** Size of the pieces in which the file is transferred, regardless of frames. */
+/** Size of the blocks in which the file is transferred, regardless of frames. */
 const pieceBytes = 256 * 1024;
 
 /** A complete, verified snapshot. */
@@ -32,14 +32,14 @@ export interface SnapshotFile {
   readonly checksum: number;
 }
 
-/** Start of a transfer. It identifies the file. */
+/** Identifies a snapshot file. A leader sends this to a follower at the start of a transfer. */
 export interface SnapshotOffer {
   readonly index: number;
   readonly bytes: number;
   readonly checksum: number;
 }
 
-/** The snapshots of one member. */
+/** Writes, verifies and receives the Raft snapshot files in one member's data directory. */
 export class SnapshotStore {
   readonly #disk: Disk;
   readonly #directory: string;
@@ -89,9 +89,9 @@ export class SnapshotStore {
   }
 
   /**
-   * Passes the state machine's chunks of the newest snapshot to `consume`. They are read only once. If the
-   * snapshot turns out to be damaged, `chunks` throws BytesError, which `consume` must pass on; `consume` is
-   * then called again with an older snapshot and must discard what it got before.
+   * Passes the state machine's chunks of the newest snapshot to `consume`. The file is verified during this
+   * single read. If the snapshot turns out to be damaged, `chunks` throws BytesError, which `consume` must
+   * pass on; `consume` is then called again with an older snapshot and must discard what it got before.
    */
   async load(
     consume: (chunks: AsyncIterable<Uint8Array>) => Promise<void>,
@@ -124,7 +124,7 @@ export class SnapshotStore {
     }
   }
 
-  /** Reads the file from `offset` on, in pieces for the transfer. */
+  /** Reads the file from `offset` on, in blocks to send to a follower. */
   async *pieces({ path, bytes }: SnapshotFile, offset: number): AsyncGenerator<Uint8Array, void, undefined> {
     const file = await this.#disk.open(path);
     try {

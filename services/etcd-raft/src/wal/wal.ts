@@ -153,8 +153,8 @@ export class Wal {
   }
 
   /**
-   * Appends a record, which is durable when the promise resolves. Only one call at a time. After a failure
-   * all further calls fail: the content of the disk is unknown until a restart reads it.
+   * Appends a record, which is durable when the promise resolves. Calls must not overlap. After a failure all
+   * further calls fail: the content of the disk is unknown until a restart reads it.
    */
   async append(record: WalRecord): Promise<void> {
     if (this.#failed !== undefined) throw this.#failed;
@@ -199,7 +199,7 @@ export class Wal {
 
   async #rotate(): Promise<void> {
     const previous = this.#segments.at(-1);
-    // Only the last segment may end in anything but a complete frame.
+    // Remove the preallocated zeros, because every segment except the last must end with a complete frame.
     await this.#file.truncate(this.#position);
     await this.#file.sync();
     const { segment, file } = await createSegment(this.#disk, this.#directory, (previous?.sequence ?? 0) + 1);
@@ -374,7 +374,7 @@ function hasLaterHeader(bytes: Uint8Array, from: number): boolean {
   return false;
 }
 
-/** The state that results from the records in their order. */
+/** Rebuilds the hard state and the entries by replaying WAL records in order. */
 class Replay {
   hardState: HardState = { term: 0, votedFor: undefined, commit: 0 };
   snapshot: SnapshotMetadata | undefined;

@@ -1,8 +1,10 @@
+// fast-check generators of random MVCC store operations, for the property tests.
+
 import type { Compare, KeyRange, Operation, RangeRequest, TxnRequest } from '@kubelab/store';
 import fc from 'fast-check';
 import { bytes } from './mvcc-stores.js';
 
-/** Few keys, so that operations collide. One contains bytes that sort correctly only as bytes. */
+/** A small set of keys, so that operations collide. Some contain 0xff, to test that keys sort by bytes. */
 export const keyText = fc.constantFrom('a', 'b', 'ba', 'bb', 'c', 'd\xff', 'd\xff\xff', 'e');
 const key = keyText.map(bytes);
 const rangeEnd = fc.constantFrom('b', 'bb', 'c', 'd\xff\xff', 'f', '\0').map(bytes);
@@ -43,8 +45,8 @@ const deletionOf = (keys: fc.Arbitrary<KeyRange>) =>
     .tuple(keys, fc.boolean())
     .map(([range, prevKv]): Operation => ({ type: 'deleteRange', ...range, prevKv }));
 /**
- * Open-ended deletes are excluded, unless they are alone. Only with them can a transaction change a key
- * twice, which another test covers.
+ * Deletes for transactions with several operations. Open-ended ranges are excluded, because they let a
+ * transaction change a key twice, which another test covers.
  */
 const deletion = deletionOf(
   fc.oneof(
@@ -84,6 +86,10 @@ const { txn } = fc.letrec<{ txn: TxnRequest; operation: Operation }>((tie) => ({
   }),
 }));
 
+/**
+ * One action of a property test. `batchEnds` commits the store. `settles` commits and then waits until
+ * compaction has freed its space.
+ */
 export type Step =
   | { readonly txn: TxnRequest }
   | { readonly deleteKeys: readonly string[] }

@@ -1,7 +1,8 @@
 import { bytes, nextTurn, openLmdb, put, request, text } from './mvcc-stores.js';
 
 /**
- * The process that mvcc.crash.test.ts kills. It writes to the given directory, and prints what is durable.
+ * The process that mvcc.crash.test.ts kills. It commits continuously to an LMDB store in the given directory,
+ * and prints each new durable index.
  */
 const [directory = '', mode = 'write'] = process.argv.slice(2);
 const { store } = openLmdb(directory, () => undefined);
@@ -28,7 +29,7 @@ async function write(): Promise<never> {
   }
 }
 
-/** Kills itself during a restore, after a part was written. */
+/** Starts to restore a snapshot, and kills this process before the last chunk. */
 async function restore(): Promise<void> {
   for (let at = 0; at < 10_000; at += 1) commitNext();
   const chunks = [...store.snapshot()];

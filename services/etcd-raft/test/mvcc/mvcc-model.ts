@@ -29,7 +29,7 @@ export type ModelResult =
     }
   | { readonly error: StoreErrorCode };
 
-/** A request is refused during its execution. The model then restores its previous state. */
+/** Thrown to abort a request. The model then discards the request's changes. */
 class Refusal extends Error {
   readonly code: StoreErrorCode;
   constructor(code: StoreErrorCode) {
@@ -39,7 +39,8 @@ class Refusal extends Error {
 }
 
 /**
- * A simple implementation of etcd's semantics: a full copy of the map for each revision. Index 0 is unused.
+ * A naive reference implementation of etcd's semantics, which property tests compare with the MVCC store.
+ * `states[n]` is a full copy of all keys at revision n; revisions start at 1.
  */
 export class Model {
   readonly states: State[] = [new Map(), new Map()];
@@ -121,6 +122,7 @@ export class Model {
       )
         throw new Refusal('keyNotFound');
       const { lease = 0n } = operation;
+      // Only leases 1 to 9 exist in these tests.
       if (lease > 9n) throw new Refusal('leaseNotFound');
     }
     for (const operation of taken)

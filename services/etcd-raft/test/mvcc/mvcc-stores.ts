@@ -1,3 +1,5 @@
+// Fixtures for the MVCC tests: stores on each backend (memory and LMDB), and request builders.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +30,7 @@ export const header = (revision: number): ResponseHeader => ({
   revision,
 });
 
-/** Leases 1 to 9 exist. */
+/** A fake lessor in which leases 1 to 9 exist. Records the lease of each attached key. */
 export class TestLeases implements Leases {
   readonly keys = new Map<string, LeaseId>();
 
@@ -86,7 +88,7 @@ const memory: BackendKind = {
 };
 
 export function openLmdb(directory: string, remove: () => void): TestStore {
-  // Without a cache, so that bodies are read from the file.
+  // Disable the cache, so that values are read from the file.
   const backend = new LmdbBackend({
     path: join(directory, 'state.mdb'),
     writeIntervalMs: 1,

@@ -9,11 +9,11 @@ import { bytes, openLmdb, text } from './mvcc-stores.js';
 const writer = fileURLToPath(new URL('mvcc-crash-writer-main.js', import.meta.url));
 
 /**
- * Another process writes continuously and is killed meanwhile. Its commit number `index` puts "n" to
- * `index` and adds `index` to "sum". The state therefore shows how many commits were applied, and whether
- * any was applied twice or in part.
+ * A child process commits continuously until the test kills it. Each commit sets the key "n" to the commit's
+ * index, and adds that index to the key "sum". The state therefore shows how many commits were applied, and
+ * whether any was applied twice or in part.
  */
-t.test('an LMDB store that was killed while writing has each commit once and completely', async (t) => {
+t.test('after a crash, an LMDB store contains no partial or duplicated commits', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'mvcc-crash-'));
   let applied = 0;
   for (let crash = 0; crash < 6; crash += 1) {
@@ -45,7 +45,7 @@ t.test('an LMDB store that was killed while writing has each commit once and com
   rmSync(directory, { recursive: true });
 });
 
-t.test('after a crash during a restore into LMDB, neither state is left', async (t) => {
+t.test('after a crash during a restore into LMDB, the store is empty', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'mvcc-crash-'));
   const child = spawn(process.execPath, [writer, directory, 'restore'], {
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -5,7 +5,7 @@ import { crc32c } from '../../src/mvcc/crc32c.js';
 import type { MvccStore } from '../../src/mvcc/mvcc-store.js';
 import { bytes, kinds, put, remove, request } from './mvcc-stores.js';
 
-t.test('CRC-32C gives the values of RFC 3720, in one piece or in several', async (t) => {
+t.test('CRC-32C matches the RFC 3720 test vectors, and can be computed incrementally', async (t) => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa);
   t.equal(crc32c(new Uint8Array(32).fill(0xff)), 0x62a8ab43);
   t.equal(crc32c(Uint8Array.from({ length: 32 }, (_, at) => at)), 0x46dd794e);
@@ -54,7 +54,7 @@ t.test('hash() covers the metadata, too', async (t) => {
   await Promise.all([first.end(), other.end()]);
 });
 
-t.test('CRC-32C of whole words equals that of single bytes, at any offset and length', async (t) => {
+t.test('CRC-32C of a buffer equals the byte-by-byte result, at any offset and length', async (t) => {
   const samples = fc.sample(fc.uint8Array({ maxLength: 100, size: 'max' }), { seed: 1, numRuns: 100 });
   const views = samples.map((sample, at) => sample.subarray(at % 8));
   t.strictSame(

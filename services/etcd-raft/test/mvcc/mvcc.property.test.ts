@@ -1,3 +1,5 @@
+// Applies random operations to the MVCC store and to a naive model (mvcc-model.ts), and compares the results.
+
 import { type RangeRequest, StoreError } from '@kubelab/store';
 import fc from 'fast-check';
 import t from 'tap';
@@ -32,7 +34,7 @@ function readRange(store: MvccStore, request: RangeRequest) {
 
 async function applyStep({ store }: TestStore, model: Model, action: Step, index: number): Promise<void> {
   if ('txn' in action) {
-    // Requests that are invalid in any state are refused before they are proposed.
+    // Skip malformed requests, which the server rejects before they reach the store.
     if (validateTxn(action.txn) === undefined)
       assertSame(store.txn(action.txn, undefined), model.txn(action.txn), 'txn');
   } else if ('deleteKeys' in action) {

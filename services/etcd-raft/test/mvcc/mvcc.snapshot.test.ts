@@ -13,7 +13,7 @@ function applyStep(store: MvccStore, action: Step): void {
     store.compact(store.revision - action.compactBack);
 }
 
-/** Splits the snapshot differently, as a transport may. */
+/** Splits a snapshot into chunks of another size, as a network transfer might. */
 function* rechunk(chunks: Iterable<Uint8Array>, bytesEach: number): Generator<Uint8Array> {
   const whole = Buffer.concat([...chunks]);
   for (let at = 0; at < whole.byteLength; at += bytesEach) yield whole.subarray(at, at + bytesEach);
@@ -122,6 +122,7 @@ for (const kind of kinds)
         let opened = kind.open();
         opened.store.txn(request(put('old', '')), undefined);
         opened.store.commit(5);
+        // Byte 12 is the format version, so flipping a bit there makes the snapshot look newer.
         const name =
           damaged[12] === whole[12] || damaged.byteLength < 13 ? 'SnapshotError' : 'NewerFormatError';
         await t.rejects(opened.store.restore([damaged]), { name });
@@ -139,7 +140,7 @@ for (const kind of kinds)
   );
 
 for (const kind of kinds)
-  t.test(`${kind.name}: space that compaction freed is given back`, async (t) => {
+  t.test(`${kind.name}: defragmentation releases the space that compaction freed`, async (t) => {
     const { store, end } = kind.open();
     for (let at = 0; at < 6000; at += 1) store.txn(request(put(`k${at % 30}`, 'v'.repeat(1000))), undefined);
     store.commit(1);

@@ -59,6 +59,7 @@ t.test("invalid arguments get etcd's error messages", async (t) => {
 
 t.test('refused requests change nothing, not even the revision', async (t) => {
   const { store, leases, end } = memory.open();
+  // The third argument is a lease id. Only leases 1 to 9 exist in the test store.
   store.txn(request(put('a', '1', 3n)), undefined);
   const refused: readonly (readonly [TxnRequest, string])[] = [
     [request(put('b', '1'), put('c', '1', 77n)), 'leaseNotFound'],
@@ -81,7 +82,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
   await end();
 });
 
-t.test('nested compares read the state before the transaction, reads see its writes', async (t) => {
+t.test('nested comparisons see the state before the transaction, while range reads see its writes', async (t) => {
   const { store, end } = memory.open();
   const exists = { key: bytes('a'), target: 'version', result: 'greater', number: 0 } as const;
   const result = store.txn(

@@ -20,7 +20,7 @@ class Reader implements WatchSink {
   readonly responses: Response[] = [];
   readonly canceledWith: { readonly compactRevision: number; readonly message: string }[] = [];
   open = true;
-  /** Number of responses that it accepts before it closes. */
+  /** How many more responses the reader accepts before it applies backpressure. */
   room = Number.POSITIVE_INFINITY;
   #waiting: (() => void)[] = [];
 
@@ -52,6 +52,7 @@ class Reader implements WatchSink {
     return this.responses.flatMap((response) => response.events);
   }
 
+  /** The events as text: `TYPE KEY=VALUE REVISION`, followed by `was VALUE` if the event has a prevKv. */
   get received(): readonly string[] {
     return this.events.map(
       ({ type, kv, prevKv }) =>
@@ -136,7 +137,7 @@ function storeStep(store: MvccStore, model: Model, action: Step, index: number):
   } else if ('batchEnds' in action || 'settles' in action) store.commit(index);
 }
 
-t.test('each watch gets its events once and in order, whatever its reader does', async (t) => {
+t.test('each watch gets its events once and in order, however its reader pauses and resumes', async (t) => {
   const property = fc.asyncProperty(fc.array(watchStep, { minLength: 20, maxLength: 80 }), async (steps) => {
     const { store, end } = memory.open();
     const model = new Model();
@@ -204,7 +205,7 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
 }
 
 for (const kind of kinds)
-  t.test(`${kind.name}: a slow reader delays no others, and catches up from history`, async (t) => {
+  t.test(`${kind.name}: a slow reader does not delay other watches, and catches up from history`, async (t) => {
     const { store, end } = kind.open();
     const slow = new Reader();
     const fast = new Reader();
@@ -226,7 +227,7 @@ for (const kind of kinds)
     await end();
   });
 
-t.test('equal watches share their responses', async (t) => {
+t.test('watches with identical filters share response objects', async (t) => {
   const { store, end } = memory.open();
   const readers = [new Reader(), new Reader()];
   for (const reader of readers) store.hub.watch({ key: bytes('a'), rangeEnd: bytes('b') }, reader);
@@ -291,7 +292,7 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   await end();
 });
 
-t.test('a watch whose history is compacted while it waits is cancelled, without a gap', async (t) => {
+t.test('a watch whose history is compacted while it waits is cancelled instead of skipping events', async (t) => {
   const { store, end } = memory.open();
   const reader = new Reader();
   store.hub.watch(everything, reader);
@@ -359,7 +360,7 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
   await end();
 });
 
-t.test('cancelled watches get no further events; all end when the store closes', async (t) => {
+t.test('cancelled watches get no further events; closing the store cancels all watches', async (t) => {
   const { store, end } = memory.open();
   const [gone, active] = [new Reader(), new Reader()];
   store.hub.watch(everything, gone).cancel();

@@ -1,8 +1,11 @@
+// Tests the MVCC store's Arena, which stores values in large shared buffers (slabs) and compresses idle
+// slabs.
+
 import { randomBytes } from 'node:crypto';
 import t from 'tap';
 import { Arena, type BodyLocation } from '../../src/mvcc/slab.js';
 
-t.test('bodies stay readable when their slabs are packed, and when they move out of them', async (t) => {
+t.test('values stay intact when their slab is compressed, and when they move to another slab', async (t) => {
   const arena = new Arena();
   const place = (body: Buffer) => {
     const placed: BodyLocation = { slab: undefined, at: 0, bodyLength: body.length };
@@ -15,12 +18,12 @@ t.test('bodies stay readable when their slabs are packed, and when they move out
   const noise = place(randomBytes(300_000));
   const slabs = [all[2_000], all.at(-1), noise].map((entry) => entry?.placed.slab);
   const before = slabs.map((slab) => slab?.bytes);
-  t.notOk(arena.packNext(), 'slabs that were just used stay as they are');
+  t.notOk(arena.packNext(), 'recently used slabs are not compressed');
   while (arena.packNext());
   t.strictSame(
     slabs.map((slab, index) => slab?.bytes !== before[index]),
     [true, false, false],
-    'neither the open slab nor incompressible data is packed',
+    'a full slab is compressed, but not the slab being filled or a slab of random data',
   );
   t.ok([...all, noise, place(Buffer.from('later'))].every(isIntact));
 

@@ -68,11 +68,11 @@ t.test('an apiserver may write to the store; the dashboard may only read', async
   await t.rejects(
     history.request(kvMethods.range, { key: bytes('k') }),
     denied,
-    'history-0 may not even read',
+    'the history service has no read access',
   );
 });
 
-t.test('chaos-0 uses only the keys with which it checks the store', async (t) => {
+t.test('the chaos controller can only access keys under /kubelab-verdict/', async (t) => {
   const real = createRealWorld({ host: 'access-test' });
   const world = { ...real, network: createInProcessNetwork(real.timers) };
   const telemetry = silentTelemetry(world, 'etcd-raft', 'access-test');
@@ -116,7 +116,7 @@ t.test('chaos-0 uses only the keys with which it checks the store', async (t) =>
   await t.rejects(watch(), refused);
 });
 
-t.test('a node may only call the health check of both ports', async (t) => {
+t.test('of all store methods, a node may call only the health check, and the dashboard only reads', async (t) => {
   const world = createRealWorld({ host: 'access-test' });
   const { server, close } = openSoloServer(world, silentTelemetry(world, 'etcd-raft', 'access-test'));
   const node = { commonName: 'system:node:node-1', organizations: ['system:nodes'] };

@@ -14,7 +14,10 @@ const append = (index: number): RaftMessage => ({
   commit: index,
 });
 
-/** Records messages with the time when they are sent, in ms. */
+/**
+ * Creates a CommitNotifier, which delays a Raft leader's commit messages during bursts of writes. `sent`
+ * records each message as `TYPE COMMIT_INDEX at MS`.
+ */
 function setUp() {
   const simulation = createSimulation({ seed: 1 });
   const sent: string[] = [];
@@ -29,7 +32,7 @@ function setUp() {
 t.test('the commit of a single write is sent immediately', async (t) => {
   const { news, sent, until } = setUp();
   news.send(commit(1));
-  t.strictSame(sent, [], 'the commit index is not sent before the writers have their responses');
+  t.strictSame(sent, [], 'the message waits for the next event loop turn, so that client responses go first');
   await until(100);
   t.strictSame(sent, ['commit 1 at 0']);
 });

@@ -29,7 +29,7 @@ t.test('a damaged member record is reported and left unchanged', async (t) => {
   }
 });
 
-t.test('a data directory below a file is reported with advice', async (t) => {
+t.test('a data directory whose parent is a file fails with advice to change --data-dir', async (t) => {
   const directory = `${t.testdir({ file: '' })}/file/data`;
   await t.rejects(claimDataDirectory(world, directory, member), /not a directory; choose another --data-dir/);
 });

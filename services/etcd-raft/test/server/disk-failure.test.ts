@@ -1,7 +1,7 @@
 import t from 'tap';
 import { caller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
 
-t.test('a member with a full disk reports that it cannot continue; the others can', async (t) => {
+t.test('a member with a full disk reports a failure, and the cluster keeps accepting writes', async (t) => {
   const cluster = new EtcdCluster(1);
   await cluster.run(async () => {
     await cluster.startAll(['a', 'b', 'c']);

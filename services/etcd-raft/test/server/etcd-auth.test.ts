@@ -80,11 +80,11 @@ t.test('leases do not bypass permissions', async (t) => {
     const failed = 'etcdserver: authentication failed, invalid user ID or password';
     t.equal(await refused(server.auth.authenticate('alice', '', caller())), failed);
     await server.auth.userChangePassword('alice', 'new', caller(root));
-    t.equal(await refused(server.auth.authenticate('alice', 'new', caller())), failed, 'still no password');
+    t.equal(await refused(server.auth.authenticate('alice', 'new', caller())), failed, 'a certificate-only user cannot be given a password');
   });
 });
 
-t.test('logins need the password; changing it revokes tokens; disabling auth allows all', async (t) => {
+t.test('logins need the password; changing it revokes tokens; disabling auth allows every request', async (t) => {
   const { group, root } = await startWithAuth(3);
   await group.run(async () => {
     const { auth } = group.follower();

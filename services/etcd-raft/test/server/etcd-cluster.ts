@@ -47,7 +47,10 @@ export interface RunningMember {
   failed(): Promise<Error> | undefined;
 }
 
-/** The real servers, in virtual time. */
+/**
+ * A test fixture that runs real etcd members with simulated time, disks and network. `seed` makes each run
+ * deterministic.
+ */
 export class EtcdCluster {
   readonly simulation: Simulation;
   readonly members = new Map<string, RunningMember>();
@@ -179,7 +182,9 @@ export class EtcdCluster {
   }
 }
 
-/** Resolves to the message of the error. */
+/**
+ * Returns the message of the StoreError that `work` rejects with, or 'it was not refused' if `work` succeeds.
+ */
 export async function refused(work: Promise<unknown>): Promise<string> {
   try {
     await work;

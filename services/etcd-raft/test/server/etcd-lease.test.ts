@@ -3,7 +3,10 @@ import { caller, EtcdCluster, get, put, refused, text, txnOf } from './etcd-clus
 
 const memberNames = ['a', 'b', 'c'];
 const electionTimeoutMs = 300;
-/** Longest time between the end of a lease and its revocation: the leader's interval, plus the proposal. */
+/**
+ * Longest time between a lease's expiry and its revocation: the leader's 500 ms check interval, plus time to
+ * commit.
+ */
 const revokeDelayMs = 700;
 
 async function startCluster(seed: number, config = {}): Promise<EtcdCluster> {
@@ -18,7 +21,7 @@ async function waitForDeletion(group: EtcdCluster, key: string): Promise<number>
   return group.simulation.nowMs;
 }
 
-t.test('any member grants and renews leases; their keys are deleted with them in one revision', async (t) => {
+t.test('any member grants and renews leases; an expired lease\'s keys are deleted in one revision', async (t) => {
   const group = await startCluster(1);
   await group.run(async () => {
     const server = group.follower();
@@ -33,7 +36,7 @@ t.test('any member grants and renews leases; their keys are deleted with them in
       t.equal((await server.leaseKeepAlive(id, caller())).ttl, 4);
     }
     const left = await server.leaseTimeToLive({ id, keys: true }, caller());
-    // Whole seconds, as in etcd.
+    // The remaining TTL is rounded down to whole seconds, as in etcd.
     t.strictSame([left.ttl, left.grantedTtl, left.keys.map(text)], [3, 4, ['x', 'y']]);
     t.strictSame((await server.leaseLeases(caller())).ids, [7n], 'the short lease has expired');
     const renewedMs = group.simulation.nowMs;
@@ -64,7 +67,7 @@ t.test('the response to a renewal has a revision from before the renewal', async
     const renewal = server.leaseKeepAlive(id, caller());
     await server.txn(txnOf(put('x', '2')), caller());
     t.equal((await renewal).header.revision, before.header.revision);
-    t.ok(group.simulation.nowMs - startedMs >= 1_000, 'the write came first');
+    t.ok(group.simulation.nowMs - startedMs >= 1_000, 'the renewal was delayed until after the second write');
   });
 });
 
@@ -89,7 +92,7 @@ t.test('after a leader change, a lease lasts at least its TTL, and still expires
 });
 
 t.test(
-  'a long lease keeps its remaining time over leader changes, from checkpoint to checkpoint',
+  'after a leader change, a long lease resumes from its last checkpoint',
   async (t) => {
     const group = await startCluster(5, { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 });
     await group.run(async () => {

@@ -44,7 +44,7 @@ t.test('members identify each other by name, and all compute the same ids', asyn
   });
 });
 
-t.test('clients get an address that they can reach', async (t) => {
+t.test('a wildcard listen address is advertised as the member\'s host', async (t) => {
   const initialCluster = { a: { host: 'etcd-a', port: 2380 } };
   const advertisedFor = (host: string) =>
     clientAddress({
@@ -60,7 +60,7 @@ t.test('clients get an address that they can reach', async (t) => {
   ]);
 });
 
-t.test('a new member joins as a learner and is promoted; then the old one can leave', async (t) => {
+t.test('a new member joins as a learner and is promoted; then the old leader can be removed', async (t) => {
   const group = await startCluster(2);
   await group.run(async () => {
     for (let at = 0; at < 100; at += 1) await group.leader().txn(txnOf(put(`k${at}`, 'x')), caller());

@@ -18,7 +18,7 @@ const hasConverged = (group: EtcdCluster) => () =>
   new Set([...group.members.values()].map(({ state }) => `${state.appliedIndex} ${state.fingerprint()}`))
     .size === 1;
 
-t.test('any member accepts writes and shows them immediately; reads are linearizable on each', async (t) => {
+t.test('every member accepts writes, sees its own writes at once, and serves linearizable reads', async (t) => {
   const group = await startCluster(1);
   await group.run(async () => {
     for (const name of memberNames) {
@@ -78,7 +78,7 @@ t.test("invalid requests are refused with etcd's error messages", async (t) => {
   });
 });
 
-t.test('a read-only transaction is not logged, and is as fresh as a read', async (t) => {
+t.test('a read-only transaction adds no log entry, and sees the latest write', async (t) => {
   const group = await startCluster(3);
   await group.run(async () => {
     await group.leader().txn(txnOf(put('k', '1')), caller());
@@ -119,7 +119,7 @@ t.test('without a majority a write is refused, and certainly not executed', asyn
   });
 });
 
-t.test('when a leader dies, another is elected; writes wait for it instead of failing', async (t) => {
+t.test('when the leader crashes, writes wait for the election instead of failing', async (t) => {
   const group = await startCluster(5);
   await group.run(async () => {
     await group.leader().txn(txnOf(put('k', '1')), caller());
@@ -202,7 +202,7 @@ t.test('watches move away from a partitioned member, and miss no events', async 
     const cutOff = memberNames.find((name) => name !== group.leaderName()) ?? '';
     const others = memberNames.filter((name) => name !== cutOff);
     const seen = new Map<string, string[]>();
-    // Each watch is on a random member.
+    // Each client connects to a random member, so use enough clients to hit the partitioned member.
     for (const name of ['p', 'q', 'r', 's', 't', 'u', 'v', 'w']) {
       const values: string[] = [];
       seen.set(name, values);
@@ -282,7 +282,7 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
 });
 
 t.test(
-  'a saved snapshot becomes a new cluster, with other members; hashes are the same on all members',
+  'all members have the same hash, and a snapshot can be restored into a new cluster',
   async (t) => {
     const group = await startCluster(9);
     await group.run(async () => {

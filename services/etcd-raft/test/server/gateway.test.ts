@@ -16,7 +16,10 @@ t.teardown(() => member.close());
 
 const grantLease = async () => (await member.request(leaseMethods.grant, { ttl: 60 })).id;
 
-/** Waits until `count` clients have their keys, and each had time to get a response. */
+/**
+ * Waits until `count` clients have created their keys for a lock or election. It polls five times, so that a
+ * client that wrongly acquires the lock has time to report it.
+ */
 async function waitForCandidates(name: string, count: number): Promise<void> {
   const key = bytes(`${name}/`);
   for (let seen = 0; seen < 5; ) {
@@ -49,7 +52,7 @@ t.test('a lock has one holder, and passes to the next client on unlock or loss o
   t.strictSame(events, ['a has it', 'a unlocks', 'b has it', "b's lease ends", 'c has it']);
 });
 
-t.test('an election has one leader, and observers see each of them with its value', async (t) => {
+t.test('an election has one leader, and observers see every change of leader or value', async (t) => {
   const name = bytes('office');
   const campaign = (value: string) => member.request(electionMethods.campaign, { name, value: bytes(value) });
   const observer = member.open(observeMethod);
@@ -116,7 +119,7 @@ const int64s = (fields: Readonly<Record<number, bigint>>) => {
   return writer.finish();
 };
 
-t.test('requests with integers above 2^53, and with unknown variants', async (t) => {
+t.test('integers above 2^53 are handled, and unknown enum values are rejected', async (t) => {
   await member.server.txn(txnOf(put('number', '1')), caller());
   const { range } = etcdServices.kvMethods;
   const key = etcdMessages.rangeRequest.encode({ key: bytes('number') });
@@ -139,7 +142,7 @@ t.test('requests with integers above 2^53, and with unknown variants', async (t)
   await t.rejects(member.request(long, {}), { message: /OUT_OF_RANGE: etcdserver: too large lease TTL/ });
 });
 
-t.test('watches with any id and start revision; unknown filters are ignored', async (t) => {
+t.test('watches handle an int64 id and a negative start revision, and ignore unknown filters', async (t) => {
   const stream = member.open(watchMethod);
   const received: unknown[] = [];
   stream.on('data', (response) => received.push(response));
@@ -158,13 +161,14 @@ t.test('watches with any id and start revision; unknown filters are ignored', as
   t.match(await responses(1), [{ watchId: int64Max, events: { length: 1 } }], 'the other watch continues');
   stream.write({ cancel: { watchId: int64Max } });
   t.match(await responses(1), [{ watchId: int64Max, canceled: true }]);
+  // A create request with the filters 9 (unknown) and 1 (NODELETE).
   const filters = Buffer.from('0a070a0169 2a020901'.replace(' ', ''), 'hex');
   t.strictSame(etcdMessages.watchRequest.decode(filters).create?.filters, ['noDelete']);
   stream.on('error', () => undefined);
   stream.cancel();
 });
 
-t.test('a request may have the size that the server allows', async (t) => {
+t.test('the gateway\'s message size limit follows maxRequestBytes', async (t) => {
   const largeLimitMember = await startGrpcMember(t.testdir(), { maxRequestBytes: 4 * 2 ** 20 });
   const large = { key: bytes('large'), value: new Uint8Array(3 * 2 ** 20) };
   const { put: method } = etcdServices.kvMethods;

@@ -10,7 +10,10 @@ import { serveGateway } from '../../src/gateway/listener.adapter.js';
 import { serverDefaults } from '../../src/server/bootstrap/open-state.js';
 import { openSoloServer } from '../../src/server/solo.js';
 
-/** A cluster of one member with real gRPC, and a client that sends only the given headers. */
+/**
+ * A test fixture: an in-memory etcd member that serves real gRPC over TLS, with a client that has an
+ * operator's certificate.
+ */
 export interface GrpcMember extends GrpcClient {
   readonly server: EtcdServer;
   /** Returns a client with another certificate of the same CA. */

@@ -1,3 +1,6 @@
+// Tests etcd members that have lost their data, and the restore steps: stage copies the snapshot to a member,
+// fence keeps the member from using its old data, and install replaces that data.
+
 import { StoreError } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, dialWire, noBytes } from '@kubelab/wire';
@@ -17,7 +20,7 @@ async function startWithData(cluster: EtcdCluster): Promise<void> {
   await cluster.wait(1_000);
   await write(cluster, 'kept');
   await cluster.wait(200);
-  // The commit of an entry reaches the log only with the next entry.
+  // Write again, because a new commit index is only persisted together with the next entry.
   await write(cluster, 'later');
   await cluster.wait(200);
 }
@@ -64,7 +67,7 @@ t.test('a member that has lost its log does not run under its old id', async (t)
   });
 });
 
-t.test('two wiped members do not bootstrap a store while the third is down, nor later', async (t) => {
+t.test('two wiped members do not bootstrap a new cluster, whether the third member is down or up', async (t) => {
   const cluster = new EtcdCluster(2, { waitForMembers: true });
   await cluster.run(async () => {
     await startWithData(cluster);
@@ -145,8 +148,8 @@ t.test('a fenced member does not start, and only the latest restore can install 
 });
 
 /**
- * Restores the store while a client is watching. Returns what a client that relies on revisions would get
- * wrong.
+ * Restores the store while a client is watching. `revision` is the minimum revision of the restored store.
+ * Returns the guarantees that were violated.
  */
 async function mistakesAfterRestore(revision: number): Promise<string[]> {
   const cluster = new EtcdCluster(6, { waitForMembers: true });
@@ -185,6 +188,6 @@ t.test('after a restore no revision repeats, and watchers read everything again'
   t.strictSame(
     await mistakesAfterRestore(0),
     ['a revision repeats', 'the revision of a key goes back', 'the watcher keeps a key that is gone'],
-    'the check notices a restore without a bump',
+    'a restore that does not raise the revision violates the guarantees',
   );
 });

@@ -19,8 +19,8 @@ const stateMachine: StateMachine = {
 };
 
 /**
- * A follower has the entries 2 to 6 of term 1. It receives a snapshot, and crashes before its log records
- * that. Returns what two restarts recover.
+ * Simulates a follower with entries 2 to 6 of term 1 that saves a snapshot, but crashes before recording the
+ * snapshot in its WAL. Restarts the follower twice, and returns the state recovered each time.
  */
 async function restartsAfter(snapshot: { index: number; term: number }): Promise<Recovered[]> {
   const simulation = createSimulation({ seed: 1 });

@@ -5,7 +5,7 @@ import { backupMethods } from '../../src/backup/contract.js';
 import { snapshotService } from '../../src/backup/snapshot-service.js';
 import { caller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
 
-t.test('a snapshot of many chunks is intact, although the stream sends its messages later', async (t) => {
+t.test('snapshot chunks are not overwritten while they wait in the stream\'s send queue', async (t) => {
   const cluster = new EtcdCluster(1);
   const queued: Uint8Array[] = [];
   await cluster.run(async () => {
@@ -20,6 +20,7 @@ t.test('a snapshot of many chunks is intact, although the stream sends its messa
     const { identity: peer, signal } = caller();
     await serve?.(stream as WireStream, { head: {}, payload: noBytes }, { peer, signal } as RequestContext);
   });
+  // The last 32 bytes of a snapshot are the SHA-256 hash of the rest.
   const file = Buffer.concat(queued);
   t.ok(file.length > 1_600_000);
   t.strictSame(createHash('sha256').update(file.subarray(0, -32)).digest(), file.subarray(-32));

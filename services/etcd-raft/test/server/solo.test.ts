@@ -1,3 +1,5 @@
+// Tests the solo store: a single in-memory etcd member that runs in the caller's process, without Raft.
+
 import { type Store, StoreError } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
@@ -65,7 +67,7 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
   );
 });
 
-t.test('a watch without a start revision first reports the current one, and reports progress', async (t) => {
+t.test('a watch without a start revision first reports the current revision, then progress on request', async (t) => {
   const store = openStore(t);
   await write(store, put('b'));
   const watch = store.watch({ ...all, progressNotify: true });
@@ -99,7 +101,7 @@ t.test('leases are granted, renewed and revoked with their keys', async (t) => {
   t.strictSame((await store.range(all)).kvs, []);
 });
 
-t.test('two clusters are independent; a closed one refuses calls, and its watches end', async (t) => {
+t.test('two stores are independent; closing a store fails its watches and later calls', async (t) => {
   const [first, second] = [openStore(t), openStore(t)];
   await write(first, put('b'));
   t.strictSame((await second.range(all)).kvs, []);

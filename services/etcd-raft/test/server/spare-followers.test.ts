@@ -23,7 +23,10 @@ const heartbeat = (to: string, round: number): RaftMessage => ({
   round,
 });
 
-/** Records messages with their receiver and time, in ms. `c` is not needed for a majority. */
+/**
+ * Sets up the Raft leader a. Follower c is spare (not needed for a quorum), so its messages may be batched.
+ * Sent messages are recorded as `RECEIVER: CONTENT at MS`.
+ */
 function setUp() {
   const simulation = createSimulation({ seed: 1 });
   const sent: string[] = [];
@@ -51,7 +54,7 @@ t.test('a single write is sent to all followers immediately', async (t) => {
   ]);
 });
 
-t.test('a spare follower gets consecutive writes together, a moment later', async (t) => {
+t.test('a spare follower gets a burst of writes as one batch after 2 ms', async (t) => {
   const { spares, until } = setUp();
   for (const index of [1, 2, 3, 4]) spares.send(append('c', index));
   spares.send(append('b', 4));
@@ -62,7 +65,7 @@ t.test('a spare follower gets consecutive writes together, a moment later', asyn
   t.strictSame(await until(10), ['c: entries 2,3,4 after 1, commit 3 at 2']);
 });
 
-t.test('of consecutive heartbeats only the last is sent, in its place among the entries', async (t) => {
+t.test('consecutive delayed heartbeats are merged, and keep their order relative to entries', async (t) => {
   const { spares, until } = setUp();
   for (const round of [1, 2, 3]) spares.send(heartbeat('c', round));
   spares.send(append('c', 1));

@@ -1,3 +1,6 @@
+// Tests the Lessor, which holds etcd's leases. TTLs are in seconds, and the current time is passed in
+// milliseconds. promote() makes the lessor act as the leader.
+
 import t from 'tap';
 import { MetaMap } from '../../src/mvcc/backend.js';
 import { Lessor, leaseLimits } from '../../src/state/lessor.js';
@@ -10,7 +13,7 @@ function createLessor(meta = new MetaMap()): Lessor {
   return leases;
 }
 
-t.test('a lease is granted once, within bounds, and returns its keys in order', async (t) => {
+t.test('duplicate and invalid grants are refused, and revoking a lease returns its sorted keys', async (t) => {
   const leases = createLessor();
   t.equal(leases.grant(7n, 60, 0), undefined);
   t.equal(leases.grant(7n, 60, 0)?.message, 'etcdserver: lease already exists');
@@ -42,7 +45,7 @@ t.test('leases and checkpoints survive a restart, and only the leader expires le
   t.strictSame(after.takeExpired(201_500), [2n, 0x7fffffffffffffffn]);
 });
 
-t.test('a renewal counts from now, fails after expiry, and needs its checkpoint cleared', async (t) => {
+t.test('a renewal restarts the TTL, but is refused for an expired or checkpointed lease', async (t) => {
   const leases = createLessor();
   leases.promote(0, 500);
   leases.grant(1n, 10, 0);
@@ -59,7 +62,7 @@ t.test('a renewal counts from now, fails after expiry, and needs its checkpoint 
   t.equal(leases.renew(3n, 300_003), 'notFound');
 });
 
-t.test('only leases longer than the interval are checkpointed, once per interval', async (t) => {
+t.test('only leases longer than the checkpoint interval are checkpointed, once per interval', async (t) => {
   const leases = createLessor();
   leases.promote(0, 0);
   leases.grant(1n, 300, 0);

@@ -45,7 +45,7 @@ const commands: readonly Command[] = [
   ...operations.map((operation) => ({ type: 'auth', operation }) as const),
 ];
 
-t.test('an entry is decoded as it was encoded', async (t) => {
+t.test('every kind of log entry survives encoding and decoding', async (t) => {
   for (const command of commands)
     for (const origin of origins) {
       const read = decodeEntry(encodeEntry(command, origin));
@@ -59,6 +59,7 @@ t.test('an entry is decoded as it was encoded', async (t) => {
 
 t.test('an entry of an unknown type, or an incomplete one, is refused', async (t) => {
   const refused = { name: 'BytesError' };
+  // The first byte is the command type, and the second holds flags. Type 200 and flag 128 do not exist.
   t.throws(() => decodeEntry(new Uint8Array([200, 0])), refused);
   t.throws(() => decodeEntry(new Uint8Array([2, 128])), refused);
   const [origin] = origins;

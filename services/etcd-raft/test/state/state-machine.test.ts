@@ -34,7 +34,7 @@ function open(backend: Backend = new MemoryBackend()): StoreState {
   });
 }
 
-/** A multiplicative generator, which creates the same commands for the same seed. */
+/** Generates pseudo-random commands with a Lehmer generator. The same seed gives the same commands. */
 function commandsOf(seed: number, count: number): readonly Command[] {
   let state = seed;
   const int = (max: number) => {
@@ -99,7 +99,7 @@ function applyAll(state: StoreState, commands: readonly Command[], from: number,
   });
 }
 
-t.test('the same entries result in the same state, in any batches, and after a snapshot', async (t) => {
+t.test('the same entries result in the same state, regardless of batch sizes and snapshot restores', async (t) => {
   for (let seed = 1; seed <= 12; seed += 1) {
     const commands = commandsOf(seed * 7_919, 300);
     const uninterrupted = open();
@@ -123,7 +123,7 @@ t.test('the same entries result in the same state, in any batches, and after a s
   }
 });
 
-t.test('the state on disk has an index, and the configuration at that index', async (t) => {
+t.test('a reopened LMDB state reports its applied index and the configuration at that index', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-state-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const path = join(directory, 'state.mdb');

@@ -1,3 +1,5 @@
+// The history service's queries over the recorded writes to API objects.
+
 import { sortChanges } from '@kubelab/history/change-order';
 import type { Change, ChangeList, DifferenceList, RolloutList } from '@kubelab/history/changes';
 import { WireError } from '@kubelab/wire';
@@ -41,6 +43,7 @@ export async function listRollouts(log: ChangeLog, query: Query): Promise<Rollou
   };
 }
 
+/** Lists the objects that were created, updated or deleted between the etcd revisions `from` and `to`. */
 export async function listDifferences(log: ChangeLog, query: Query): Promise<DifferenceList> {
   const [from, to] = [readRevision(query.fields, 'from'), readRevision(query.fields, 'to')];
   const search = { afterRevision: Math.min(from, to), untilRevision: Math.max(from, to) };
@@ -89,7 +92,10 @@ async function latestChanges(
   return { changes: sortChanges(latest.finish()), more: latest.more };
 }
 
-/** Yields the changes that match the fields of a ChangeQuery, and that the reader may see. */
+/**
+ * Yields the changes that match the fields of a ChangeQuery, and that the requesting user is authorized to
+ * see.
+ */
 async function* matchingChanges(
   log: ChangeLog,
   { fields, reader, signal }: Query,

@@ -11,10 +11,14 @@ import {
   tagHashes,
 } from './tagged-log.js';
 
+/** The header of a stored block of changes. Searches use it to skip blocks. */
 export interface ChangeHead extends TaggedHead {
   /** The lowest and the highest revision in the block. */
   readonly revisions: readonly [number, number];
-  /** No person wrote any of its changes. Blocks of earlier versions lack the field. */
+  /**
+   * True if components or service accounts made all changes in the block. Absent in blocks from older kubelab
+   * versions.
+   */
   readonly byPrograms?: boolean;
 }
 
@@ -31,9 +35,9 @@ export interface FoundChange {
   readonly line: string;
 }
 
-/** The tags of changes. They are part of the format. */
+/** The tags by which blocks of changes are indexed. The strings are part of the on-disk format. */
 export const tags = {
-  /** Everything but heartbeats. */
+  /** Marks every change that is not merely a heartbeat, such as a Node's periodic status update. */
   change: 'change',
   rollout: 'rollout',
   name: (name: string) => `name ${name}`,
@@ -48,7 +52,10 @@ export const tags = {
  */
 const objectField = ',"object":';
 
-/** Stores the lane `changes` of the apiservers. */
+/**
+ * Stores and searches the writes to API objects, which the apiservers report in the `changes` stream of their
+ * journals.
+ */
 export class ChangeLog implements LaneSink {
   readonly log: TaggedLog<ChangeHead>;
   readonly #listeners: ((found: FoundChange) => void)[] = [];
@@ -83,8 +90,8 @@ export class ChangeLog implements LaneSink {
   }
 
   /**
-   * Yields the records of the search's period, revisions and authors, the last stored first. Callers
-   * apply all other filters.
+   * Yields the records that match the search's time range, revision range and `byPeople`, most recently
+   * stored first. Callers apply all other filters.
    */
   async *search(search: ChangeSearch): AsyncGenerator<FoundChange> {
     const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = search;

@@ -2,9 +2,13 @@ import type { LaneSink, Recorder, RecorderContext } from '../recorder.js';
 import { readString } from '../request-fields.js';
 import { linesOf, splitLines, type TaggedHead, TaggedLog, tagHashes } from './tagged-log.js';
 
+/** The fraction of the history service's disk budget for scheduling decisions. */
 const diskShare = 0.005;
 
-/** A line of the lane `decisions`: a pod's uid, and the scheduler's DecisionRecord that placed it. */
+/**
+ * One record in the `decisions` stream of a scheduler's journal: a pod's uid, and the scheduler's
+ * DecisionRecord that placed it.
+ */
 interface Placement {
   readonly uid: string;
   readonly decision: unknown;
@@ -12,7 +16,10 @@ interface Placement {
 
 const parse = (line: string): Placement => JSON.parse(line);
 
-/** Keeps the schedulers' decisions. `history.decision { uid }` returns `{ decision }`, or else `{}`. */
+/**
+ * Stores why each pod was scheduled to its node, and serves the `history.decision` RPC. Given a pod's `uid`,
+ * the RPC returns `{ decision }`, or `{}` if none is stored.
+ */
 export async function recordDecisions({ world, folder }: RecorderContext): Promise<Recorder> {
   const log = new TaggedLog(world, await folder.openLog<TaggedHead>('decisions', diskShare));
   const decisions: LaneSink = {

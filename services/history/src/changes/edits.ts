@@ -10,9 +10,13 @@ import { createAccessCheck } from './permissions.js';
 
 const recordsMax = 5_000;
 
-/** Without a name, all objects of the collection. */
+/** Selects one object or, if `name` is undefined, all objects of a resource in a namespace. */
 type EditScope = Omit<ObjectLocation, 'name'> & { readonly name: string | undefined };
 
+/**
+ * Serves the `history.edits` RPC: returns the recorded edits of an object or collection, after checking the
+ * user's permissions.
+ */
 export async function listEdits(
   log: ChangeLog,
   { fields, reader, signal }: Query,
@@ -37,7 +41,8 @@ export async function findEdits(
   const { group, resource, namespace, name } = scope;
   const latest = new Latest<ChangeRecord>(recordsMax);
   const tag = name === undefined ? tags.resource(resource) : tags.name(name);
-  // The heartbeats of a Node have no other tag than its name.
+  // Search cluster-scoped objects by a single tag, because Node heartbeat records are tagged only with the
+  // Node's name.
   const requiredTags = namespace === '' ? [tag] : [tag, tags.resource(resource), tags.namespace(namespace)];
   for await (const found of log.search({ requiredTags, cutoffMs: () => latest.cutoffMs, signal })) {
     const { change, line } = found;

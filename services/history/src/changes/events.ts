@@ -9,8 +9,8 @@ import { createAccessCheck } from './permissions.js';
 const eventsMax = 1_000;
 
 /**
- * Returns the last state of each matching Event. Skips deletions, so an Event that has expired is still
- * listed.
+ * Serves the `history.events` RPC: returns the last recorded state of each matching Kubernetes Event. Skips
+ * deletions, so an Event that has expired is still listed.
  */
 export async function listEvents(log: ChangeLog, { fields, reader, signal }: Query): Promise<EventList> {
   const namespace = readString(fields, 'namespace');

@@ -1,3 +1,5 @@
+// Reads and validates the parameters of history queries.
+
 import { WireError } from '@kubelab/wire';
 import type { Query } from '../recorder.js';
 import { readNumber, readString } from '../request-fields.js';
@@ -22,6 +24,7 @@ export function readStrings(fields: Fields, name: string, countMax: number): str
   throw new WireError('invalidArgument', `'${name}' must be a list of at most ${countMax} strings`);
 }
 
+/** Encodes a position in the change log. Clients pass the text back as `after` to get only newer changes. */
 export function positionText({ segment, bytes }: Position): string {
   return `${segment}:${bytes}`;
 }

@@ -10,23 +10,33 @@ import { type ChangeLog, recordOf, tags } from './change-log.js';
 import { decodeObjects, type Snapshot, Snapshots, withoutFieldSets } from './snapshots.js';
 
 const responseBytesMax = 6 * 2 ** 20;
-/** Writes that are further apart are ordered by time, because restoring a backup lowers the revision. */
+/**
+ * Two writes within this interval are ordered by revision. Writes that are further apart are ordered by time,
+ * because restoring a backup lowers the revision.
+ */
 const concurrentMs = 60_000;
 
 const isApiserver = ({ name }: Source) => name.startsWith('apiserver');
 
-/** Serves `history.objects`: the latest snapshot of a kind, with the writes that were recorded after it. */
+/**
+ * Serves `history.objects`, which returns the last known objects of a kind without querying an apiserver. It
+ * replays the recorded writes on top of the kind's latest snapshot.
+ */
 export function recordLastKnown(context: RecorderContext, api: ApiTransport, changes: ChangeLog): Recorder {
   const { sources, telemetry } = context;
   const snapshots = new Snapshots(context, api, changes);
-  /** A connection is tested only after `quietMs` without a message. */
+  /**
+   * Estimates when an apiserver last responded. `silentMs` only starts to count after the connection has been
+   * idle for `quietMs`, so both are subtracted.
+   */
   const lastContactMs = (silentMs: number) => telemetry.tracer.nowMs() - silentMs - limits.quietMs;
   let lostMs = 0;
   const following = sources.each(async (source) => {
     if (!isApiserver(source)) return;
     const stop = source.follow((event) => {
       if (event === 'refused') return;
-      // An apiserver's last writes may be missing from its journal.
+      // Contact with the apiserver was lost, so its last writes may not have been recorded. Take new
+      // snapshots.
       snapshots.invalidate();
       lostMs = Math.max(lostMs, lastContactMs(event === 'silent' ? limits.silenceMaxMs : 0));
     });

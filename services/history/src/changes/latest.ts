@@ -8,7 +8,10 @@ interface Entry<T> {
   readonly key: string | undefined;
 }
 
-/** Keeps the latest of the items that a search finds in any order, up to a number and a size. */
+/**
+ * Collects search results in any order, and retains only the newest: at most `limit` items and
+ * `responseBytesMax` bytes.
+ */
 export class Latest<T> {
   /** The number of items that were left out. */
   more = 0;

@@ -1,3 +1,6 @@
+// The history service's queries about one API object: its recorded revisions, and its content at a given
+// revision.
+
 import { sortChanges } from '@kubelab/history/change-order';
 import type {
   ChangeRecord,
@@ -16,11 +19,14 @@ import { requireObjectAccess } from './permissions.js';
 
 const revisionsMax = 500;
 /**
- * The number of latest changes to compare. The clocks of apiservers may differ, so the latest time need not
- * belong to the latest revision.
+ * How many of the newest changes `objectAtRevision` considers. The apiservers' clocks may differ, so the
+ * change with the newest timestamp may not have the highest revision.
  */
 const candidatesMax = 4;
-/** Limit of heartbeats that are read for one object. A Node has about 10,000 in a week. */
+/**
+ * The maximum number of heartbeat records (periodic status writes) that are read for one object. A Node has
+ * about 10,000 in a week.
+ */
 const heartbeatsMax = 20_000;
 
 export function objectRevisions(log: ChangeLog, query: Query): Promise<ObjectRevisions> {
@@ -67,6 +73,7 @@ async function latestRecords(
   };
 }
 
+/** Merges each run of consecutive heartbeats into one record with a count. */
 function joinHeartbeats(records: readonly ChangeRecord[]): ChangeRecord[] {
   const joined: ChangeRecord[] = [];
   for (const record of records) {

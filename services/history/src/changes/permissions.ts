@@ -1,3 +1,5 @@
+// Applies Kubernetes authorization to history queries. The reader is the user who sent the query.
+
 import type { ObjectLocation } from '@kubelab/history/changes';
 import { WireError } from '@kubelab/wire';
 import type { Permission, Reader } from '../reader.js';
@@ -12,8 +14,8 @@ export async function requireObjectAccess(reader: Reader, place: ObjectLocation)
 }
 
 /**
- * Returns the check for each object that a query finds. If the query names a resource and a namespace in
- * which the reader may see nothing, it throws `permissionDenied` instead.
+ * Returns a function that reports whether the reader may see a given object. Throws `permissionDenied`
+ * immediately if the query names a specific collection or object that the reader may not access.
  */
 export async function createAccessCheck(
   reader: Reader,

@@ -8,11 +8,16 @@ import { type SpanHead, SpanLog } from './span-log.js';
 import { type TaggedHead, TaggedLog } from './tagged-log.js';
 import { listSpans, listTraces } from './traces.js';
 
+// Each log's fraction of the history service's disk budget. Routine spans belong to traces that only read,
+// check access or renew Leases; all other spans are notable.
 const changesShare = 0.17;
 const notableSpansShare = 0.09;
 const routineSpansShare = 0.01;
 
-/** Keeps the changes of objects, which include Events, and the spans of sampled traces. */
+/**
+ * Stores the writes to API objects, including Events, and the spans of sampled traces. Returns the sinks for
+ * these two journal streams, and the RPC methods that query them.
+ */
 export async function recordChanges({
   world,
   folder,

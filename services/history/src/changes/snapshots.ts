@@ -18,7 +18,7 @@ const snapshotBytesMax = 2 * 2 ** 20;
 /** All objects of a kind at one revision, without credentials. */
 export interface Snapshot {
   readonly revision: number;
-  /** All later writes follow this position of the change log. */
+  /** The end of the change log when the list started. Newer writes are stored after this position. */
   readonly position: Position;
   readonly pages: readonly Uint8Array[];
   readonly isTruncated: boolean;
@@ -42,14 +42,20 @@ export function withoutFieldSets(object: KubeObject): KubeObject {
   return managedFields ? { ...object, metadata: { ...object.metadata, managedFields } } : object;
 }
 
-/** Holds a compressed list of each kind, because an object can be older than the oldest recorded write. */
+/**
+ * Periodically lists the objects of each kind, and holds the lists compressed in memory. The change log alone
+ * would miss objects whose last write is older than its retention.
+ */
 export class Snapshots {
   readonly #context: RecorderContext;
   readonly #api: ApiTransport;
   readonly #changes: ChangeLog;
   readonly #byResource = new Map<string, Snapshot>();
   readonly #lastRevisions = new Map<string, number>();
-  /** On the monotonic clock. A kind without an entry has not changed since its snapshot. */
+  /**
+   * When each kind must be listed again, on the monotonic clock. A kind without an entry has not changed
+   * since its snapshot.
+   */
   readonly #dueMs = new Map<KindInfo, number>();
 
   constructor(context: RecorderContext, api: ApiTransport, changes: ChangeLog) {
@@ -82,7 +88,7 @@ export class Snapshots {
     for (const kind of listedKinds) this.#dueMs.set(kind, 0);
   }
 
-  /** Resolves when history-0 stops. */
+  /** Refreshes the snapshots until the history service stops. */
   async run(): Promise<void> {
     const { world, stopping } = this.#context;
     this.invalidate();

@@ -1,3 +1,6 @@
+// Stores tracing spans. A trace is routine if it only reads, runs access or token reviews, or renews a Lease.
+// Every other trace is notable.
+
 import type { TraceSummary } from '@kubelab/history/changes';
 import type { SpanRecord } from '@kubelab/telemetry';
 import type { Batch, LaneSink } from '../recorder.js';
@@ -20,8 +23,9 @@ interface Line {
 }
 
 /**
- * Stores the lane `spans` in two logs, so that routine traces cannot push out the others. A trace is routine
- * until a span shows otherwise. Components report in any order, so a span may be in both logs.
+ * Stores routine and notable traces in separate logs, so that the frequent routine traces cannot evict
+ * notable traces. A trace counts as routine until a notable span arrives. Components report in any order, so
+ * a span may be in both logs.
  */
 export class SpanLog implements LaneSink {
   readonly notable: TaggedLog<SpanHead>;
@@ -47,7 +51,8 @@ export class SpanLog implements LaneSink {
     const notable = [...this.#undecided, ...lines].filter(isInNotableTrace);
     const routine = lines.filter((line) => !isInNotableTrace(line));
     this.#undecided = lastLines([...this.#undecided.filter((line) => !isInNotableTrace(line)), ...routine]);
-    // The cursor is written last. After a crash between the writes, the batch arrives again.
+    // Store the source's cursor only with the last write, so that the source resends the batch after a crash
+    // between the two writes.
     await write(this.notable, notable, routine.length === 0 ? cursor : undefined);
     await write(this.routine, routine, cursor);
   }

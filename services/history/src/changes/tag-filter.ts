@@ -8,7 +8,10 @@ export function hashOf(tag: string): number {
   return crc32(tag);
 }
 
-/** A Bloom filter of the hashes of tags. It takes 16 KiB. */
+/**
+ * A 16 KiB Bloom filter of the tags, such as object names and trace ids, in one segment of a history log.
+ * Searches use it to skip segments that cannot match.
+ */
 export class TagFilter {
   readonly #bytes = new Uint8Array(bits / 8);
 

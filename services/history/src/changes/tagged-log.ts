@@ -8,11 +8,11 @@ import { hashOf, TagFilter } from './tag-filter.js';
 const turnMs = 10;
 
 export interface TaggedHead extends BlockHead {
-  /** The hashes of the tags of its lines. */
+  /** The hashes of the block's tags: search terms such as the object names or trace ids in its lines. */
   readonly tags: readonly number[];
 }
 
-/** The end of a log at some moment. */
+/** A position in a log: a segment number and a byte offset in that segment. */
 export interface Position {
   readonly segment: number;
   readonly bytes: number;
@@ -21,19 +21,25 @@ export interface Position {
 export interface Search extends Period {
   /** A block must have one of these tags. Absent: any block. */
   readonly tags?: readonly string[] | undefined;
-  /** It must also have all of these. */
+  /** A block must have all of these tags. */
   readonly requiredTags?: readonly string[] | undefined;
   readonly after?: Position | undefined;
-  /** Blocks that end before this time are skipped. It may grow during the search. */
+  /** Blocks that end before this time are skipped. The cutoff may advance during the search. */
   readonly cutoffMs?: (() => number) | undefined;
   readonly signal: AbortSignal;
 }
 
-/** Compressed blocks of lines. Tags let a search skip most blocks, and most segments without reading them. */
+/**
+ * A searchable, append-only log of text lines, stored as compressed blocks in segment files. Tags let a
+ * search skip most blocks, and most segments without reading them.
+ */
 export class TaggedLog<Head extends TaggedHead = TaggedHead> {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #log: SegmentLog<Head>;
-  /** Each segment's filter is built by its first search, and is valid for its first `bytes`. */
+  /**
+   * A Bloom filter per segment, built when the whole segment is read. It is valid while the segment's size
+   * still equals `bytes`.
+   */
   readonly #filters = new WeakMap<Segment, { readonly filter: TagFilter; readonly bytes: number }>();
 
   constructor(world: Pick<World, 'clock' | 'timers'>, log: SegmentLog<Head>) {

@@ -2,7 +2,10 @@ import { findResourceByName } from '@kubelab/api';
 import type { TraceRequest, TraceSummary } from '@kubelab/history/changes';
 import type { SpanRecord } from '@kubelab/telemetry';
 
-/** Limit of components, and of mentions, in a summary. A trace may reach thousands of hollow nodes. */
+/**
+ * The maximum length of a summary's `components` and `mentions` (the objects and users in its requests). A
+ * trace may reach thousands of hollow nodes.
+ */
 const namesMax = 50;
 /** Write conflicts are common and are retried, so they do not count as errors. */
 const conflictErrors = /^(a condition did not hold|Operation cannot be fulfilled)/;
@@ -37,21 +40,24 @@ function summaryOf(span: SpanRecord): TraceSummary {
   return { request, mentions: kind === 'Event' ? [] : [`${kind} ${object}`, user], ...summary };
 }
 
-/** A Warning counts too, except that of a probe, which many pods cause while they start. */
+/**
+ * Returns a span's error. Warning Events count as errors, except for failed probes (Unhealthy), which are
+ * common while pods start.
+ */
 function errorOf({ error, attributes }: SpanRecord): string | undefined {
   if (error !== '' && !conflictErrors.test(error)) return error;
   const reason = attributes['kubelab.warning'];
   return reason === undefined || reason === 'Unhealthy' ? undefined : `Warning ${reason}`;
 }
 
-/** Joins the summary of some spans with that of the trace's other spans. */
+/** Merges the summary of part of a trace into that trace's entry in `summaries`. */
 export function addSummary(summaries: Map<string, TraceSummary>, part: TraceSummary): void {
   const known = summaries.get(part.traceId);
   if (known === undefined) {
     summaries.set(part.traceId, part);
     return;
   }
-  // In virtual time, a span starts together with its children.
+  // Break ties by depth, because in a simulation a span and its children have the same start time.
   const isEarlier =
     (part.startMs - known.startMs || depthOf(part) - depthOf(known) || known.lastMs - part.lastMs) < 0;
   const [early, late] = isEarlier ? [part, known] : [known, part];
@@ -68,6 +74,9 @@ export function addSummary(summaries: Map<string, TraceSummary>, part: TraceSumm
   });
 }
 
+/**
+ * Estimates the depth of a summary's first span: 0 for the root, 1 for an API request, 2 for anything else.
+ */
 function depthOf({ first }: TraceSummary): number {
   return first.isRoot === true ? 0 : first.user === '' ? 2 : 1;
 }
@@ -78,7 +87,10 @@ function primaryRequest(a: TraceRequest | undefined, b: TraceRequest | undefined
   return (isMinor(a) - isMinor(b) || a.startMs - b.startMs) <= 0 ? a : b;
 }
 
-/** Each word must occur in a summary. `deploy/web` finds that object, as kubectl names it. */
+/**
+ * Returns a filter that matches the summaries containing every word of `search`. A word can also name an
+ * object as in kubectl, such as `deploy/web`.
+ */
 export function traceFilter(search: string, onlyFailed: boolean): (trace: TraceSummary) => boolean {
   const words = search
     .toLowerCase()

@@ -1,3 +1,6 @@
+// The history service's trace queries. Routine traces (reads, access reviews, Lease renewals) and notable
+// traces (all others) are stored in separate logs.
+
 import type { SpanList, TraceList, TraceSummary } from '@kubelab/history/changes';
 import type { SpanRecord } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
@@ -12,7 +15,10 @@ import { addSummary, traceFilter } from './trace-summary.js';
 const tracesMax = 300;
 const traceIdsMax = 200;
 const spanBytesMax = 6 * 2 ** 20;
-/** The search extends this far beyond the listed traces, so that nearly all of them are complete. */
+/**
+ * The searched time range is widened by this margin, to include the spans of traces that cross its
+ * boundaries.
+ */
 const marginMs = 60_000;
 /** The search stops early after this many traces. */
 const summariesMax = 10_000;
@@ -28,7 +34,10 @@ export async function listTraces(log: SpanLog, query: Query): Promise<TraceList>
   return { traces: traces.slice(0, limit), hasOlder: traces.length > limit };
 }
 
-/** Returns the matching traces that began in the period: all, or more than `limit` of the latest. */
+/**
+ * Returns the matching traces that began in the queried period. Older traces may be omitted once more than
+ * `limit` have been found.
+ */
 async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query, limit: number) {
   const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
   const matches = traceFilter(readString(fields, 'search') ?? '', fields.failed === true);

@@ -9,8 +9,8 @@ import type { Gaps } from '../storage/gaps.js';
 import type { CollectionProgress } from './progress.js';
 
 /**
- * After this many bytes a source gets an acknowledgement, and can drop its lines. Acknowledging every time
- * would double the messages.
+ * The collector acknowledges records after this many bytes, so that the component can discard them.
+ * Acknowledging every batch would double the number of messages.
  */
 const acknowledgeBytes = 32 * 1024;
 const reconnectMs = 100;
@@ -24,7 +24,11 @@ export interface CollectorDependencies {
   readonly sinks: Readonly<Partial<Record<Lane, LaneSink>>>;
 }
 
-/** Stores a component's journal until the signal `over` aborts. Resumes from the sinks' cursors. */
+/**
+ * Copies a component's journal (its buffered records, such as object changes and spans) into the history
+ * until the source's signal aborts. Each kind of record has a sink, whose cursor determines where a new
+ * connection resumes.
+ */
 export async function collect(
   dependencies: CollectorDependencies,
   { name, client, over }: Source,
@@ -45,7 +49,10 @@ export async function collect(
   }
 }
 
-/** Returns when the disk refuses a batch. The source keeps the batch as long as it can. */
+/**
+ * Stores the batches of one stream. Fails the stream if a disk write fails; the component then resends the
+ * batch, if it is still buffered.
+ */
 async function store(
   { folder, gaps, sinks, progress }: CollectorDependencies,
   source: string,
@@ -62,7 +69,8 @@ async function store(
     // The head is not validated: the source is an authenticated component of a compatible version.
     const { lane, last, dropped, fromMs, toMs } = (head ?? {}) as JournalHead;
     const cursor = { source, run, last };
-    // A component sends its steps first, so they wait only behind the batch that is being stored.
+    // Report how far this source's incident timeline steps may lag. A component sends steps before other
+    // records, so only the current batch can delay them.
     progress.markWaiting(source, lane === 'steps' ? fromMs : toMs);
     const isStored = await folder.attempt(async () => {
       await sinks[lane]?.append({ fromMs, toMs, cursor }, payload);

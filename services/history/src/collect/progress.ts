@@ -1,8 +1,8 @@
 import type { Lane } from '@kubelab/telemetry';
 
-/** Tracks how far the collection of journals is behind. */
+/** Tracks how far the history service lags in storing the records that components send. */
 export class CollectionProgress {
-  /** By source, the time from which its records are waiting to be stored. */
+  /** For each component, the timestamp of its oldest record that is not stored yet. */
   readonly #waiting = new Map<string, number>();
   readonly #listeners: ((lane: Lane, fromMs: number) => void)[] = [];
 

@@ -4,7 +4,10 @@ import type { Source, Sources } from '../recorder.js';
 
 type Listener = Parameters<Source['follow']>[0];
 
-/** Connects to each component as long as it belongs to the cluster, and until `stopping` aborts. */
+/**
+ * Maintains a connection to each cluster component (a source) from which the history service collects
+ * records. A connection is closed when its component leaves `addresses`, or when `stopping` aborts.
+ */
 export function dialSources(
   context: WireContext,
   tls: TlsMaterial,

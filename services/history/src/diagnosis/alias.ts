@@ -3,7 +3,10 @@ import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { because, finding, get, refOf } from './findings.js';
 
-/** Diagnoses a Service of type ExternalName. Only the name of another Service can be checked. */
+/**
+ * Diagnoses a Service of type ExternalName. If it points to another Service in the cluster, checks that the
+ * target exists. Any other external name is assumed to work.
+ */
 export async function diagnoseAlias(evidence: Evidence, service: Service): Promise<Finding> {
   const ref = refOf(service);
   const { externalName = '' } = service.spec ?? {};

@@ -1,3 +1,5 @@
+// Searches the recorded edits of API objects for the changes that probably caused a failure.
+
 import { isKubeObject, type KubeObject } from '@kubelab/api';
 import type { Edit } from '@kubelab/history/changes';
 import type { Evidence, FieldChange, ObjectChange, Scope } from './contract.js';
@@ -6,30 +8,33 @@ import { changedFields } from './fields.js';
 const fieldsMax = 4;
 const changesMax = 3;
 
-/** Describes the edits that can explain a cause. */
+/** A search filter for the edits that could have caused a failure. */
 export interface Suspect extends Scope {
-  /** An update must touch one of these fields. Only they are reported. Default: all. */
+  /** An update must touch one of these fields. Only matching fields are reported. Default: all. */
   readonly fields?: RegExp;
-  /** Narrows `fields`. */
+  /** An additional condition on each changed field that matches `fields`. */
   readonly only?: (change: FieldChange) => boolean;
-  /** The states before and after the edit must pass this test. Undefined: the object did not exist. */
+  /**
+   * The states before and after the edit must pass this test. A state is undefined if the object did not
+   * exist.
+   */
   readonly did?: (before: KubeObject | undefined, after: KubeObject | undefined) => boolean;
   readonly sinceMs?: number | undefined;
-  /** Later edits came after the failure, and may be attempts to fix it. */
+  /** Edits after this time are ignored, because they followed the failure and may be attempts to fix it. */
   readonly untilMs?: number | undefined;
-  /** An edit is ruled out if its workload has worked for longer than this afterwards. Default: 0. */
+  /** An edit is ruled out if its workload was healthy for longer than this after the edit. Default: 0. */
   readonly clearedAfterMs?: number;
   /** Every object was created once, so by default a creation counts only if nothing else is found. */
   readonly creation?: 'counts' | 'never';
   readonly isInferred?: boolean;
 }
 
-/** For `did`: the edit has made the test true. */
+/** Matches an edit if `test` was false before the edit and is true after it. */
 export function becameTrue(test: (object: KubeObject | undefined) => boolean): NonNullable<Suspect['did']> {
   return (before, after) => !test(before) && test(after);
 }
 
-/** The deletion of an object that is missing. */
+/** Matches the edit that deleted an object or marked it for deletion. */
 export function deletionOf(scope: Scope): Suspect {
   return { ...scope, did: becameTrue((object) => !object || Boolean(object.metadata.deletionTimestamp)) };
 }
@@ -87,7 +92,8 @@ function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange
     const [before, after] = [edit.before, edit.after].map((state) =>
       isKubeObject(state) ? state : undefined,
     );
-    // A lost write may be the true cause, so nothing before it is blamed.
+    // Stop at a gap in the history (an update without a previous state), because the unrecorded write may be
+    // the real cause.
     if ((type === 'updated' && before === undefined) || timeMs < (suspect.sinceMs ?? 0)) break;
     const isCleared =
       edit.workedMs > (suspect.clearedAfterMs ?? 0) || (type === 'created' && suspect.creation === 'never');

@@ -7,7 +7,10 @@ import { diagnoseMissing, referenceTo } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
 import { kubectlArgsOf } from './words.js';
 
-/** If a controller has made the PVC from a StatefulSet's template, the author of that template is named. */
+/**
+ * Explains why a PVC is not usable. If the PVC was created from a StatefulSet's volumeClaimTemplates, blames
+ * the edit of that template instead of the controller that created the PVC.
+ */
 export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeClaim): Promise<Finding> {
   const found = await diagnoseBinding(evidence, claim);
   const last = found.changes.at(-1);
@@ -73,7 +76,10 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   );
 }
 
-/** Returns undefined if the pod waits for none of its PVCs. */
+/**
+ * Returns the most severe problem with a pod's PVCs, or undefined if no PVC blocks the pod. `source` is the
+ * workload that defines the pod's spec, or the pod itself.
+ */
 export async function diagnoseClaims(
   evidence: Evidence,
   pod: Pod,

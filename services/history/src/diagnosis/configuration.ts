@@ -9,8 +9,9 @@ import { sourceOf } from './workload-state.js';
 const objectsMax = 20;
 
 /**
- * Returns the latest changes of the pods' ConfigMaps, Secrets, variables and arguments, oldest first. A
- * misconfigured program often stays ready, so readiness rules out none of them.
+ * Returns the latest changes of the pods' ConfigMaps, Secrets, environment variables and arguments, oldest
+ * first, as possible causes of a failure. A change is included even if the pods were ready after it, because
+ * a misconfigured program often stays ready.
  */
 export async function configurationChanges(
   evidence: Evidence,
@@ -30,6 +31,7 @@ export async function configurationChanges(
       byName.set(nameOf(suspect), suspect);
   }
   const suspects = [...byName.values()].slice(0, objectsMax).map(async (suspect): Promise<Suspect> => {
+    // The creation of a ConfigMap or Secret counts as a change only if the object was deleted and recreated.
     const isReplaced =
       /^(ConfigMap|Secret)$/.test(suspect.kind) &&
       (await evidence.edits(suspect)).some(({ change }) => change.type === 'deleted');

@@ -10,15 +10,22 @@ import { type ContainerCase, explainProgram } from './program-failure.js';
 import { configEditSuspects } from './settings.js';
 import { controllerOf } from './workload-state.js';
 
-/** A container that crashes at its start can count as ready for a moment, but not for this long. */
+/**
+ * A container counts as stable after it has been ready for this long. A container that crashes on startup can
+ * be ready for a shorter time.
+ */
 const steadyMs = 10_000;
 /** A ConfigMap or Secret is suspected if it changed at most this long before the container began to fail. */
 const configWindowMs = 300_000;
 const logLineLengthMax = 300;
 const backOffMsMax = 300_000;
+/** A regular expression for the container fields that affect how its program runs. */
 const programFields = 'image$|command|args|env|workingDir|volumeMounts|securityContext|lifecycle';
 
-/** Returns undefined if the container is not the reason why its pod is not ready. */
+/**
+ * Explains why a container keeps its pod from becoming ready: an image pull, a configuration error, a crash
+ * or a probe. Returns undefined if the container is not the cause.
+ */
 export async function diagnoseContainer(context: ContainerCase): Promise<Finding | undefined> {
   const { evidence, pod, source, container, status } = context;
   const { waiting, running, terminated } = status.state ?? {};
@@ -45,12 +52,12 @@ export async function diagnoseContainer(context: ContainerCase): Promise<Finding
   return terminated && { ...(await diagnoseTermination(context)), state: 'waiting' };
 }
 
-/** The image may be the container's own, or that of an image volume. */
+/** Explains a failed pull of the container's image or of an image volume. */
 async function diagnoseImage(context: ContainerCase): Promise<Finding> {
   const { evidence, pod, source, container, status } = context;
   const { reason, message = '' } = status.state?.waiting ?? {};
   const volumes = (pod.spec?.volumes ?? []).filter(({ image }) => image !== undefined);
-  // The message of ErrImagePull is the runtime's, and need not quote the image. The Event does.
+  // The runtime's ErrImagePull message may not name the image, so read the name from the kubelet's Event.
   const event =
     reason === 'ErrImagePull' && volumes.length > 0
       ? await warningOf(
@@ -76,7 +83,10 @@ async function diagnoseImage(context: ContainerCase): Promise<Finding> {
   return finding('broken', refOf(pod), text, await blame(evidence, { ...suspect, only }));
 }
 
-/** Suspects fields of this container. Its name is a DNS label, so it needs no escapes. */
+/**
+ * Matches edits to the given fields of this container. `ontainers` covers both `containers` and
+ * `initContainers`. The name is a DNS label, so it needs no escaping.
+ */
 function suspectFields({ source, container }: ContainerCase, fields: string): Suspect {
   return { ...source, fields: new RegExp(`ontainers\\[${container.name}\\]\\.(${fields})`) };
 }
@@ -179,7 +189,8 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
     context,
     `${isStarting ? 'startup' : 'readiness'}Probe|ports|${programFields}`,
   );
-  // A startup probe is expected to fail at first. Only a restart shows that its time was not enough.
+  // A startup probe is expected to fail at first. Only a restart shows that the probe has exceeded its
+  // failure threshold.
   const isWithinBudget = isStarting && status.restartCount === 0;
   const suspects = isWithinBudget ? [] : [{ ...suspect, isInferred: true }, ...configSuspects(context)];
   const changes = await blame(evidence, ...suspects);
@@ -227,11 +238,13 @@ function toleratedMs({
 
 /** Suspects recent updates of the ConfigMaps and Secrets that the container reads. */
 function configSuspects({ pod, container, status }: ContainerCase): Suspect[] {
-  // Each restart can make the pod ready for a moment, so a crash loop is older than the condition.
+  // Each restart can make the pod ready for a moment, so a crash loop may have started long before the Ready
+  // condition's last transition.
   const failingMs =
     timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) - status.restartCount * backOffMsMax;
   const recentMs = Math.max(failingMs, timeOf(pod.metadata.creationTimestamp)) - configWindowMs;
-  // A running container has missed all changes since its start, however old they are.
+  // Also include every change since a running container started, because the container may still use the old
+  // values.
   const sinceMs = Math.min(recentMs, timeOf(status.state?.running?.startedAt) || recentMs);
   return configEditSuspects(pod, container).map((suspect) => ({ ...suspect, sinceMs }));
 }

@@ -1,3 +1,6 @@
+// The input (`Evidence`) and output (`Finding`) of a diagnosis, which explains why an object does not work.
+// `kubelab why` and the history service (history-0) both run diagnoses.
+
 import type * as api from '@kubelab/api';
 import type { Edit } from '@kubelab/history/changes';
 import type { ObservedPod } from '@kubelab/history/sockets';
@@ -29,7 +32,7 @@ export interface Objects {
   VolumeAttachment: api.VolumeAttachment;
 }
 
-/** An object. It need not exist. */
+/** A reference to an API object, which may not exist. */
 export interface Ref {
   readonly kind: string;
   /** '' for kinds without namespaces. */
@@ -43,7 +46,7 @@ export type Scope = Omit<Ref, 'name'> & { readonly name?: string | undefined };
 /** The response of `history.traffic { service: 'NAMESPACE/NAME' }`, for operators. */
 export interface Traffic {
   readonly succeededMs?: number | undefined;
-  /** The latest run of failed connections, unless it is over. */
+  /** The current streak of failed connections, if there is one. */
   readonly failures?: Readonly<Record<'count' | 'denied' | 'fromMs' | 'toMs', number>> | undefined;
   /** The time of the last failure. Unlike `failures`, it survives changes of the Service. */
   readonly failedMs?: number | undefined;
@@ -102,7 +105,10 @@ export interface Evidence {
   /** Oldest first, without credentials. Empty if the history has none. */
   edits(scope: Scope): Promise<readonly Edit[]>;
   traffic(service: string): Promise<Traffic>;
-  /** '' stands for all namespaces. A pod that is missing is not observed. */
+  /**
+   * Returns the sampled sockets of the pods in a namespace, or in all namespaces for ''. Pods without a
+   * sample are omitted.
+   */
   sockets(namespace: string): Promise<readonly ObservedPod[]>;
   /** Latest first. */
   failedConnections(): Promise<readonly FailedConnection[]>;
@@ -130,29 +136,32 @@ export interface ObjectChange extends Ref {
   readonly timeMs: number;
   /** The change matches the symptom and its time, but no message or rule ties them together. */
   readonly isInferred: boolean;
-  /** Only its time points to the change, so undoing it is not suggested. */
+  /** The change is suspected only because of its timing, so undoing it is not suggested. */
   readonly isCircumstantial?: true | undefined;
 }
 
-/** With its object's name, `text` makes a sentence: `Service default/web` `has no ready pod`. */
+/**
+ * One step in a chain of causes. The object's name followed by `text` forms a sentence: `Service default/web`
+ * `has no ready pod`.
+ */
 export interface Link extends Ref {
   readonly text: string;
-  /** The sentence is true, but it is an inference that it causes the link before it. */
+  /** The statement was observed, but its role as the cause of the previous link is inferred. */
   readonly isInferred?: true | undefined;
 }
 
 export interface Finding {
   /**
-   * - `waiting`: it does not work yet, and nothing shows that it will not
+   * - `waiting`: the object does not work yet, but there is no sign of a failure
    * - `off`: somebody has deleted it, or scaled it to zero
-   * - `doubtful`: something looks wrong, but only a connection can show it
+   * - `doubtful`: something looks wrong, but only a connection attempt can confirm the problem
    */
   readonly state: 'works' | 'waiting' | 'off' | 'doubtful' | 'broken';
   /** From the symptom to the cause. */
   readonly links: readonly Link[];
   /** The changes that led to the cause, oldest first. Empty: none is known. */
   readonly changes: readonly ObjectChange[];
-  /** Only if undoing a change is not the remedy. */
+  /** Advice for the user, other than undoing a change. */
   readonly remedy?: string | undefined;
   /** Replaces the suggestion to undo the change. */
   readonly fix?: string | undefined;

@@ -6,7 +6,7 @@ import { because, finding, probablyBecause, refOf, timeOf } from './findings.js'
 import { sameMomentMs, socketsOf, staleMs } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 
-/** Limit of the pods that are examined at a time. One policy often cuts off many. */
+/** Limit of the pods that are examined at a time. One NetworkPolicy often blocks many pods. */
 const clientsMax = 5;
 
 function isDeniedQuery({ service, backend }: FailedConnection): boolean {
@@ -22,8 +22,8 @@ export function deniedDnsClients(failed: readonly FailedConnection[]): string[] 
 }
 
 /**
- * Finds a policy change that has cut off an existing pod from DNS, while the pod keeps sending queries.
- * Its connections then never reach a Service, so no Service shows the outage.
+ * Finds the NetworkPolicy change that blocks the DNS queries of a running pod. Such a pod cannot resolve
+ * Service names, so the outage appears in no Service's failed connections.
  */
 export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<Finding | undefined> {
   const query = (await evidence.failedConnections()).find(
@@ -64,7 +64,8 @@ export async function diagnoseNameLookup(
   const receivesData = (await socketsOf(evidence, pod))?.flows.some(
     ({ peerService, receivedBytes }) => peerService === service && receivedBytes > 0,
   );
-  // Short connections leave no socket behind, and their counts do not name the client.
+  // Socket samples miss short connections, so also use the Service's traffic counters, although those do not
+  // identify the client.
   const { succeededMs = 0 } = await evidence.traffic(service);
   const isServing =
     isRecent(succeededMs) && succeededMs > (denial.changes.at(-1)?.timeMs ?? 0) + sameMomentMs;

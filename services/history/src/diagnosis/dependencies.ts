@@ -21,8 +21,8 @@ interface ClientContainer {
 }
 
 /**
- * Looks for a Service that a failing container needs and cannot reach. Whether the container fails for
- * that reason is always an inference. `output` is what it or its probe printed since `sinceMs`.
+ * Looks for a Service that a failing container needs and cannot reach. The result is a probable cause, not a
+ * proven cause. `output` is what the container or its probe printed since `sinceMs`.
  */
 export async function diagnoseDependencies(
   client: ClientContainer,
@@ -40,7 +40,8 @@ export async function diagnoseDependencies(
   const keys = new Set([
     ...failed.map(({ service }) => service),
     ...stalled.flatMap(({ peerService }) => peerService ?? []),
-    // The kernel drops and refuses connections without a record.
+    // Also check DNS and the Services that the container mentions, because connections that the kernel drops
+    // or refuses are not recorded.
     ...(named.length > 0 ? [systemServices.dns, ...named] : []),
   ]);
   for (const key of [...keys].slice(0, dependenciesMax)) {
@@ -84,7 +85,7 @@ async function diagnoseDeletedService(
   return deletion && finding('broken', refOf(pod), `uses ${nameOf(deletion)}, which was deleted`, [deletion]);
 }
 
-/** Returns the Services that a pod's commands or variables name. */
+/** Returns the Services whose names appear in a pod's commands or environment variables. */
 export async function servicesNamedBy(evidence: Evidence, pod: Pod): Promise<Service[]> {
   const hosts = new Set(pod.spec?.containers.flatMap((container) => [...hostsOf(container, '')]));
   return (await evidence.list('Service')).filter((service) => matchesHost(service, pod, hosts));

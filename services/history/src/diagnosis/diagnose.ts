@@ -26,7 +26,10 @@ export interface Target extends Ref {
   readonly kind: (typeof diagnosedKinds)[number];
 }
 
-/** Returns a finding for each cause, and at least one. `usedPort` limits a Service to that port. */
+/**
+ * Explains whether an object works and, if not, why. Returns one finding per cause, or a single finding for a
+ * healthy object. `usedPort` limits a Service to that port.
+ */
 export async function diagnose(
   evidence: Evidence,
   target: Target,
@@ -50,7 +53,7 @@ async function diagnosePodAndDns(evidence: Evidence, pod: Pod): Promise<Finding[
   return podDiagnosis.state === 'works' ? [dnsFinding] : [podDiagnosis, dnsFinding];
 }
 
-/** Returns the latest change of any of these objects, whatever it did. */
+/** Returns the latest change of any of these objects, regardless of which fields it changed. */
 export async function lastChange(
   evidence: Evidence,
   objects: readonly Ref[],

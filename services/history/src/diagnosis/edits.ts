@@ -3,7 +3,11 @@ import type { ChangeRecord, Edit } from '@kubelab/history/changes';
 import { timeOf } from './findings.js';
 import { countsOf, is, isComplete, isReady, isWorkload } from './workload-state.js';
 
-/** Pairs each write with the state that it replaced. `records` are in the order of their revisions. */
+/**
+ * Converts recorded writes to edits, skipping status updates and heartbeats. Each edit has the object before
+ * and after the write, and `workedMs`: the object's longest healthy period after the edit. `records` are in
+ * the order of their revisions.
+ */
 export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[] {
   const states = new Map<number | undefined, KubeObject | undefined>();
   const latest = new Map<string, KubeObject>();
@@ -12,7 +16,7 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
    */
   const afterLostEdit = new Set<number>();
   for (const { revision, previous, uid, object } of records) {
-    // A heartbeat has no object, and leaves it as it was.
+    // A heartbeat record carries no object, so the previous state still applies.
     if (!isKubeObject(object)) states.set(revision, states.get(previous));
     else {
       const { managedFields: _, ...metadata } = object.metadata;
@@ -23,7 +27,10 @@ export function toEdits(records: readonly ChangeRecord[], nowMs: number): Edit[]
     }
   }
   const edits: Edit[] = [];
-  /** For each object, going back in time: when it stopped working, and its longest time of working. */
+  /**
+   * By uid, while iterating from newest to oldest: when the current healthy period ends, and the longest
+   * healthy period so far.
+   */
   const healthyPeriods = new Map<string, { readonly endMs: number; readonly workedMs: number }>();
   for (const { object: _, heartbeats, ...change } of records.toReversed()) {
     const { uid, type, timeMs } = change;

@@ -5,7 +5,10 @@ export function serviceOf({ metadata }: EndpointSlice): string {
   return `${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name'] ?? ''}`;
 }
 
-/** Names the ready endpoints. A pod has the same name in the slices of both IP families. */
+/**
+ * Returns the pod name, or else the address, of each ready endpoint. Names let callers count a dual-stack pod
+ * only once.
+ */
 export function readyEndpointNames({ metadata, ports, endpoints }: EndpointSlice): string[] {
   const isHeadless = metadata.labels?.['service.kubernetes.io/headless'] !== undefined;
   // Pods that lack a named targetPort are listed without a port, and get no connections.

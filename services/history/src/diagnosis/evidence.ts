@@ -6,7 +6,10 @@ import { redactEvidence } from './redaction.js';
 
 const deadlineMs = 10_000;
 
-/** The history's part of the evidence. */
+/**
+ * The inputs of a diagnosis that do not come from listing current API objects: past edits, traffic, sockets
+ * and logs.
+ */
 export interface RecordedEvidence
   extends Pick<Evidence, 'traffic' | 'sockets' | 'failedConnections' | 'lastLogLine'> {
   edits(
@@ -28,7 +31,7 @@ export function kindNamed(name: string): KindInfo {
   return kind;
 }
 
-/** The kinds that history-0 may list. */
+/** The kinds that the history service is authorized to list. */
 export const listedKinds: readonly KindInfo[] = (
   [
     'CronJob',
@@ -56,7 +59,10 @@ export const listedKinds: readonly KindInfo[] = (
   ] satisfies (keyof Objects)[]
 ).map(kindNamed);
 
-/** Fetches each result once, when it is first needed. Lists reject with ApiError. */
+/**
+ * Creates the `Evidence` that a diagnosis reads. Lists, edits and traffic data are fetched on first use and
+ * then cached. Lists reject with ApiError.
+ */
 export function gatherEvidence(
   client: Client,
   recorded: RecordedEvidence,

@@ -5,11 +5,13 @@ import type { FieldChange } from './contract.js';
 
 const valueLengthMax = 120;
 const ignoredFields = /^(status|kind|apiVersion|metadata\.(?!labels|deletionTimestamp).*)$/;
-/** Values that are only understood as a whole. */
+/** Fields such as selectors, which are reported as one value instead of being compared key by key. */
 const atomicFields =
   /(^spec\.(selector|podSelector|ingress|egress|taints)|\.(nodeSelector|tolerations|clientConfig\.service))$/;
 
-/** Lists the fields that an edit has changed. Items of lists go by name: `spec.containers[web].image`. */
+/**
+ * Lists the fields that an edit has changed. List items are identified by name: `spec.containers[web].image`.
+ */
 export function changedFields({ change, before, after }: Edit): FieldChange[] {
   const found: FieldChange[] = (change.changedKeys ?? []).map((key) => ({
     field: `data.${key}`,

@@ -1,3 +1,6 @@
+// Helpers for building findings. A finding is the result of a diagnosis: a state, a chain of statements from
+// the symptom to the cause, and the object changes that are to blame.
+
 import type { Event, KubeObject } from '@kubelab/api';
 import { redactText } from '@kubelab/telemetry/redaction';
 import type { Evidence, Finding, ObjectChange, Objects, Ref } from './contract.js';
@@ -20,7 +23,10 @@ export function finding(
   return { state, links: [{ ...subject, text: short }], changes };
 }
 
-/** Puts a consequence in front of its cause. `changes` have led to the consequence, too. */
+/**
+ * Builds the finding "`subject` `text`, because `cause`". `changes` are blamed in addition to the changes of
+ * `cause`.
+ */
 export function because(
   subject: Ref,
   text: string,
@@ -111,7 +117,10 @@ export function conditionOf(
   return status?.conditions?.find(({ type }) => type === wanted);
 }
 
-/** NaN without a time, so that every comparison fails. */
+/**
+ * Parses a timestamp to milliseconds. Returns NaN for a missing timestamp, so that every comparison with it
+ * is false.
+ */
 export function timeOf(timestamp: string | null | undefined): number {
   return Date.parse(timestamp ?? '');
 }

@@ -4,9 +4,12 @@ import { finding, markExpected, refOf } from './findings.js';
 import { kubectlArgsOf } from './words.js';
 import { countsOf, type Workload } from './workload-state.js';
 
-/* StatefulSets and DaemonSets can keep old pods until a person acts. */
+/* Diagnoses StatefulSet and DaemonSet rollouts that do not continue without manual action. */
 
-/** Explains a rollout whose pods are all ready, and which its strategy does not continue. */
+/**
+ * Explains a rollout whose pods are all ready, but which the OnDelete strategy or a partition keeps from
+ * finishing.
+ */
 export function diagnoseStrategy(workload: Workload): Finding | undefined {
   const { type, rollingUpdate: { partition = 0 } = {} } = workload.spec?.updateStrategy ?? {};
   const { wanted, ready, updated } = countsOf(workload);
@@ -21,7 +24,10 @@ export function diagnoseStrategy(workload: Workload): Finding | undefined {
   );
 }
 
-/** A StatefulSet waits for a broken pod of an earlier template, even if the template has been corrected. */
+/**
+ * Adds the advice to delete a broken StatefulSet pod. The rollout waits for that pod to become ready, even if
+ * the template has been corrected.
+ */
 export function withStuckPodAdvice(
   found: Finding,
   { kind, spec, status }: Workload,

@@ -1,3 +1,5 @@
+// The exports of the diagnosis engine, which explains why an object does not work. `kubelab why` uses them.
+
 export { configurationChanges } from './configuration.js';
 export type {
   Dependency,

@@ -9,6 +9,7 @@ import { diagnoseService } from './service.js';
 /** A controller has this long to publish the address of an Ingress that has moved to its class. */
 const adoptionMs = 30_000;
 
+/** Checks an Ingress's class, backend Services and TLS Secrets, and returns a finding for each problem. */
 export async function diagnoseIngress(evidence: Evidence, ingress: Ingress): Promise<Finding[]> {
   const ref = refOf(ingress);
   const classFinding = await diagnoseClass(evidence, ingress);

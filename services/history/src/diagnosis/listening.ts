@@ -25,14 +25,15 @@ export async function listeningOn(
 ): Promise<Listening> {
   const sample = await socketsOf(evidence, pod);
   if (sample === undefined || port === undefined || protocol === 'SCTP') return { state: 'unknown' };
-  // Without root, the process runtime moves privileged ports.
+  // Without root, the process runtime remaps ports below 1024 by adding `fallbackPortOffset`.
   const ports = port < 1_024 ? [port, port + fallbackPortOffset] : [port];
   const matching = sample.listening.filter(
     (socket) => ports.includes(socket.port) && socket.protocol === protocol,
   );
   const reachable = ['0.0.0.0', '::', ...sample.addresses];
   if (matching.some(({ address }) => reachable.includes(address))) return { state: 'listening' };
-  // The pod may have opened the port between this sample and its readiness, which is rounded down to seconds.
+  // Ignore a sample from before the pod's last readiness change, because the pod may have opened the port
+  // since. The extra second allows for the rounded timestamp.
   if (sample.timeMs < timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) + 1_000)
     return { state: 'unknown' };
   // On the host network, any process of the node may serve the port.

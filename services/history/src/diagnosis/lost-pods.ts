@@ -6,8 +6,8 @@ import { diagnosePod } from './pod.js';
 import { controllerOf, is, selects } from './workload-state.js';
 
 /**
- * Explains what became of the last pod that a Service selected: it failed, was evicted, or lost a label.
- * `removal` is the latest known deletion or relabeling of a workload or bare pod behind the Service.
+ * For a Service without pods, explains what happened to its last pod: it failed, was evicted, or lost a
+ * label. `removal` is the latest known deletion or relabeling of a workload or bare pod behind the Service.
  */
 export async function diagnoseLostPod(
   evidence: Evidence,
@@ -40,7 +40,8 @@ export async function diagnoseLostPod(
   if (disruption?.status === 'True') {
     const text = `was evicted from ${nodeName} (${disruption.reason})`;
     const remedy = isBare ? 'No controller replaces this pod. Create it again.' : undefined;
-    // The eviction from a failed node belongs to that node's incident, also after the node has recovered.
+    // Treat an eviction from a failed node as a cluster fault, which the node's incident report covers, even
+    // after the node has recovered.
     const isFault = disruption.reason === 'DeletionByPodGC' || undefined;
     return failure
       ? because(ref, text, failure)

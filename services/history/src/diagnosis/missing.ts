@@ -3,7 +3,7 @@ import { becameTrue, blame, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { finding } from './findings.js';
 
-/** The edit that made `source` refer to one of these names. */
+/** Returns a filter for `blame` that matches the edits that made `source` refer to one of these names. */
 export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
   return {
     ...source,
@@ -12,7 +12,10 @@ export function referenceTo(source: Ref, ...names: readonly string[]): Suspect {
   };
 }
 
-/** Explains an object that does not exist: it was deleted, or `source` got a wrong name. */
+/**
+ * Explains an object that does not exist: it was deleted, or `source`, the object that refers to it, was
+ * edited to use a wrong name.
+ */
 export async function diagnoseMissing(evidence: Evidence, missing: Ref, source?: Ref): Promise<Finding> {
   const references = source === undefined ? [] : [referenceTo(source, missing.name)];
   return finding(
@@ -23,7 +26,10 @@ export async function diagnoseMissing(evidence: Evidence, missing: Ref, source?:
   );
 }
 
-/** Follows a kubelet's message about a ConfigMap or a Secret. Undefined if it is about something else. */
+/**
+ * Diagnoses a kubelet error message about a missing ConfigMap, Secret or key. Returns undefined for any other
+ * message.
+ */
 export async function diagnoseConfigError(
   evidence: Evidence,
   message: string,

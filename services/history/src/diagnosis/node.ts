@@ -3,7 +3,7 @@ import { blame } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { conditionOf, finding, refOf } from './findings.js';
 
-/** Returns undefined if the node is Ready. */
+/** Returns the finding for a NotReady node, or undefined if the node is Ready. */
 export function nodeFailure(node: Node): Finding | undefined {
   const { status, message = 'its kubelet has never reported' } = conditionOf(node, 'Ready') ?? {};
   if (status === 'True') return undefined;
@@ -12,7 +12,7 @@ export function nodeFailure(node: Node): Finding | undefined {
   return { ...finding('broken', refOf(node), `is NotReady: ${message}`), remedy, isFault: true };
 }
 
-/** The taints that keep pods away, without those that controllers derive from the node's state. */
+/** The node's NoSchedule and NoExecute taints, except those that controllers derive from the node's state. */
 export function customTaints({ spec }: Node) {
   return (spec?.taints ?? []).filter(
     ({ key, effect }) =>
@@ -20,6 +20,7 @@ export function customTaints({ spec }: Node) {
   );
 }
 
+/** Reports whether a node can run new pods, from its readiness, pressure conditions, cordon and taints. */
 export async function diagnoseNode(evidence: Evidence, node: Node): Promise<Finding> {
   const ref = refOf(node);
   const failure = nodeFailure(node);

@@ -1,20 +1,30 @@
+// Interprets the recorded connection counts and socket samples, to decide whether a Service or pod serves
+// traffic.
+
 import type { Pod, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { ObservedPod } from '@kubelab/history/sockets';
 import type { Evidence, Traffic } from './contract.js';
 
-/** Two events this close count as simultaneous. Counts cover a second, and proxies follow changes late. */
+/**
+ * Two events this close count as simultaneous. Connections are counted per second, and proxies apply API
+ * changes with a delay.
+ */
 export const sameMomentMs = 3_000;
 /** Older connections are not evidence of the current state. */
 export const staleMs = 30_000;
 
-/** A few failed connections, or a short burst, are part of many good rollouts. */
+/**
+ * Whether connections fail persistently. A few failures or a short burst do not count, because healthy
+ * rollouts cause those too.
+ */
 export function keepsFailing({ failures }: Traffic): boolean {
   return failures !== undefined && failures.count >= 3 && failures.toMs - failures.fromMs >= 2_000;
 }
 
 export function trafficOfPort(traffic: Traffic, { name = '' }: ServicePort): Traffic {
-  // The ingress controller does not name the port, so its counts may belong to any.
+  // The ingress controller records its connections without a port name, so fall back to those counts for any
+  // port.
   return traffic.ports === undefined
     ? traffic
     : (traffic.ports.find((port) => port.name === name) ??

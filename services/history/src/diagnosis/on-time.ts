@@ -1,8 +1,10 @@
+// Time limits within which a diagnosis treats a starting or terminating pod as normal, not stuck.
+
 import type { KubeObject, Pod } from '@kubelab/api';
 import { timeOf } from './findings.js';
 
 /**
- * The time that a pod may take for a step that has no limit of its own: scheduling, volumes and images
+ * The time allowed for a startup phase that has no timeout in Kubernetes: scheduling, volumes and images
  * together, each init container, or a readiness probe after its first period.
  */
 export const startMs = 30_000;

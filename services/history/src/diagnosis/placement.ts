@@ -9,7 +9,10 @@ import { is } from './workload-state.js';
 /** Limit of nodes whose edits are read. */
 const nodesMax = 10;
 
-/** The scheduler's reasons, with the fields of a workload that lead to them. */
+/**
+ * Maps patterns in the scheduler's Unschedulable message to the workload fields whose edits can cause that
+ * message.
+ */
 const reasons: readonly (readonly [RegExp, string])[] = [
   [/Insufficient|Too many pods/, 'resources\\.(requests|limits)|^spec\\.replicas'],
   [/node affinity/, 'nodeSelector|nodeAffinity'],
@@ -22,7 +25,10 @@ const reasons: readonly (readonly [RegExp, string])[] = [
 export const isNotScaleDown: NonNullable<Suspect['only']> = (change) =>
   change.field !== 'spec.replicas' || Number(change.new) > Number(change.old ?? 1);
 
-/** Explains why a pod has no node. */
+/**
+ * Explains why a pod is not scheduled. `source` is the workload that defines the pod's spec, or the pod
+ * itself.
+ */
 export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Ref): Promise<Finding> {
   const ref = refOf(pod);
   const { reason, message = '' } = conditionOf(pod, 'PodScheduled') ?? {};

@@ -27,6 +27,7 @@ export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Pr
   return worst(await Promise.all(unready.slice(0, podsMax).map(examine)));
 }
 
+/** Explains why a pod is not ready, by checking its node, PVCs, scheduling and containers. */
 export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding> {
   const ref = refOf(pod);
   const { metadata, spec, status = {} } = pod;

@@ -19,10 +19,15 @@ import { is } from './workload-state.js';
 
 /** Limit of pods whose policies are searched for the last change. */
 const blockedMax = 5;
-/** A policy has cut off active clients if denials begin within this time after its change. */
+/**
+ * A NetworkPolicy edit can be blamed if it happened at most this long before connections stopped succeeding.
+ */
 const cutOffMs = 15_000;
 
-/** Looks for NetworkPolicies that close a Service to everybody, or that have refused its clients. */
+/**
+ * Looks for NetworkPolicies that block all ingress to a Service's pods, or that have denied connections from
+ * its clients.
+ */
 export async function diagnosePolicies(
   evidence: Evidence,
   service: Service,
@@ -66,7 +71,7 @@ export async function diagnosePolicies(
     const names = index.selecting(pod, 'ingress').map(({ key }) => key);
     const text = `is blocked by NetworkPolicy ${names.join(', ')}, which allows no ingress traffic to its ports`;
     const changes = await blame(evidence, policySuspect(pod, 'Ingress'));
-    // A node may always reach its own pods.
+    // The Service may still be in use, because NetworkPolicies always allow traffic from a pod's node.
     const isServing = acceptsConnections(traffic, { nowMs, sinceMs: changes.at(-1)?.timeMs ?? 0 });
     if (wasDenied || !isServing) return finding('broken', refOf(service), text, changes);
   }
@@ -100,7 +105,7 @@ async function diagnoseDeniedClients(
         failed.service === keyOf(service) && failed.backend?.result === 'denied' && failed.timeMs >= deniedMs,
     )
     .flatMap((failed) => index.pods.find((other) => keyOf(other) === failed.clientPod) ?? []);
-  // If kube-proxy could not identify the clients, any pod may be one.
+  // If kube-proxy could not identify the clients, treat every pod as a possible client.
   const deniedBy = (direction: 'ingress' | 'egress') =>
     (clients.length > 0 ? clients : index.pods).filter((from) =>
       ports.some((port) => !allowed(index, { from: { pod: from }, to: { pod }, ...port })[direction].allowed),
@@ -119,7 +124,8 @@ async function diagnoseDeniedClients(
     evidence,
     ...suspects.map((suspect) => ({ ...suspect, sinceMs, isInferred: denyingPolicies.size > 1 })),
   );
-  // Denying some clients while serving others is what a policy is for, unless it has just cut them off.
+  // Denying some clients while serving others is normally intended. Report it only if a policy change blocked
+  // pods that already existed.
   const changedMs = changes.at(-1)?.timeMs ?? 0;
   const isOlder = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + sameMomentMs < changedMs;
   const hasCutOff = clients.length === 0 ? isOlder(pod) : clients.some(isOlder);
@@ -206,7 +212,10 @@ export async function diagnoseDenial(
   };
 }
 
-/** Suspects the edits of the policies that select a pod, and the deletion of one that allowed something. */
+/**
+ * Suspects the edits of the policies that select a pod, and the deletion of such a policy if it had allow
+ * rules.
+ */
 function policySuspect({ metadata }: Pod, type: 'Ingress' | 'Egress'): Suspect {
   const rulesOf = (policy: KubeObject | undefined) =>
     is('NetworkPolicy', policy) &&

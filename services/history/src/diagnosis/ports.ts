@@ -1,3 +1,6 @@
+// Diagnoses a Service whose ports do not match the ports that its pods listen on, and finds the edit that
+// caused the mismatch.
+
 import type { KubeObject, Pod, Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
@@ -14,12 +17,19 @@ import {
 import { configEditSuspects } from './settings.js';
 import { is, sourceOf } from './workload-state.js';
 
-/** A change is not suspected if connections only began to fail this much later, and worked in between. */
+/**
+ * The time that a change may need to take effect. If connections still worked this long after a change, the
+ * change is not blamed.
+ */
 const rolloutMs = 60_000;
-/** A pod without a readiness probe gets connections before it listens. It has this long to begin. */
+/**
+ * A pod without a readiness probe gets connections before it listens. A newly ready pod may take this long to
+ * start listening.
+ */
 const listenMs = 10_000;
 const programFields = /\]\.(image$|command|args|env)/;
 
+/** The input for diagnosing a Service. */
 export interface ServiceCase {
   readonly evidence: Evidence;
   readonly service: Service;
@@ -28,7 +38,10 @@ export interface ServiceCase {
   readonly traffic: Traffic;
 }
 
-/** `traffic` is that of the port, and `pod` represents all pods. */
+/**
+ * The input for diagnosing one Service port. `traffic` covers only this port, and `pod` is a representative
+ * of the ready pods.
+ */
 interface PortCase extends ServiceCase {
   readonly port: ServicePort;
   readonly pod: Pod;
@@ -41,7 +54,10 @@ const readySinceMs = (pod: Pod) => timeOf(conditionOf(pod, 'Ready')?.lastTransit
 const declaredPorts = ({ spec }: Pod) =>
   [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].flatMap(({ ports = [] }) => ports);
 
-/** Returns the port of the pod to which a Service's port leads. Undefined if the pod lacks its name. */
+/**
+ * Resolves a Service port's targetPort for a pod. Returns undefined if it is a name that the pod does not
+ * declare.
+ */
 export function targetPortOf(
   { port, protocol = 'TCP', targetPort = port }: ServicePort,
   pod: Pod,
@@ -61,8 +77,9 @@ function isDeclared(port: ServicePort, pod: Pod): boolean {
 }
 
 /**
- * An edit that led the Service away from the pod's declared ports. Later successes do not clear it, because
- * proxies keep the old port while the control plane fails over.
+ * Matches an edit that changed targetPort to a port that the pod does not declare. Later successful
+ * connections do not rule out this edit, because proxies keep the old port while the control plane fails
+ * over.
  */
 function delayedEdit(service: Service, pod: Pod, sinceMs: number): Suspect {
   return {
@@ -75,7 +92,10 @@ function delayedEdit(service: Service, pod: Pod, sinceMs: number): Suspect {
   };
 }
 
-/** Checks one port of a Service. Connections count most, then sockets, and declared ports least. */
+/**
+ * Checks one port of a Service. Observed connections are the strongest evidence, followed by the pods'
+ * listening sockets, and then by their declared container ports.
+ */
 export async function diagnoseTargetPort(
   serviceCase: ServiceCase,
   port: ServicePort,
@@ -192,7 +212,10 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
   };
 }
 
-/** Returns the latest edit that put one of the pod's actual ports or addresses into its settings. */
+/**
+ * Returns the latest edit that put one of the pod's actual ports or addresses into a ConfigMap or Secret that
+ * the pod reads.
+ */
 async function blameSettings(
   evidence: Evidence,
   pod: Pod,
@@ -210,7 +233,7 @@ async function blameSettings(
   return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, only, untilMs })))).slice(-1);
 }
 
-/** Explains failed connections without the evidence of sockets. */
+/** Explains failed connections when the pods' listening sockets show no cause. */
 async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Promise<Finding> {
   const { evidence, service, pods, port, traffic, refusedMs = 0 } = portCase;
   const ref = refOf(service);
@@ -256,7 +279,10 @@ function portEdit({ service, port }: PortCase, sinceMs: number): Suspect {
   };
 }
 
-/** Pods without a readiness probe are ready even if they serve no clients, so readiness clears no edit. */
+/**
+ * Pods without a readiness probe are ready even if they serve no clients, so a ready pod does not prove that
+ * an edit of its workload was harmless.
+ */
 async function workloadEdit({ evidence, pod }: PortCase): Promise<Suspect> {
   return {
     ...refOf(await sourceOf(evidence, pod)),

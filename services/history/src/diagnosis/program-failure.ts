@@ -6,6 +6,7 @@ import { finding, probablyBecause, refOf, timeOf } from './findings.js';
 import { kubectlArgsOf, nameOf } from './words.js';
 import { sourceOf } from './workload-state.js';
 
+/** The input for diagnosing one container. */
 export interface ContainerCase {
   readonly evidence: Evidence;
   readonly pod: Pod;
@@ -15,12 +16,16 @@ export interface ContainerCase {
   readonly status: ContainerStatus;
 }
 
-/** A change of these fields replaces the program or its check, so it needs no further evidence. */
+/**
+ * A change of these fields directly affects the program or its probes, so the change is blamed even if the
+ * output does not mention it.
+ */
 const decisiveFields = /\]\.(image$|command|args|\w+Probe|resources|securityContext|workingDir)/;
 
 /**
  * Looks for the reason why a program crashes or fails a probe, which Kubernetes does not know. `symptom`
- * has the changes that match by their time, and `output` is what the program or probe printed.
+ * lists the changes that are suspected because of their timing, and `output` is what the program or probe
+ * printed.
  */
 export async function explainProgram(
   context: ContainerCase,
@@ -83,7 +88,10 @@ async function diagnoseStaleConfig(
   return undefined;
 }
 
-/** Environment variables and subPath mounts are read only when a container starts. */
+/**
+ * Whether a running container of the pod still uses the value from before a ConfigMap or Secret change.
+ * Environment variables and subPath mounts are read only when a container starts.
+ */
 export function hasOldValue({ metadata, spec, status }: Pod, change: ObjectChange): boolean {
   const isSecret = change.kind === 'Secret';
   const volumes = (spec?.volumes ?? []).filter(

@@ -23,7 +23,8 @@ export function redactEvidence(raw: RawEvidence, secretClient: Client | undefine
       const key = `${namespace}/${name}`;
       if (!secrets.has(key)) secrets.set(key, readSecret(raw, secretClient, { namespace, name }));
       const secret = await secrets.get(key);
-      // After a change, the pod may still print the previous value, which nobody knows any more.
+      // If the Secret changed after the pod was created, the pod may print the previous value, which is
+      // unknown and cannot be masked.
       if (secret === undefined || secret.changedSeconds > epochSeconds(creationTimestamp)) return { pod };
       secretValues.push(...secret.values);
     }

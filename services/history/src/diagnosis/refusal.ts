@@ -1,3 +1,6 @@
+// Maps the admission error that rejected a pod to the changes that may have caused it, such as a new quota or
+// webhook. A `Suspect` is a filter for such changes.
+
 import type { ValidatingWebhook } from '@kubelab/api';
 import { blame, deletionOf, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange, Ref } from './contract.js';
@@ -84,8 +87,8 @@ const admissionErrors: readonly (readonly [RegExp, (source: Ref, name: string) =
 ];
 
 /**
- * Returns the changes that made the apiserver refuse the pods of `source`. Undefined if the message is not a
- * refusal, for example a timeout.
+ * Returns the changes that made the apiserver refuse the pods of `source`. Undefined if the message is not an
+ * admission error, for example a timeout.
  */
 export async function blameRefusal(
   evidence: Evidence,
@@ -101,7 +104,10 @@ export async function blameRefusal(
   return message.includes('is forbidden') ? [] : undefined;
 }
 
-/** Blames a later change that took a webhook's server away, or else its configuration. */
+/**
+ * Returns the last change of an unreachable webhook's configuration, followed by the latest subsequent change
+ * of its Service or Deployment, if any.
+ */
 async function blameUnreachable(evidence: Evidence, hook: string): Promise<ObjectChange[]> {
   const configured = (await blame(evidence, ...webhookSuspects(hook))).at(-1);
   if (configured === undefined) return [];

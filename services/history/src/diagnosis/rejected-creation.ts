@@ -22,14 +22,15 @@ export async function diagnoseRejectedPods(
     const condition = conditionOf(owner, 'ReplicaFailure');
     const message = (warning ?? condition)?.message?.replace(/^.{0,40}Error creating: /, '');
     if (message === undefined) continue;
-    // Events outlive their cause. Only some kinds have a condition that shows whether it still holds.
+    // A FailedCreate Event remains after its cause is fixed. Only ReplicaSets and ReplicationControllers have
+    // a condition that shows whether pod creation still fails.
     const isOutdated = owner.kind.startsWith('Replica')
       ? condition === undefined
       : pods.some(({ metadata }) => timeOf(metadata.creationTimestamp) >= timeOf(warning?.lastTimestamp)) &&
         !(await stillExceedsQuota(evidence, { namespace: refOf(owner).namespace, message }));
     if (isOutdated) continue;
     const found = await rejectionFinding(evidence, owner, { what: 'pods', message });
-    // A Job with fewer pods is only slower.
+    // A Job that has some active pods still makes progress, so it does not count as broken.
     const isSlowed = owner.kind === 'Job' && active.length > 0 && found.state === 'broken';
     return isSlowed ? { ...found, state: 'doubtful' } : found;
   }

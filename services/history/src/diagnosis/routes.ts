@@ -19,7 +19,10 @@ export function hasPort(service: Service, backend: IngressServiceBackend): boole
   return service.spec?.type === 'ExternalName' || portOf(service, backend) !== undefined;
 }
 
-/** Another ingress controller has published an address. Such a controller needs no IngressClass object. */
+/**
+ * Whether an ingress controller other than the built-in one has published an address for the Ingress. Such a
+ * controller needs no IngressClass object.
+ */
 export function hasOtherController({ metadata, status }: Ingress): boolean {
   const writers = (metadata.managedFields ?? []).filter(({ subresource }) => subresource === 'status');
   const isBuiltIn = writers.some(({ manager = '' }) => manager.includes('cloud-controller-manager'));

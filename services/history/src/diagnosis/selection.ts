@@ -8,7 +8,10 @@ import { diagnosePods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
 import { controllerOf, isWorkload, labelsOf, selects, workloadKinds } from './workload-state.js';
 
-/** Explains why a Service has no ready pod. Further findings would remain if the first were fixed. */
+/**
+ * Explains why a Service has no ready pod. The first finding is the direct cause. Any others are separate
+ * problems that would remain after it is fixed.
+ */
 export async function diagnoseSelection(evidence: Evidence, service: Service): Promise<Finding[]> {
   const ref = refOf(service);
   const lists = await Promise.all(workloadKinds.map((kind) => evidence.list(kind, ref.namespace)));
@@ -39,7 +42,7 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
   return diagnoseSelector(evidence, service, [...workloads, ...pods]);
 }
 
-/** The Service selects none of `others`. */
+/** Explains why the Service's selector matches none of `others`, the workloads and pods in its namespace. */
 async function diagnoseSelector(
   evidence: Evidence,
   service: Service,

@@ -21,7 +21,10 @@ import { diagnoseSelection } from './selection.js';
 import { counted } from './words.js';
 import { controllerOf, is, isReady, selects } from './workload-state.js';
 
-/** Returns a finding for each cause, and at least one. With `usedPort`, the other ports are ignored. */
+/**
+ * Diagnoses a Service. Returns one finding for each problem, or a single `works` finding. With `usedPort`,
+ * the other ports are ignored.
+ */
 export async function diagnoseService(
   evidence: Evidence,
   fullService: Service,
@@ -100,7 +103,7 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
     creation: 'never',
     isInferred: true,
   };
-  // A slice with a controller only copies what somebody wrote elsewhere.
+  // Skip controller-managed EndpointSlices, because they only mirror an edit of another object.
   const did: Suspect['did'] = (_before, after) =>
     is('EndpointSlice', after) && serviceOf(after) === keyOf(service) && controllerOf(after) === undefined;
   const isManual = Object.keys(service.spec?.selector ?? {}).length === 0;
@@ -110,8 +113,9 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
 }
 
 /**
- * The ingress controller's counts name no port. Its failures are ignored if an Ingress routes to a port that
- * does not exist, or to a port other than `usedPort`.
+ * Returns the traffic to use for the diagnosis. The ingress controller does not count connections by port, so
+ * its failures are ignored if an Ingress routes to a port that does not exist, or to a port other than
+ * `usedPort`.
  */
 async function relevantTraffic(
   evidence: Evidence,
@@ -132,7 +136,10 @@ async function relevantTraffic(
   return isAmbiguous ? { succeededMs: traffic.succeededMs } : traffic;
 }
 
-/** Observed traffic outranks deduction: a Service that serves any client is not called unreachable. */
+/**
+ * Adds the symptom that clients see to a cause. A Service that is observed to serve any client is reported as
+ * partly failing, not as unreachable.
+ */
 async function withConnectionSymptom(
   { evidence, service, pods, traffic }: ServiceCase,
   cause: Finding,

@@ -2,7 +2,9 @@ import type { Container, Pod } from '@kubelab/api';
 import type { Suspect } from './blame.js';
 import type { Ref } from './contract.js';
 
-/** Suspects the updates of the ConfigMaps and Secrets that a container reads. */
+/**
+ * Returns the filters with which `blame` finds updates of the ConfigMaps and Secrets that a container reads.
+ */
 export function configEditSuspects(pod: Pod, container: Container): (Suspect & Ref)[] {
   const { env = [], envFrom = [], volumeMounts = [] } = container;
   const volumes = (pod.spec?.volumes ?? []).filter(({ name }) =>

@@ -8,8 +8,8 @@ import { staleMs } from './observed-traffic.js';
 import { selects } from './workload-state.js';
 
 /**
- * An expected state of a workload or pod is still a problem if it has left a Service that was in use without
- * endpoints. `pods` are those of the target.
+ * Turns an expected finding, such as "is scaled to 0", into a problem if a recently used Service selects the
+ * target and now has no ready endpoints. `pods` are the target's pods.
  */
 export async function withStrandedClients(
   evidence: Evidence,

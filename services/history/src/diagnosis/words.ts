@@ -1,3 +1,5 @@
+// Formats objects, changes and suggested fixes for the text of a diagnosis.
+
 import type { FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 
 const verbs = { created: 'create', updated: 'change', deleted: 'delete' } as const;
@@ -17,7 +19,7 @@ export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
 }
 
-/** `changes Service default/web with kubectl-patch`. The author goes before it. */
+/** `changes Service default/web with kubectl-patch`. The caller prepends the author of the change. */
 export function actionText(change: ObjectChange, tense: 'present' | 'past' = 'present'): string {
   const verb = `${verbs[change.type]}${tense === 'past' ? 'd' : 's'}`;
   return `${verb} ${nameOf(change)}${change.manager === '' ? '' : ` with ${change.manager}`}`;
@@ -33,7 +35,10 @@ export function fieldTexts({ kind, type, fields }: ObjectChange): string[] {
   );
 }
 
-/** Returns the next step, with its command. It suggests undoing a change only if evidence points to it. */
+/**
+ * Returns the suggested fix for a finding, including the command to run. Undoing a change is not suggested if
+ * the evidence against the change is only circumstantial.
+ */
 export function remedyOf({ changes, remedy, fix }: Finding): string | undefined {
   const last = changes.findLast(({ isCircumstantial }) => !isCircumstantial);
   return [fix ?? (last && undoText(last)), remedy].filter(Boolean).join(' ') || undefined;

@@ -1,3 +1,5 @@
+// Reads replica counts, rollout state, owners and pod labels in the same way for all workload kinds.
+
 import { type KubeObject, matchesSelector, type Pod, type PodTemplateSpec } from '@kubelab/api';
 import type { Evidence, Objects } from './contract.js';
 import { conditionOf, get } from './findings.js';
@@ -11,7 +13,7 @@ export const workloadKinds = [
   'Job',
 ] as const;
 
-/** The fields of all these kinds. */
+/** An object of one of the `workloadKinds`, with the fields that a diagnosis reads. */
 export interface Workload extends KubeObject {
   readonly spec?: {
     readonly replicas?: number;
@@ -66,7 +68,7 @@ export function isObserved({ kind, metadata, status }: Workload): boolean {
   return kind === 'Job' || (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0);
 }
 
-/** All wanted pods are up to date and ready, and there are no others. */
+/** Whether all desired pods are up to date and ready, and no old pods remain. */
 export function isComplete(workload: Workload): boolean {
   const { wanted, ready, updated } = countsOf(workload);
   const hasOld = (workload.status?.replicas ?? 0) > updated;

@@ -22,6 +22,7 @@ const evictionMs = 300_000;
 const ownedBy = (owners: readonly KubeObject[]) => (object: KubeObject) =>
   owners.some(({ metadata }) => metadata.uid === controllerOf(object)?.uid);
 
+/** Checks whether a Deployment, Job or other workload is healthy, and traces a problem to its cause. */
 export async function diagnoseWorkload(evidence: Evidence, workload: Workload): Promise<Finding> {
   const ref = refOf(workload);
   const { wanted, ready } = countsOf(workload);
@@ -50,7 +51,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
       ? (await evidence.list('ReplicaSet', ref.namespace)).filter(ownedBy([workload]))
       : [workload];
   const owned = (await evidence.list('Pod', ref.namespace)).filter(ownedBy(sets));
-  // Failed pods stay after they were replaced.
+  // Except for Jobs, ignore failed pods: they remain in the API after their controller has replaced them.
   const pods = owned.filter(({ status }) => isJob || status?.phase !== 'Failed');
   const rejection = await diagnoseRejectedPods(evidence, sets, pods);
   if (isComplete(workload))
@@ -97,7 +98,7 @@ async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promi
   );
   if (autoscaler === undefined) return undefined;
   const { status, reason, message } = conditionOf(autoscaler, 'ScalingActive') ?? {};
-  // An autoscaler leaves a workload alone that somebody else has scaled to zero.
+  // An autoscaler is inactive if its workload was scaled to zero manually.
   if (reason === 'ScalingDisabled') return undefined;
   const cause: Finding =
     status === 'False'
@@ -108,7 +109,10 @@ async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promi
   return because(ref, 'is scaled to 0', cause);
 }
 
-/** One evicted pod is replaced. Repeated evictions show that the replacements do not last. */
+/**
+ * Explains recent evictions. A single eviction only counts as `waiting`, because the pod is replaced.
+ * Evictions are a problem if the replacements are evicted too.
+ */
 async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
   const evicted = pods.filter(
     (pod) =>
@@ -123,7 +127,7 @@ async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Prom
   return found && (isRepeated && evicted.length > 1 ? found : { ...found, state: 'waiting' });
 }
 
-/** In a good rollout, new pods may have to wait until old pods release their resources. */
+/** Even in a healthy rollout, new pods may have to wait until old pods release their resources. */
 function isMakingRoom({ links }: Finding, pods: readonly Pod[], nowMs: number): boolean {
   const lacksRoom = /exceeded quota|Insufficient|Too many|free ports|anti-affinity/.test(
     links.at(-1)?.text ?? '',

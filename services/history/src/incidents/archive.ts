@@ -12,11 +12,14 @@ export type StoredIncident = Omit<Incident, 'gaps'>;
 
 export interface Entry {
   readonly summary: IncidentSummary;
-  /** Identifies the failures of the incident, so that it keeps its number when more steps arrive. */
+  /**
+   * Identifies the failures of the incident, so that the incident keeps its ID when it is rebuilt with more
+   * events.
+   */
   readonly marks: readonly string[];
-  /** The ID of the incident that took over its events. */
+  /** The ID of the incident into which this incident was merged. */
   readonly mergedInto?: number | undefined;
-  /** Evidence after this time cannot change it. This is not stored. */
+  /** Evidence after this time cannot change the incident. This field is not written to disk. */
   readonly finalMs?: number | undefined;
 }
 
@@ -25,7 +28,8 @@ export const isListed = ({ summary }: Entry): boolean => summary.isWithdrawn !==
 export const isOpen = ({ state }: IncidentSummary): boolean => state === 'ongoing' || state === 'recovered';
 
 /**
- * Stores each incident in its own file, `ID.incident`. They outlive the steps from which they were assembled.
+ * Stores each incident in its own file, `ID.incident`. Incidents are retained longer than the trace steps
+ * from which they were assembled.
  */
 export class Archive implements Part {
   readonly #world: World;
@@ -72,7 +76,7 @@ export class Archive implements Part {
     return this.allEntries().filter(isListed);
   }
 
-  /** Follows merges for as long as their targets are stored. */
+  /** Returns the ID of the stored incident into which `id` was finally merged, or `id` itself. */
   resolve(id: number): number {
     const visited = new Set([id]);
     for (const current of visited) {
@@ -110,7 +114,7 @@ export class Archive implements Part {
     return block && { ...entry.summary, ...JSON.parse(block.body.toString()) };
   }
 
-  /** Takes effect immediately. The file is written by save(). */
+  /** Adds or replaces an incident in memory. The file is written by save(). */
   put(incident: StoredIncident, identity: Omit<Entry, 'summary'>): void {
     const { steps: _steps, omitted: _omitted, ...summary } = incident;
     const known = this.#entries.get(incident.id);
@@ -128,7 +132,10 @@ export class Archive implements Part {
     else await this.#world.disk.remove(this.#pathOf(id));
   }
 
-  /** Rejects with DiskError. The incidents can still be read then, and the next call writes them. */
+  /**
+   * Writes the changed incidents to disk. After a DiskError, they remain readable from memory, and the next
+   * call retries.
+   */
   async save(): Promise<void> {
     for (const entry of this.#entries.values()) {
       const { summary, marks, mergedInto, unsaved } = entry;
@@ -163,7 +170,7 @@ export class Archive implements Part {
       await this.#remove(entry.summary.id);
     }
     if (this.#evictedMs === previousMs) return;
-    // This comes last, so that a full disk cannot prevent the removals.
+    // The marker file is written last, so that a full disk cannot prevent the removals.
     const block = encodeBlock({ fromMs: 0, toMs: this.#evictedMs }, Buffer.alloc(0));
     await this.#world.disk.writeFileAtomic(`${this.#directory}/${evictedFile}`, Buffer.concat(block));
   }

@@ -19,10 +19,15 @@ import { type EvidenceSource, effectiveFromMs, IncidentTracker, isLate } from '.
 const saveEveryMs = 10_000;
 /** A query waits at most this long for an update, and then gets the previous reports with their age. */
 const waitMaxMs = 750;
-/** After an update, queries start no new one for as long as it took, up to this limit. */
+/**
+ * After an update, queries trigger no further update for as long as that update took. This is the upper limit
+ * of the cooldown.
+ */
 const cooldownMaxMs = 500;
 
-/** These steps begin no incident, but one may be concluded from them. */
+/**
+ * Steps of these kinds do not open an incident directly, but the analysis may infer an incident from them.
+ */
 const hints: ReadonlySet<StepKind> = new Set([
   'component.stalled',
   'api.stalled',
@@ -38,14 +43,20 @@ interface Dependencies extends Pick<EvidenceSource, 'surroundings'> {
   readonly archive: Archive;
 }
 
-/** Decides when the archive is updated from the steps: before a query, and periodically during incidents. */
+/**
+ * Stores the trace steps that components report, and schedules the analysis that turns them into archived
+ * incidents. The analysis runs before a query, and periodically during incidents.
+ */
 export class Chronicle {
   readonly #dependencies: Dependencies;
   readonly #store: StepStore;
   readonly #tracker: IncidentTracker;
   /** The earliest time of the evidence that the archive does not reflect yet. */
   #changedMs: number;
-  /** Reports can change without a new failure until an update has run after this time. */
+  /**
+   * Updates continue until this time even without new failures, because timeouts can still change the
+   * reports.
+   */
   #activeUntilMs = 0;
   #asOfMs: number;
   #diskFullSinceMs: number | undefined;
@@ -80,18 +91,24 @@ export class Chronicle {
     else this.noteEvidence(fromMs);
   }
 
-  /** Stores an observation of history-0 itself. */
+  /** Stores a step that the history service observed itself. */
   record(record: StepRecord): Promise<void> {
     this.#activate(effectiveFromMs(record));
     return this.#store.appendLocal(record);
   }
 
-  /** Call it when evidence from this time on has been stored. If it is late, it may change final reports. */
+  /**
+   * Call this after storing evidence that starts at `fromMs`. Evidence that arrives late schedules an update,
+   * because it may change finished reports.
+   */
   noteEvidence(fromMs: number): void {
     if (isLate(fromMs, this.#dependencies.world.clock.nowMs())) this.#activate(fromMs);
   }
 
-  /** Call it before each response. Returns the time up to which the archive reflects the stored steps. */
+  /**
+   * Updates the archive before a query is served. Returns the time up to which the archive reflects the
+   * stored steps.
+   */
   async refresh(): Promise<number> {
     const { clock, timers } = this.#dependencies.world;
     if (!this.#isActive()) return clock.nowMs();
@@ -104,7 +121,7 @@ export class Chronicle {
     return this.#asOfMs;
   }
 
-  /** Returns what clients got in a period, whether or not it belongs to an incident. */
+  /** Returns the availability of the API and Services in a period, independently of incidents. */
   async availability(period: { readonly sinceMs: number; readonly untilMs: number }): Promise<Availability> {
     const { world, steps, surroundings } = this.#dependencies;
     const { retained, evidenceFromMs } = this.#tracker.startingPoint({
@@ -160,7 +177,8 @@ export class Chronicle {
     await this.#store.appendLocal();
     const nowMs = world.clock.nowMs();
     const startedMs = world.clock.monotonicMs();
-    // Once the disk accepts records again, the incidents since it filled up lose their warning.
+    // Once the disk accepts records again, recompute the incidents of the disk-full period to remove their
+    // warning.
     const fullSinceMs = folder.notStoringSinceMs();
     if (this.#diskFullSinceMs !== undefined && this.#diskFullSinceMs !== fullSinceMs)
       this.#activate(this.#diskFullSinceMs);
@@ -193,7 +211,8 @@ export class Chronicle {
   /** Syncs the steps first, so that after a power cut the archive is not newer than its steps. */
   async #save(): Promise<void> {
     const { folder, steps, archive } = this.#dependencies;
-    // A sync needs no space, so its success must not count as the end of a full disk.
+    // A sync succeeds even on a full disk, and would wrongly clear the disk problem. Skip it if there is
+    // nothing to write.
     if (folder.problem !== undefined && !archive.hasUnsaved()) return;
     await folder.attempt(() => steps.tidy().then(() => archive.save()));
   }

@@ -8,13 +8,17 @@ import { detectionMs } from './model/tolerances.js';
 export type ExitStep = Extract<Step, { kind: 'component.ended' }>;
 export type RecordStep = (instance: string, step: Step) => Promise<void>;
 
-/** Determines what stopped while history-0 was down: only itself, other components too, or everything. */
+/**
+ * Determines what stopped while the history service (history-0) was down: only that service, some other
+ * components too, or the whole cluster.
+ */
 export class Downtime {
   readonly #context: RecorderContext;
   readonly #lastRun: LastRun;
   readonly #record: RecordStep;
   /**
-   * The exits of components that have restarted. They are not recorded after `kubelab down` and `kubelab up`.
+   * The exits of components that have restarted. These exits are not recorded if the restart was a normal
+   * `kubelab down` and `kubelab up`.
    */
   readonly #exits = new Map<string, Step>();
   #hasClusterStopped = false;
@@ -34,7 +38,7 @@ export class Downtime {
     await this.#record(instance, { ...this.unobservedExit(instance), text, timeMs: this.#exitMs() });
   }
 
-  /** Returns the step for a component that was gone at `foundMs`. */
+  /** Returns an inferred exit step for a component that is known to have exited before `foundMs`. */
   unobservedExit(name: string, foundMs = this.#context.telemetry.journal.run): ExitStep {
     return {
       kind: 'component.ended',
@@ -48,7 +52,10 @@ export class Downtime {
     };
   }
 
-  /** Call it for the first journal of each component. `run` is the time at which its process began. */
+  /**
+   * Call this when a component's journal is first opened. `run` is the start time of its current process, and
+   * `earlierRun` identifies the process that was seen before the downtime.
+   */
   found(name: string, run: number, earlierRun: number | string | undefined): void {
     const { telemetry, sources } = this.#context;
     const { aliveMs, isWithoutDown } = this.#lastRun;

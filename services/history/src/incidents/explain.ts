@@ -1,3 +1,6 @@
+// The entry point of incident analysis: builds a cluster model from recorded evidence, measures availability,
+// groups events into incidents, and writes a report for each.
+
 import type { Availability } from '@kubelab/history/availability';
 import { type Measurements, measure } from './availability/measure.js';
 import { during, spansIn, type TargetStates, toTimeline } from './availability/states.js';
@@ -17,13 +20,16 @@ const statesMax = 500;
 
 export interface ExplainedIncident {
   readonly incident: Report;
-  /** Identify the incident by its first failures. Late events may add earlier ones, so one is not enough. */
+  /**
+   * Keys of the first failures, which identify the incident across updates. There are several, because an
+   * event that arrives late can change which failure is first.
+   */
   readonly marks: readonly string[];
   /** Evidence after this time cannot change the report. Infinite until the incident is resolved. */
   readonly finalMs: number;
 }
 
-/** The results of all stages. */
+/** The intermediate and final results of `analyze`. */
 export interface Analysis extends Pick<Incidents, 'ownerOf'> {
   readonly model: ClusterModel;
   readonly measurements: Measurements;
@@ -31,12 +37,14 @@ export interface Analysis extends Pick<Incidents, 'ownerOf'> {
   readonly incidents: readonly (ExplainedIncident & { readonly assessment: Assessment })[];
 }
 
-/** Returns the incidents in the order of their beginnings. Pure. */
+/** Returns the incidents in the evidence, sorted by start time. */
 export function explain(evidence: Evidence): readonly ExplainedIncident[] {
   return analyze(evidence, (measured) => measured).incidents;
 }
 
-/** `complete` adds the measurements of periods that the evidence no longer covers. Pure. */
+/**
+ * Runs the whole analysis. `complete` adds the measurements of periods that the evidence no longer covers.
+ */
 export function analyze(evidence: Evidence, complete: (measured: Measurements) => Measurements): Analysis {
   const model = buildModel(evidence);
   const measured = complete(measure(model));
@@ -84,7 +92,10 @@ function finalMsOf({ graph, state, api, services }: Assessment): number {
   );
 }
 
-/** Returns what clients got in a period. Nothing is known before `oldestMs`, or about the future. Pure. */
+/**
+ * Returns the availability of the API, gateways and Services in a period. Times before `oldestMs` and in the
+ * future are reported as `not-observed`.
+ */
 export function availabilityIn(
   evidence: Evidence,
   period: Span,

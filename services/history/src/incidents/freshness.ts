@@ -4,14 +4,17 @@ import type { SegmentLog } from '../storage/segment-log.js';
 import type { Archive } from './archive.js';
 import { longestTimeoutMs, timingErrorMs } from './model/tolerances.js';
 
-/** Finds out what a response may lack because of delayed or lost records. */
+/**
+ * Determines how up to date the history service's responses are, and whether they are incomplete because of a
+ * full disk or lost data.
+ */
 export class FreshnessMeter {
   readonly #context: RecorderContext;
   readonly #archive: Archive;
   readonly #startedMs: number;
   /** The time of the last step that the previous process stored. */
   readonly #resumedFromMs: number;
-  /** The sources whose journals have not begun to arrive. */
+  /** The known components whose journals have not been opened since this process started. */
   readonly #awaited: Set<string>;
   #oldestRunMs = Number.POSITIVE_INFINITY;
 

@@ -1,22 +1,28 @@
 import type { DiskFile } from '@kubelab/world';
 import type { RecorderContext } from '../recorder.js';
 
-/** How often history-0 writes a timestamp, from which the next process learns when this one exited. */
+/**
+ * How often history-0 writes a heartbeat timestamp. After a crash, the next process uses it to estimate the
+ * time of the exit.
+ */
 export const aliveEveryMs = 1_000;
 
 /** How the previous process of history-0 exited. */
 export interface LastRun {
   readonly isOrderly: boolean;
-  /** When it was last known to run. Earlier versions did not note this. */
+  /** When the process was last known to be running. Undefined if it left no timestamp. */
   readonly aliveMs: number | undefined;
   /**
-   * It was not stopped by `kubelab down`, which stops history-0 gracefully and, in Compose, removes its
-   * container.
+   * The process was not stopped by `kubelab down`, which stops history-0 gracefully and, in Compose, removes
+   * its container.
    */
   readonly isWithoutDown: boolean;
 }
 
-/** Reads the files `running` and `stopped`, and keeps them for the next process until stop() is called. */
+/**
+ * Determines how the previous process exited from the marker files "running" and "stopped". Then writes
+ * heartbeats to "running" until stop() replaces it with "stopped".
+ */
 export async function takeOverRun({ world, folder, telemetry, compose }: RecorderContext): Promise<{
   readonly lastRun: LastRun;
   stop(): Promise<void>;
@@ -35,7 +41,7 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
   });
   let writing: Promise<unknown> | undefined;
   const writeHeartbeat = () => {
-    // An overwrite needs no space, so its success must not count as the end of a full disk.
+    // An overwrite succeeds even on a full disk, and would wrongly clear the disk problem, so skip it.
     if (folder.problem !== undefined) return;
     writing ??= folder
       .attempt(async () => file?.write(0, [Buffer.from(now())]))

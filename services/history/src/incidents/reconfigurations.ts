@@ -6,9 +6,9 @@ import { guess } from './model/guesses.js';
 import { longestTimeoutMs } from './model/tolerances.js';
 
 /**
- * Records the components that were added or removed while history-0 was down, which it finds with the file
- * `components`. Returns a function that takes each later change. `openSubjects` are the subjects of open
- * incidents, which stand in for the file in folders of earlier versions.
+ * Records the components that were added or removed while history-0 was down, by comparing the current
+ * components with the list saved in the file `components`. Returns a function that records later changes.
+ * `openSubjects`, the subjects of open incidents, reveal removals if an older data directory lacks that file.
  */
 export async function recordReconfigurations(
   { world: { disk }, folder, sources }: RecorderContext,

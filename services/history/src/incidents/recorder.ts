@@ -17,12 +17,16 @@ import { watchSources } from './watcher.js';
 
 const periodDefaultMs = 900_000;
 const overlappingMax = 4;
+/** The fraction of the history's disk budget that trace steps may use. */
 const stepsShare = 0.016;
 const incidentsShare = 0.04;
 /** A fixed limit, whatever the history's size, because all steps may be in memory at once. */
 const stepsBytesMax = 16 * 2 ** 20;
 
-/** One of the `others` has the measurements of Services. */
+/**
+ * Starts the recorder that stores trace steps, derives incidents from them, and serves incident and
+ * availability queries. Service measurements come from one of the `others`.
+ */
 export async function recordIncidents(
   context: RecorderContext,
   others: readonly Recorder[],
@@ -50,7 +54,8 @@ export async function recordIncidents(
   const watcher = await watchSources(context, {
     store: (record) => chronicle.record(record),
     earlierRun: (source) => earlierRuns.get(source),
-    // An expired incident keeps its problems permanently, even if the component has run again.
+    // An expired incident lists a component as down forever, so also check that the component has not
+    // restarted since.
     isExitKnown: (source) =>
       summaries.some(
         (summary) => isDownIn(summary, source) && Number(earlierRuns.get(source)) <= summary.lastMs,
@@ -130,7 +135,8 @@ function clusterEvidenceFrom(
     isCompose: context.compose !== undefined,
     hasNodeNetworks: context.hasNodeNetworks === true,
     isProxyInKernel: context.isProxyInKernel === true,
-    // Another program in the place of an apiserver records nothing, and must not count as always serving.
+    // Skip apiservers that have never sent steps, such as a replacement implementation. They report no
+    // stalls, so they would appear always available.
     components: sources
       .list()
       .map(({ name }) => name)
@@ -138,7 +144,7 @@ function clusterEvidenceFrom(
   });
 }
 
-/** Earlier versions stored only the sentence. */
+/** Summaries from earlier versions have no `down` list, so this falls back to the text in `open`. */
 function isDownIn({ down, open }: IncidentSummary, component: string): boolean {
   return down?.includes(component) ?? open.includes(`${component} is down`);
 }

@@ -2,7 +2,10 @@ import { limits } from '@kubelab/wire';
 import type { RecordStep } from './downtime.js';
 import { guess } from './model/guesses.js';
 
-/** Records the periods in which history-0 reaches no component, as a failure of history-0 itself. */
+/**
+ * Records the periods in which the history service (history-0) cannot reach any other component. Such a
+ * period counts as a failure of history-0, not of the other components.
+ */
 export class SelfIsolation {
   readonly #self: string;
   readonly #record: RecordStep;

@@ -14,8 +14,9 @@ import { SelfIsolation } from './self-isolation.js';
  */
 const confirmMs = 2_000;
 /**
- * A component that is still missing this long after the start of history-0 has failed before that start. The
- * first two apply if the cluster has kept running: to one that refuses connections, and to any.
+ * A component that is still missing this long after the start of history-0 has failed before that start. If
+ * the cluster kept running, `refusing` applies to components that refuse connections, and `running` to all
+ * others. Otherwise `starting` applies.
  */
 const missingMs = { refusing: 3_000, running: 15_000, starting: 60_000 };
 
@@ -23,24 +24,27 @@ type ComponentStep = Extract<Step, { subject: Subject<'component'> }>;
 
 interface WatcherDependencies {
   readonly store: (record: StepRecord) => Promise<void>;
-  /** Returns the run of a component that the previous process of history-0 knew, if any. */
+  /**
+   * Returns the run ID (the process start time) that was last stored for a component before history-0
+   * restarted, if any.
+   */
   readonly earlierRun: (source: string) => number | string | undefined;
   /** The subjects of the incidents that are open at the start. */
   readonly awaited: readonly string[];
-  /** Whether an incident already records the end of the component's earlier run. */
+  /** Whether an incident already records the exit of the component's previous process. */
   readonly isExitKnown: (source: string) => boolean;
 }
 
 interface Watcher {
-  /** Call it when the journal of a run of a component begins to arrive. */
+  /** Call this when a component's process starts streaming its journal. */
   opened(source: string, run: number): void;
-  /** Records that history-0 stops in an orderly way. */
+  /** Records that history-0 stops gracefully. */
   stop(): Promise<void>;
 }
 
 /**
- * Records that a component exited or stopped responding, which it cannot report itself. history-0 sees both
- * on its connections, whatever the cause.
+ * Records that a component exited or stopped responding, which it cannot report itself. The history service
+ * (history-0) detects both from the state of its connection to the component.
  */
 export async function watchSources(
   context: RecorderContext,
@@ -98,6 +102,10 @@ export async function watchSources(
   };
 }
 
+/**
+ * Watches the connection to one component. The connection can be lost in three ways: `cut` (closed abruptly),
+ * `leaving` (graceful shutdown) and `silent` (ping timeout).
+ */
 class SourceWatch {
   readonly #context: RecorderContext;
   readonly #source: Source;
@@ -150,7 +158,10 @@ class SourceWatch {
     this.#record({ ...step, machine: this.#deadMachine });
   }
 
-  /** A new process, which began at `startedMs`, can respond before a single connection has been refused. */
+  /**
+   * Records the exit of the previous process if the component restarted so quickly that no connection was
+   * refused.
+   */
   restarted(startedMs: number): void {
     // An etcd member without data reopens its port while it starts. That is not a second exit.
     const wasStarting = this.#hasExited && this.#lostMs > startedMs;

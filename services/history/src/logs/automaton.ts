@@ -12,7 +12,10 @@ const endsWithoutMatch = -2;
 /** The state at the beginning of a line. */
 const startState = 1;
 
-/** Constants of re2js: the rune after the text, the flags at its beginning, and a search at any position. */
+/**
+ * Internal constants of re2js: the end-of-text rune, the flags for the beginning of the text, and the
+ * unanchored search mode.
+ */
 const endOfText = -1;
 const beginningOfText = 1 | 4;
 const unanchored = 0;
@@ -30,8 +33,9 @@ interface Scan {
 }
 
 /**
- * Searches lines with the lazy DFA of re2js, whose transitions it copies into a table by state and byte. That
- * is several times as fast as RE2JS.test() for each line, and it can pause within a line.
+ * Searches log lines for a regular expression with the lazy DFA of re2js, whose transitions it copies into a
+ * table by state and byte. That is several times as fast as RE2JS.test() for each line, and it can pause
+ * within a line.
  */
 export class Automaton {
   readonly #dfa: ReturnType<RE2JS['re2']>['dfa'];

@@ -1,15 +1,19 @@
-/** Limit of tracked pods. The one that wrote least recently is forgotten, which resets its budget. */
+/**
+ * The maximum number of tracked pods. Beyond it, the pod that logged least recently is dropped, which resets
+ * its budget.
+ */
 const podsMax = 4_096;
 
+/** One tier of log rate limit. */
 export interface Allowance {
   readonly bytesPerSecond: number;
   readonly burstBytes: number;
 }
 
 /**
- * Classifies pods by how much they write, with a token bucket per pod and allowance. Bytes beyond an
- * allowance are charged too, up to a debt of one burst. So a flood gets one burst, and then stays over the
- * allowance for as long as it lasts.
+ * Classifies pods by their log volume, with a token bucket per pod and allowance. Bytes beyond an allowance
+ * are charged too, up to a debt of one burst. A pod that floods its log therefore gets one burst, and then
+ * stays over the allowance until it slows down.
  */
 export class Budgets {
   readonly #allowances: readonly Allowance[];

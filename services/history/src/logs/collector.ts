@@ -12,7 +12,10 @@ import type { LogStore } from './store.js';
 const reconnectMs = 100;
 const retryMs = 5_000;
 
-/** Stores the logs of a kubelet's containers until its signal `over` aborts. */
+/**
+ * Streams container logs from a kubelet into the store, and reconnects after errors. Runs until the kubelet
+ * is removed or the history service stops.
+ */
 export async function collectContainers(context: RecorderContext, store: LogStore, kubelet: Source) {
   const { world } = context;
   const { over } = kubelet;
@@ -31,8 +34,8 @@ export async function collectContainers(context: RecorderContext, store: LogStor
 }
 
 /**
- * Returns when the disk refuses lines. The lines stay in the node's files, so the next stream gets them
- * again.
+ * Stores the lines of one stream. Fails the stream if a disk write fails. The lines stay in the node's files,
+ * so the next stream gets them again.
  */
 async function receive({ folder, gaps }: RecorderContext, store: LogStore, node: string, stream: WireStream) {
   const respond = (head: HistoryMessage) => stream.send({ head, payload: noBytes });

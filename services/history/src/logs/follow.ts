@@ -8,7 +8,7 @@ import type { LogOffset, LogPart, LogStore } from './store.js';
 export interface FollowResult {
   /** In the order of their arrival. */
   readonly lines: readonly { readonly origin: Origin; readonly line: LogLine }[];
-  /** The place in each part after these lines. */
+  /** Where the next read continues: one offset for each part (segment log) of the store. */
   readonly places: readonly LogOffset[];
 }
 
@@ -17,7 +17,10 @@ interface PlacedBlock {
   readonly block: Block<LinesHead>;
 }
 
-/** Returns the first selected lines that were stored after a place in each part. */
+/**
+ * Returns the next page of matching lines after the given offsets, merged from all parts of the store. Used
+ * to follow and to export logs.
+ */
 export async function follow(
   store: LogStore,
   scanner: Scanner,
@@ -56,7 +59,7 @@ async function* blocksOf(
   end: LogOffset | undefined,
 ): AsyncGenerator<PlacedBlock, undefined> {
   if (after === undefined || end === undefined || (selection.of ?? of) !== of) return;
-  // The numbers of segments begin again after a part has been emptied.
+  // Segment numbering starts over after a part has been emptied.
   const from = after.segment > end.segment ? { segment: 0, block: 0, line: 0 } : after;
   for (const segment of log.segments(selection)) {
     const { number } = segment;

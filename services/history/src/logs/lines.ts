@@ -1,3 +1,6 @@
+// Decodes stored log lines. Each line consists of a fixed-width timestamp, a letter for its stream, and the
+// text.
+
 import { type ContainerOrigin, linePrefixBytes, timeDigits } from '@kubelab/history/container-logs';
 import type { LogLine } from '@kubelab/history/logs';
 import { instanceNamed } from '@kubelab/topology';
@@ -15,11 +18,14 @@ export interface PodOrigin extends ContainerOrigin {
   readonly node: string;
 }
 
-/** The writer of a block's lines. The body of a block is its origin as a line of JSON, then the lines. */
+/**
+ * The component or container that wrote a block of log lines. The body of a block is its origin as a line of
+ * JSON, then the lines.
+ */
 export type Origin = ComponentOrigin | PodOrigin;
 
 export interface LinesHead extends BlockHead {
-  /** Orders the blocks of all parts by their arrival. */
+  /** A number that sorts blocks by arrival across the whole log store. */
   readonly order: number;
 }
 
@@ -46,6 +52,7 @@ export function lineAt(origin: Origin, body: Buffer, start: number): LogLine {
   const traceId = findTraceId(text);
   if ('component' in origin) return { timeMs, text, component: origin.component, traceId };
   const { namespace, pod, container, node } = origin;
+  // "o" is stdout and "e" is stderr. Upper case marks a partial line.
   const letter = String.fromCharCode(body[start + timeDigits] ?? 0);
   const stream = 'eE'.includes(letter) ? 'stderr' : 'stdout';
   const line = { timeMs, text, namespace, pod, container, node, stream, traceId } as const;
@@ -56,7 +63,7 @@ export function lineAt(origin: Origin, body: Buffer, start: number): LogLine {
 const traceField =
   /trace[_.-]?id["']? ?[=:] ?["']?([0-9a-f]{32})\b|\b00-([0-9a-f]{32})-[0-9a-f]{16}-[0-9a-f]{2}\b/i;
 
-/** Returns the first trace that a line names. An id of zeros means that there is none. */
+/** Returns the first trace ID in a line. An all-zero ID counts as absent. */
 export function findTraceId(text: string): string | undefined {
   const found = traceField.exec(text);
   const id = found?.[1] ?? found?.[2];

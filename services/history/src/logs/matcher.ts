@@ -6,7 +6,10 @@ import { Automaton } from './automaton.js';
 import { newline } from './lines.js';
 import type { Pace } from './pace.js';
 
-/** Returns the starts of the matching lines of a block's body, in order. `from` is the start of a line. */
+/**
+ * Searches a block of stored log lines from the line at offset `from`. Returns the byte offsets of the
+ * matching lines, in order.
+ */
 export type Matcher = (body: Buffer, from: number, pace: Pace) => number[] | Promise<number[]>;
 
 /** Limit of a pattern's size. Compiling blocks the event loop, and takes about 7 µs for each instruction. */
@@ -44,7 +47,7 @@ function literalMatcher(literal: Buffer): Matcher {
     const starts: number[] = [];
     for (let hit = body.indexOf(literal, from + linePrefixBytes); hit >= 0; ) {
       let start = body.lastIndexOf(newline, hit) + 1;
-      // A hit in the prefix is part of the time, not of the text.
+      // Ignore a match inside the line's timestamp prefix.
       if (hit >= start + linePrefixBytes) {
         starts.push(start);
         start = nextLine(body, hit);

@@ -17,7 +17,10 @@ interface Candidate {
   readonly bytes: number;
 }
 
-/** Keeps the newest of the lines that are offered in any order. It holds at most twice its limits. */
+/**
+ * Collects one page of the newest log lines from blocks that are added in any order. It buffers at most twice
+ * the page limits.
+ */
 export class NewestLines {
   readonly #limits: PageLimits;
   readonly #before: LineKey | undefined;
@@ -26,7 +29,7 @@ export class NewestLines {
   /** The newest line that did not fit. */
   #floor: LineKey | undefined;
 
-  /** Only lines before `before` count. */
+  /** `before` is the pagination cursor: lines with this key or a later one are ignored. */
   constructor(limits: PageLimits, before: LineKey | undefined) {
     this.#limits = limits;
     this.#before = before;
@@ -51,7 +54,7 @@ export class NewestLines {
     }
   }
 
-  /** The lines are oldest first. `older` is the `before` of the next page, if there is one. */
+  /** The lines are oldest first. `older` is the cursor for the next, older page, if there is one. */
   result(): { readonly lines: LogLine[]; readonly older: LineKey | undefined } {
     this.#trim();
     const floor = this.#floor;

@@ -15,7 +15,7 @@ export class Pace {
     this.#dueMs = world.clock.monotonicMs() + turnMs;
   }
 
-  /** True if the work has to call pause(). */
+  /** Whether the time slice is used up or the signal has aborted. The caller must then await pause(). */
   get isDue(): boolean {
     return this.#signal.aborted || this.#world.clock.monotonicMs() >= this.#dueMs;
   }

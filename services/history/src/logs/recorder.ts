@@ -12,7 +12,10 @@ import { LogStore } from './store.js';
  */
 const searchesMax = 32;
 
-/** Keeps the logs of components and containers. README.md has the format and the limits. */
+/**
+ * Starts the recorder that stores, searches and exports the logs of components and containers. README.md has
+ * the format and the limits.
+ */
 export async function recordLogs(context: RecorderContext): Promise<Recorder> {
   const store = await LogStore.open(context.folder, context.world.clock);
   const exporter = await startExport(context, store);

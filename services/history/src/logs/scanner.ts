@@ -3,20 +3,23 @@ import { type LinesHead, newline, type Origin, timeAt } from './lines.js';
 import type { Pace } from './pace.js';
 import type { Selection } from './selection.js';
 
-/** The cache of verdicts is cleared when its keys have this many characters in total. */
+/** The origin cache is cleared when its keys have this many characters in total. */
 const verdictsLengthMax = 2 ** 20;
 
 export interface Hits {
   readonly origin: Origin;
-  /** The starts of the selected lines in the block's body, in order. */
+  /** The byte offsets of the matching lines in the block's body, in order. */
   readonly starts: readonly number[];
 }
 
-/** Finds the lines of blocks that match a selection. */
+/** Finds the log lines in stored blocks that match a query and that the user may read. */
 export class Scanner {
   readonly selection: Selection;
   readonly #pace: Pace;
-  /** By the origin's JSON. Null: not selected, or hidden from the reader. */
+  /**
+   * Parsed origins (containers or components), keyed by their JSON. Null if the query does not select the
+   * origin, or the user may not read its logs.
+   */
   readonly #verdicts = new Map<string, Origin | null>();
   #verdictsLength = 0;
 
@@ -25,14 +28,15 @@ export class Scanner {
     this.#pace = pace;
   }
 
-  /** Returns undefined if the block has no such lines from the offset `from` on. */
+  /** Returns undefined if the block has no matching lines at or after the offset `from`. */
   async hits({ head, body }: Block<LinesHead>, from = 0): Promise<Hits | undefined> {
     if (this.#pace.isDue) await this.#pace.pause();
     const { sinceMs, untilMs, matcher } = this.selection;
     if (head.toMs < sinceMs || head.fromMs > untilMs) return undefined;
     const firstLine = body.indexOf(newline) + 1;
     const json = body.toString('utf8', 0, firstLine);
-    // Hidden lines are not searched at all. Otherwise the duration of a search would reveal their content.
+    // Lines that the user may not read are not searched at all. Otherwise the duration of a search would
+    // reveal their content.
     const origin = this.#verdicts.has(json) ? this.#verdicts.get(json) : await this.#checkOrigin(json);
     if (!origin) return undefined;
     let starts = await matcher(body, Math.max(from, firstLine), this.#pace);

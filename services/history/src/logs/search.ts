@@ -26,7 +26,10 @@ export interface LogGap extends Gap {
 
 type Histogram = NonNullable<LogResponse['histogram']> & { readonly counts: number[] };
 
-/** Handles `history.logs`. */
+/**
+ * Handles the `history.logs` RPC. Returns a page of the newest matching lines or, if the request has `after`,
+ * the lines stored since that position.
+ */
 export async function search(
   { world, gaps }: Pick<RecorderContext, 'world' | 'gaps'>,
   store: LogStore,
@@ -54,7 +57,10 @@ export async function search(
   return { lines, position: formatPosition(followed.places), ...rest };
 }
 
-/** Reads the segments up to `ends`, the latest first. Without a histogram it skips those that are too old. */
+/**
+ * Reads the segments up to `ends`, newest first. Unless a histogram is requested, segments that cannot
+ * contribute to the page are skipped.
+ */
 async function scan(
   { parts }: LogStore,
   scanner: Scanner,
@@ -84,7 +90,10 @@ async function scan(
   }
 }
 
-/** The last bucket includes its end, and the lines of a node whose clock is ahead. */
+/**
+ * Lines at or after the end of the period, such as those from a node whose clock is ahead, are counted in the
+ * last bucket.
+ */
 function addToHistogram(
   { fromMs, bucketMs, counts }: Histogram,
   body: Buffer,

@@ -10,7 +10,7 @@ import type { LogPart } from './store.js';
 
 const podFields = ['namespace', 'pod', 'container', 'node', 'owner', 'selector'] as const;
 
-/** A LogFilter together with the permissions of its reader. */
+/** The parsed filter of a log query, combined with the permissions of the requesting user. */
 export interface Selection {
   /** Whether to search the logs of pods or of components. Undefined: both. */
   readonly of: LogPart['of'] | undefined;
@@ -19,7 +19,10 @@ export interface Selection {
   readonly matcher: Matcher;
   /** Whether the filter selects lines of this origin. */
   selects(origin: Origin): boolean;
-  /** Rules out most blocks of other origins. Absent if the filter names none. */
+  /**
+   * A fast pre-check that skips most blocks from other containers or components. Absent if the query does not
+   * filter by name.
+   */
   readonly maySelect?: BlockFilter | undefined;
   mayRead(origin: Origin): Promise<boolean>;
 }

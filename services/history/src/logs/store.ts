@@ -7,8 +7,12 @@ import type { SegmentLog } from '../storage/segment-log.js';
 import { Budgets } from './budgets.js';
 import type { LinesHead, Origin } from './lines.js';
 
+/** The fraction of the history's disk budget that component logs may use. */
 const componentsShare = 0.07;
-/** A pod's lines go to the first part whose allowance it stays within, or else to the last part. */
+/**
+ * Pod logs are split by log rate into parts with separate disk budgets, so that a noisy pod cannot evict the
+ * logs of quiet pods. Lines go to the first part whose rate limit the pod stays within.
+ */
 const podParts = [
   { name: 'logs-quiet', share: 0.15, bytesPerSecond: 1024 },
   { name: 'logs-busy', share: 0.1, bytesPerSecond: 32 * 1024 },
@@ -16,7 +20,7 @@ const podParts = [
 ];
 /** A pod may write this fraction of a part's size at once. */
 const burstShare = 1 / 256;
-/** About the size of a block without its body. It counts in a pod's budget. */
+/** The approximate size of a block header, which counts toward a pod's log rate. */
 const headBytes = 160;
 /** The fields with which the logger begins each line. */
 const loggerFields = /^\{"level":"\w+","time":"([^"]+)"/;
@@ -27,17 +31,23 @@ export interface LogPart {
   readonly log: SegmentLog<LinesHead>;
 }
 
-/** A place in a part: `block` is a block's byte offset in the segment, `line` a byte offset in its body. */
+/**
+ * A position in a `LogPart`: `block` is a block's byte offset in the segment, `line` a byte offset in its
+ * body.
+ */
 export interface LogOffset {
   readonly segment: number;
   readonly block: number;
   readonly line: number;
 }
 
-/** Writes lines to the parts of the folder. Appending rejects with DiskError. */
+/**
+ * Stores the log lines of components and containers in the data directory. A failed append rejects with
+ * DiskError.
+ */
 export class LogStore {
   readonly parts: readonly LogPart[];
-  /** Takes the lane `logs` of the components' journals. */
+  /** Receives the log lines from the components' journals. */
   readonly components: LaneSink;
   readonly #clock: Clock;
   readonly #podLogs: readonly SegmentLog<LinesHead>[];
@@ -77,7 +87,7 @@ export class LogStore {
     this.#appendListener = listener;
   }
 
-  /** Returns the place after the last block of each part. */
+  /** Returns the offset after the last block of each part. */
   ends(): LogOffset[] {
     return this.parts.map(({ log }) => {
       const last = log.segments().at(-1);

@@ -4,21 +4,27 @@ import { linesOf, splitLines, type TaggedHead, TaggedLog } from '../changes/tagg
 import type { LaneSink, Query, Recorder, RecorderContext } from '../recorder.js';
 import { readString } from '../request-fields.js';
 
-/** With the default history size, this holds more elections than the 1,000 incidents that are retained. */
+/**
+ * The fraction of the disk budget for Raft election messages. By default, this is enough for more than 1,000
+ * elections, which is the number of incidents retained.
+ */
 const electionsShare = 0.004;
 const lastMessagesShare = 0.003;
-/** The limits of one response. Together they stay below the limit of a wire message. */
+/** The size limits of the two parts of a response. Their sum stays below the maximum RPC message size. */
 const electionsBytesMax = 4 * 2 ** 20;
 const lastMessagesBytesMax = 2 ** 20;
 
 interface MessagesHead extends TaggedHead {
-  /** Lets a search for a kind skip the block without decompressing it. */
+  /** The message kinds in the block. Lets a search by kind skip the block without decompressing it. */
   readonly kinds: readonly string[];
 }
 
 const parse = (line: string): MessageRecord => JSON.parse(line);
 
-/** Stores the messages that components save (packages/telemetry/src/saved-messages.ts). */
+/**
+ * Stores and serves the inter-component messages that components save for later inspection, such as those of
+ * Raft elections (packages/telemetry/src/saved-messages.ts).
+ */
 export async function recordMessages({ world, folder }: RecorderContext): Promise<Recorder> {
   const open = async (name: string, share: number) =>
     new TaggedLog(world, await folder.openLog<MessagesHead>(name, share));

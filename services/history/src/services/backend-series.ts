@@ -8,10 +8,13 @@ import { serviceOf } from '../diagnosis/endpoints.js';
  */
 const servicesMax = 2_000;
 const pointsMax = 100;
-/** A longer list is stored as an empty one. */
+/**
+ * The maximum number of pod or node names per record. If there are more, an empty list is stored, meaning
+ * "unknown".
+ */
 const namesMax = 10;
 
-/** A line of the part `endpoints`. */
+/** A change of a Service's backends, as stored in the on-disk `endpoints` log. */
 export interface BackendRecord extends Backends {
   readonly service: string;
 }
@@ -30,7 +33,7 @@ export class BackendSeries {
     this.#onChange = onChange;
   }
 
-  /** Adds a record without reporting it. */
+  /** Adds a record without calling `onChange`. */
   load({ service, ...point }: BackendRecord): void {
     const { points } = this.#entry(service);
     if (points.push(point) > pointsMax) points.shift();

@@ -3,17 +3,20 @@ import type { Batch, LaneSink } from '../recorder.js';
 import { type Cursor, parseLines } from '../storage/block.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 
-/** Limit of counts in memory. Older ones are read from the disk. */
+/** The maximum number of records in memory. Older ones are read from the disk. */
 const recentMax = 10_000;
-/** Limit of counts in a response. The oldest are left out. */
+/** The maximum number of records in a response. The oldest are left out. */
 const resultsMax = 40_000;
 
-/** A line of the journal's lane `connections`. */
+/**
+ * The numbers of successful and failed connections to a Service in one period, as reported in a component's
+ * journal.
+ */
 export interface ConnectionRecord extends ConnectionCount {
   readonly service: string;
 }
 
-/** Stores the counts of kube-proxies and of the load balancer. */
+/** Stores the connection counts that kube-proxies and the load balancer report. */
 export class ConnectionSeries implements LaneSink {
   readonly #log: SegmentLog;
   readonly #onRecord: (record: ConnectionRecord) => void;

@@ -11,7 +11,7 @@ const pointsMax = 500;
 
 type Point = ServiceAvailability['endpoints'][number];
 
-/** A line of the part `endpoints`. */
+/** A change of a Service's ready endpoint count, as stored in the on-disk `endpoints` log. */
 export interface EndpointRecord extends Point {
   readonly service: string;
 }
@@ -32,7 +32,7 @@ export class EndpointSeries {
     this.#onChange = onChange;
   }
 
-  /** Adds a record without reporting it. */
+  /** Adds a record without calling `onChange`. */
   load({ service, ...point }: EndpointRecord): void {
     const { points } = this.#entry(service);
     if (points.push(point) > pointsMax) points.shift();
@@ -64,7 +64,7 @@ export class EndpointSeries {
     return points.slice(points.findLastIndex(({ isDeleted }) => isDeleted) + 1);
   }
 
-  /** Returns the changes in a period, each list with the last change before it. */
+  /** Returns each Service's changes in a period, preceded by its last change before the period. */
   within({ sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number }): Map<string, Point[]> {
     const found = new Map<string, Point[]>();
     for (const [service, { points }] of this.#entries) {

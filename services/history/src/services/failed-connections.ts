@@ -5,15 +5,15 @@ import type { DependencyList, FailedConnection } from '../diagnosis/contract.js'
 import type { RecorderContext, Source } from '../recorder.js';
 import { dependencyAgeMaxMs } from '../sockets/dependency-log.js';
 
-/** Longer than the longest back-off of a crashing container. */
+/** How long a failed connection is listed. This exceeds the longest back-off of a crashing container. */
 const retentionMs = 360_000;
 const refreshMs = 1_000;
 /** The oldest entries beyond this number are forgotten. */
 const entriesMax = 1_000;
 
 /**
- * Knows the clients whose latest connection to a Service port failed. It reads the kube-proxies' recent
- * records on demand, so a healthy cluster pays nothing.
+ * Tracks the clients whose latest connection to a Service port failed. It reads the kube-proxies' recent
+ * records on demand, so it adds no overhead in a healthy cluster.
  */
 export class FailedConnections {
   readonly #context: RecorderContext;
@@ -34,7 +34,10 @@ export class FailedConnections {
       .sort((a, b) => b.timeMs - a.timeMs);
   }
 
-  /** The same records reveal the dependencies whose connections are too short for socket samples. */
+  /**
+   * Returns the Services and pods that a namespace's pods connect to. Reads the kube-proxy records first,
+   * because periodic socket samples miss short connections.
+   */
   async dependencies(namespace: string): Promise<DependencyList> {
     const nowMs = this.#context.telemetry.tracer.nowMs();
     const missing = await this.#update(nowMs);

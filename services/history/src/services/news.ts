@@ -1,3 +1,6 @@
+// Handles changes of objects, endpoints and traffic: updates the measurements, and schedules outage checks of
+// the affected objects.
+
 import { keyOf } from '@kubelab/client';
 import type { FailedConnection } from '../diagnosis/contract.js';
 import { deniedDnsClients } from '../diagnosis/denied-dns.js';
@@ -13,7 +16,10 @@ import type { ObjectUpdate } from './object-feed.js';
 import type { OutageWatch } from './outage-watch.js';
 import type { RecentTraffic } from './traffic.js';
 
-/** The Services of the cluster's own components, whose failures are incidents already. */
+/**
+ * The built-in Services. They are not checked, because failures of their components are already recorded as
+ * incidents.
+ */
 const systemServicePattern = /^(default\/kubernetes|kube-system\/(kube-dns|kubelab-ingress))$/;
 
 export const followedKinds = [
@@ -25,14 +31,17 @@ export const followedKinds = [
   ...workloadKinds,
 ].map(kindNamed);
 
-/** The functions of this file update the measurements, and say which objects the watch has to examine. */
+/** The state that the handlers update. */
 export interface Measurements {
   readonly endpoints: EndpointSeries;
   readonly traffic: RecentTraffic;
   readonly watch: OutageWatch;
 }
 
-/** Schedules a check of the Service. A sign of health matters only if the Service is already suspected. */
+/**
+ * Schedules a check of the Service. An update that cannot indicate a failure triggers a check only if the
+ * Service is already suspected of failing.
+ */
 function requestCheck(
   watch: OutageWatch,
   service: string,

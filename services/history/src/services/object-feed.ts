@@ -4,9 +4,15 @@ import { aborted, type Timer } from '@kubelab/world';
 import { type FoundChange, recordOf } from '../changes/change-log.js';
 import type { RecorderContext } from '../recorder.js';
 
-/** Lists wait this long, so that the journals, which have the true times, arrive first. */
+/**
+ * List requests are delayed by this much, so that changes arrive through the journals first, with their exact
+ * times.
+ */
 const listDelayMs = 5_000;
-/** Limit of objects whose revisions are remembered. The others are still reported. */
+/**
+ * The maximum number of objects per kind whose revisions are tracked. Updates of further objects are still
+ * reported.
+ */
 const objectsMax = 50_000;
 
 export interface ObjectUpdate {
@@ -14,7 +20,7 @@ export interface ObjectUpdate {
   readonly object: KubeObject;
   readonly timeMs: number;
   readonly isDeleted: boolean;
-  /** A list has found the object, so its write may be long ago. */
+  /** The update comes from a list request, so the actual write may be much older than `timeMs`. */
   readonly isListed: boolean;
 }
 
@@ -25,8 +31,9 @@ interface KnownObject {
 }
 
 /**
- * Reports the states of objects from the apiservers' journals, so an idle cluster costs nothing. It lists
- * them only at the start, and after the loss of an apiserver, whose last writes may be in no journal.
+ * Reports object changes like an informer, but reads them from the apiservers' journals instead of watches.
+ * It lists objects only at the start, and after the loss of an apiserver, whose last writes may be in no
+ * journal.
  */
 export class ObjectFeed {
   readonly #context: RecorderContext;
@@ -66,7 +73,7 @@ export class ObjectFeed {
       const { object } = recordOf(found);
       if (!isKubeObject(object)) return;
       const last = known.get(keyOf(object));
-      // A later write with a lower revision follows a restore of the store.
+      // Compare times too: after an etcd restore, a later write can have a lower revision.
       if (last === undefined || revision > last.revision || timeMs > last.timeMs)
         this.#note(known, revision, { object, timeMs, isDeleted: type === 'deleted', isListed: false });
     }

@@ -1,3 +1,6 @@
+// Decides whether the diagnosis (`Finding`) of a Service, Ingress, pod or workload amounts to an outage that
+// should become an incident.
+
 import type { Finding, Ref, Traffic } from '../diagnosis/contract.js';
 import { keepsFailing, sameMomentMs, staleMs } from '../diagnosis/observed-traffic.js';
 import { nameOf } from '../diagnosis/words.js';
@@ -18,10 +21,10 @@ export interface OutageContext {
   readonly nowMs: number;
   /** When history-0 first suspected that the target is failing. */
   readonly doubtedMs: number;
-  /** When a Service lost its last endpoint. Absent if it has one, or never had. */
+  /** When a Service lost its last endpoint. Undefined if it has an endpoint now, or never had any. */
   readonly lostMs: number | undefined;
   readonly traffic: Traffic;
-  /** history-0 started then, so `traffic` lacks earlier connections. */
+  /** When history-0 started. `traffic` lacks earlier connections. */
   readonly trafficSinceMs?: number;
   /** The Service had endpoints before history-0 started. */
   readonly predatesStart?: boolean;
@@ -43,14 +46,20 @@ export function outageOf(finding: Finding, context: OutageContext): Outage | und
   return mayBeRestarting(outage, context) ? undefined : outage;
 }
 
-/** Such an outage is reported only if it lasts, and then with its true beginning. */
+/**
+ * Whether an outage may merely be due to a cluster restart. If so, it is reported only once it has lasted for
+ * `restartMs`, with its original start time.
+ */
 function mayBeRestarting({ sinceMs, finding }: Outage, context: OutageContext): boolean {
   const { nowMs, predatesStart, trafficSinceMs = 0 } = context;
   if (!predatesStart || finding.symptom === 'noPod' || finding.changes.length > 0) return false;
   return sinceMs < trafficSinceMs + restartMs && nowMs < sinceMs + restartMs;
 }
 
-/** A change is suspected if no connection has succeeded since. For an older change, that is unknown. */
+/**
+ * Drops inferred causes that predate the traffic data, because it is unknown whether connections succeeded
+ * after those changes.
+ */
 function withoutOldSuspects(finding: Finding, { traffic, trafficSinceMs = 0 }: OutageContext): Finding {
   if (finding.symptom === 'noPod' || traffic.failures === undefined) return finding;
   const changes = finding.changes.filter(({ isInferred, timeMs }) => !isInferred || timeMs >= trafficSinceMs);
@@ -58,8 +67,8 @@ function withoutOldSuspects(finding: Finding, { traffic, trafficSinceMs = 0 }: O
 }
 
 /**
- * Whether the record already confirms an outage, so that a second examination is unnecessary: the Service
- * has had no endpoint for a while, and evidence points to an edit before that.
+ * Whether the recorded history already confirms an outage, so that a second examination is unnecessary: the
+ * Service has had no endpoint for a while, and evidence points to an edit before that.
  */
 export function isEstablished({ finding }: Outage, { nowMs, lostMs }: OutageContext): boolean {
   if (finding.state !== 'broken' || lostMs === undefined || nowMs - lostMs < establishedMs) return false;
@@ -78,7 +87,7 @@ function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
   const last = changes.at(-1);
   if (symptom !== 'noPod') {
     if (state !== 'broken') return undefined;
-    // Without failed connections, only a change that has just closed the Service counts.
+    // Without failed connections, report an outage only if a recent change made the Service unreachable.
     const isClosed =
       last !== undefined && last.timeMs >= doubtedMs - sameMomentMs && traffic.failures === undefined;
     return [text, failingMs ?? (isClosed ? last.timeMs : undefined)];
@@ -89,7 +98,8 @@ function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
     const isOverdue = nowMs - Math.max(doubtedMs, lostMs ?? 0) > waitTimeoutMs;
     return isOverdue || failsClients(finding, context) ? [text, lostMs] : undefined;
   }
-  // Scaling to zero is an outage only for clients. Refused connections cannot always be counted.
+  // Scaling to zero is an outage only if the Service has clients. A recent success also shows that, because
+  // refused connections are not always counted.
   const hadClients = failingMs !== undefined || (traffic.succeededMs ?? 0) > (lostMs ?? nowMs) - sameMomentMs;
   const isDeletion = last?.fields.every(({ field }) => field.endsWith('deletionTimestamp')) ?? true;
   return hadClients && !isDeletion ? [text, lostMs] : undefined;
@@ -102,13 +112,17 @@ function failsClients(
 ): boolean {
   const { succeededMs, failures } = traffic;
   if (followsFault || lostMs === undefined || succeededMs === undefined) return false;
-  // The kernel refuses connections to an empty Service without a count, so steady traffic is evidence too.
+  // Connections that the kernel refuses for a Service without endpoints are not counted, so traffic just
+  // before the loss also indicates clients.
   if (succeededMs <= lostMs - (failures === undefined ? sameMomentMs : staleMs)) return false;
   // Terminating pods serve until they exit.
   return (keepsFailing(traffic) && !isExpected) || nowMs - Math.max(lostMs, succeededMs) > replacementMs;
 }
 
-/** Only a change that breaks a route counts. A failing backend is the incident of its Service. */
+/**
+ * Only a change that breaks a route counts. A failing backend is reported as an outage of its Service
+ * instead.
+ */
 function ingressSymptom(
   { state, symptom, links, changes }: Finding,
   { doubtedMs, traffic }: OutageContext,
@@ -116,13 +130,15 @@ function ingressSymptom(
   const last = changes.at(-1);
   if (state !== 'broken' || symptom !== 'noRoute' || last === undefined) return undefined;
   const isBreaking = last.type === 'updated' || (last.type === 'deleted' && last.kind === 'IngressClass');
-  // Without a controller, nothing counts the failed requests.
+  // A recent breaking change is enough, because without an ingress controller no failed requests are counted.
   const isRecent = isBreaking && last.timeMs >= doubtedMs - sameMomentMs;
   const failingMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
   return [links[0]?.text ?? '', isRecent ? last.timeMs : failingMs];
 }
 
-/** The other failures of a pod are the incident of its workload or Service. */
+/**
+ * For a pod, only denied DNS queries are an outage. Other failures are reported for its workload or Service.
+ */
 function podSymptom({ symptom, links, changes }: Finding): Symptom {
   return symptom === 'deniedDns' ? [links[0]?.text ?? '', changes.at(-1)?.timeMs] : undefined;
 }

@@ -1,3 +1,6 @@
+// Converts a diagnosed application outage, and its recovery, to the trace steps that form an incident's
+// timeline.
+
 import type { Step, StepCause, Subject } from '@kubelab/telemetry';
 import type { Finding, Link, ObjectChange, Ref } from '../diagnosis/contract.js';
 import { actionText, fieldTexts, kubectlArgsOf, nameOf, remedyOf } from '../diagnosis/words.js';
@@ -20,13 +23,16 @@ function changeStep(change: ObjectChange): Step {
 
 export interface Outage {
   readonly target: Ref;
-  /** It names the symptom, and never the cause. */
+  /** Describes only the symptom, because an exercise must not reveal the cause. */
   readonly title: string;
   readonly sinceMs: number;
   readonly finding: Finding;
 }
 
-/** Reports an outage from its changes to its symptom. In an exercise, it reports only the symptom. */
+/**
+ * Returns the steps from the causing changes, through the affected objects, to the symptom. During a
+ * troubleshooting exercise, only the symptom is returned.
+ */
 export function failingSteps({ target, title, sinceMs, finding }: Outage, isExercise: boolean): Step[] {
   const timeMs = Math.max(sinceMs, ...finding.changes.map((change) => change.timeMs + 1));
   const symptom = {
@@ -52,7 +58,7 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
   const steps = changes.map(changeStep);
   let causes = steps.map((step, at) => causeOf(step, changes[at]?.isInferred));
   for (const link of finding.links.slice(1).reverse()) {
-    // Objects show their state, but not since when, so these steps get the time of the symptom.
+    // It is unknown when each object entered its current state, so these steps get the time of the symptom.
     const step: Step = {
       kind: 'app.affected',
       subject: subjectOf(link),

@@ -18,7 +18,10 @@ import { failingSteps, type Outage, recoveredSteps, subjectOf, unconfirmedStep }
 import type { RecentTraffic } from './traffic.js';
 
 const tickMs = 500;
-/** A verdict must hold for this long, because a manifest's objects arrive one by one and pods flap. */
+/**
+ * A diagnosis must stay the same for this long before it is reported, because a manifest's objects arrive one
+ * by one and pods flap.
+ */
 const confirmMs = { Service: 1_000, workload: 3_000, recovery: 3_000 };
 /** A workload is examined when it has made no progress for this long. */
 const stalledMs = 2_000;
@@ -30,8 +33,9 @@ const pauseMsMax = 60_000;
 const suspectsMax = 2_000;
 const roundMax = 50;
 /**
- * The next round waits for this multiple of the shorter of the last two, up to `backoffMsMax`. A single slow
- * round has probably waited for a failover, and a backoff after it could miss a whole outage.
+ * The delay between rounds is this factor times the duration of the faster of the last two rounds, up to
+ * `backoffMsMax`. A single slow round has probably waited for a failover, and a backoff after it could miss a
+ * whole outage.
  */
 const backoffFactor = 3;
 const backoffMsMax = 10_000;
@@ -42,21 +46,21 @@ const exerciseLabel = 'kubelab.dev/exercise';
 
 /** An outage that has been reported. */
 interface ReportedOutage {
-  /** When it began, or got its latest cause. */
+  /** When the outage began, or when its latest cause occurred. */
   readonly changedMs: number;
-  /** Identify the causes, so that each is reported once. */
+  /** The keys of the reported causes, so that each is reported once. */
   readonly causes: readonly string[];
-  /** A change of one of these objects may fix it. */
+  /** A change of one of these objects may fix the outage. */
   readonly objects: readonly Ref[];
   /** Connections failed in spite of ready pods, so only a successful one ends the outage. */
   readonly needsSuccess?: boolean | undefined;
 }
 
-/** A line of the part `endpoints`, from which a later run continues. Without `told`, the outage is over. */
+/** An entry in the on-disk `endpoints` log, from which open outages are restored after a restart. */
 export interface OutageRecord {
   readonly timeMs: number;
   readonly target: Target;
-  /** The outage that has been reported and is still open. */
+  /** The outage that has been reported and is still open. Absent once the outage is over. */
   readonly told?: ReportedOutage | undefined;
 }
 
@@ -70,7 +74,7 @@ interface SuspectedTarget {
   told?: ReportedOutage | undefined;
   /** The incident already says that its recovery is not confirmed. */
   isUnconfirmed?: boolean;
-  /** When a finding was last a failure of the cluster. */
+  /** When a diagnosis last attributed the target's problem to a cluster failure. */
   faultMs?: number;
   /** The last verdict, and since when it holds. */
   verdict?: { readonly text: string; readonly sinceMs: number } | undefined;
@@ -84,7 +88,10 @@ interface Dependencies extends Pick<RecorderContext, 'world' | 'telemetry' | 'st
   readonly store: (record: OutageRecord) => void;
 }
 
-/** Examines the Services and workloads that may not work, and records their outages as steps. */
+/**
+ * Examines the Services and workloads that are suspected of failing, and records their outages as trace
+ * steps, from which incidents are built.
+ */
 export class OutageWatch {
   readonly #dependencies: Dependencies;
   readonly #startedMs: number;
@@ -189,7 +196,8 @@ export class OutageWatch {
     const { generation = 0 } = workload.metadata;
     const known = this.#suspects.get(subjectOf(target));
     const isNew = known?.rollout?.generation !== generation;
-    // The Services of the workload may have another cause from here on.
+    // The Services of the workload may now fail for a different reason, so recheck the namespace's suspected
+    // Services.
     if (isNew || isDeleted)
       for (const other of this.#suspects.values())
         if (other.target.kind === 'Service' && other.target.namespace === target.namespace)

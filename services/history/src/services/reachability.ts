@@ -2,7 +2,10 @@ import { aborted } from '@kubelab/world';
 import type { Reachability } from '../diagnosis/contract.js';
 import type { RecorderContext } from '../recorder.js';
 
-/** Follows history-0's connections to the components. `ended` resolves when history-0 stops. */
+/**
+ * Tracks whether each component is up, down or unresponsive, based on the history service's connection to it.
+ * The returned promise resolves when the service stops.
+ */
 export function followReachability({ sources, isProxyInKernel }: RecorderContext): {
   current(): Reachability;
   readonly ended: Promise<void>;

@@ -28,12 +28,15 @@ import { RecentTraffic } from './traffic.js';
 
 /** The API endpoint counts its connections under this name. */
 const apiEndpoint = 'apiserver';
+/** The fraction of the history's disk budget that connection counts may use. */
 const connectionsShare = 0.008;
 const endpointsShare = 0.002;
-/** A fixed limit, whatever the history's size, because the part is read at each start. */
+/** A fixed limit, whatever the history's size, because the whole `endpoints` log is read at each start. */
 const endpointsBytesMax = 2 * 2 ** 20;
 
-/** Keeps the ready endpoints and the connections of Services, and watches for outages of applications. */
+/**
+ * Records the ready endpoints and the connection counts of Services, and watches for outages of applications.
+ */
 export async function recordServices(
   context: RecorderContext,
   api: ApiTransport,

@@ -1,11 +1,13 @@
 import type { Traffic } from '../diagnosis/contract.js';
 import type { ConnectionRecord } from './connection-series.js';
 
-/** A run of failures is over if a connection succeeds this long after the last one. */
+/** The failure count is cleared when a connection succeeds this long after the last failure. */
 const recoveryMs = 3_000;
-/** kube-proxies need a moment to follow a change. Failures until then say nothing about the new state. */
+/**
+ * The time that kube-proxies need to apply a change. Failures within this time after a change are ignored.
+ */
 const proxySyncMs = 500;
-/** Limit of Services. The one that was used least recently is forgotten. */
+/** The maximum number of tracked Services. The least recently used Service is evicted. */
 const servicesMax = 10_000;
 
 /** Limit of the ports of one Service. */
@@ -31,7 +33,7 @@ function addRecord(traffic: Traffic, record: ConnectionRecord, changedMs: number
   return { failures, succeededMs, failedMs: Math.max(failedToMs, traffic.failedMs ?? 0) };
 }
 
-/** Sums up the latest connections of each Service. */
+/** Summarizes the recent successful and failed connections of each Service. */
 export class RecentTraffic {
   readonly #entries = new Map<string, Entry>();
 
@@ -58,7 +60,7 @@ export class RecentTraffic {
     if (this.#entries.size > servicesMax) this.#entries.delete(oldest);
   }
 
-  /** Something has changed that may fix the Service, so the count of failures starts over. */
+  /** Clears the failure count after a change that may have fixed the Service. */
   reset(service: string, changedMs: number): void {
     const entry = this.#entries.get(service);
     if (entry === undefined) return;

@@ -1,6 +1,9 @@
 import type { Dependency } from '../diagnosis/contract.js';
 
-/** Connections to a Service without endpoints leave no record, so a dependency must outlast an outage. */
+/**
+ * How long a dependency is listed after its last connection. This must be longer than an outage, because
+ * connections to a Service without endpoints are not recorded.
+ */
 export const dependencyAgeMaxMs = 3_600_000;
 /** Beyond this number, the entry that was updated least recently is dropped. */
 const entriesMax = 10_000;

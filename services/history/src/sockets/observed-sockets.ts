@@ -10,16 +10,22 @@ import { DependencyLog } from './dependency-log.js';
 import { ServiceDirectory } from './service-directory.js';
 import { observationsOf } from './service-observations.js';
 
-/** Limit of remembered pod addresses. The one that was reported least recently is forgotten. */
+/** The maximum number of pod addresses. The least recently reported address is evicted. */
 const addressesMax = 20_000;
 
-/** The latest sockets of all pods. They stay in memory; only what they prove about Services is stored. */
+/**
+ * The latest pod socket samples from all kubelets. Samples are held only in memory. The Service successes and
+ * failures derived from them are written to the journal.
+ */
 export class ObservedSockets {
   readonly directory = new ServiceDirectory();
   readonly dependencies = new DependencyLog();
   readonly #telemetry: Pick<Telemetry, 'journal' | 'tracer'>;
   readonly #byNode = new Map<string, SocketSample>();
-  /** Outlasts the samples, because stalled connections lead to pods that no longer report. */
+  /**
+   * Entries remain after a pod disappears from the samples, so that stalled connections to that pod can still
+   * name it.
+   */
   readonly #podByAddress = new Map<string, string>();
 
   constructor(telemetry: Pick<Telemetry, 'journal' | 'tracer'>) {

@@ -4,7 +4,7 @@ import type { SocketFlow } from '@kubelab/history/sockets';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
 import { is } from '../diagnosis/workload-state.js';
 
-/** Limit of Services, and of EndpointSlices. Flows to further ones are not attributed. */
+/** The maximum number of Services, and of EndpointSlices, that are indexed. Further objects are ignored. */
 const objectsMax = 10_000;
 
 type Ports = readonly { readonly name?: string; readonly port?: number; readonly protocol?: string }[];
@@ -26,13 +26,13 @@ export interface ServiceTarget {
 }
 
 /**
- * Finds the Services that a client uses when it connects to an address. A pod's own address stands only for
- * headless Services, because reaching a pod does not prove that a cluster IP works.
+ * Finds the Services that a client uses when it connects to an address. A pod IP maps only to headless
+ * Services, because reaching a pod does not prove that a cluster IP works.
  */
 export class ServiceDirectory {
   readonly #services = new Map<string, { readonly clusterIps: readonly string[]; readonly ports: Ports }>();
   readonly #slices = new Map<string, Slice>();
-  /** By `ADDRESS PORT`. Undefined after a change. */
+  /** By `ADDRESS PORT`. Cleared after a change, and rebuilt on demand. */
   #index: Map<string, ServiceTarget[]> | undefined;
 
   note({ object, timeMs, isDeleted }: { object: KubeObject; timeMs: number; isDeleted: boolean }): void {
@@ -43,7 +43,7 @@ export class ServiceDirectory {
   targetsOf({ direction, peerAddress, port }: SocketFlow): ServiceTarget[] {
     if (direction === 'in') return [];
     this.#index ??= this.#buildIndex();
-    // Without root, kube-proxy serves low ports at an offset.
+    // Without root, kube-proxy cannot bind privileged ports, and adds `fallbackPortOffset` to them.
     return [port, port - fallbackPortOffset, 'any'].flatMap(
       (number) => this.#index?.get(`${peerAddress} ${number}`) ?? [],
     );

@@ -4,7 +4,10 @@ import type { ServiceDirectory } from './service-directory.js';
 
 const systemServiceNames: readonly string[] = Object.values(systemServices);
 
-/** Returns what the clients in a sample prove about each Service port. Idle connections prove nothing. */
+/**
+ * Derives success and failure counts for each Service port from a sample of pod sockets. Received data counts
+ * as a success, a stalled connection as a failure, and idle connections are ignored.
+ */
 export function observationsOf(
   { pods, timeMs, periodMs }: SocketSample,
   directory: ServiceDirectory,
@@ -14,7 +17,8 @@ export function observationsOf(
   for (const flow of pods.flatMap(({ flows }) => flows)) {
     const { stalled, stalledSinceMs = 0, lastReceivedMs = timeMs } = flow;
     for (const { service, port, readySinceMs } of directory.targetsOf(flow)) {
-      // An old connection can outlive the endpoints, or still hang after they were replaced.
+      // Count a success only while the Service has a ready endpoint, and a stall only if it began after the
+      // newest endpoint became ready. Other connections belong to previous endpoints.
       const hasSucceeded = flow.receivedBytes > 0 && stalled < flow.connections && readySinceMs !== undefined;
       const hasFailed = stalled > 0 && stalledSinceMs >= (readySinceMs ?? 0);
       if (systemServiceNames.includes(service) || !(hasSucceeded || hasFailed)) continue;

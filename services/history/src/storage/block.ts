@@ -1,6 +1,12 @@
+// The on-disk format of a block, the unit that is appended to a segment log: a binary prefix, a JSON head and
+// a body.
+
 import { crc32 } from 'node:zlib';
 
-/** How far the lines of a source have been stored. Numbers only count within one run of the source. */
+/**
+ * The position up to which a source's lines have been stored. `last` is the number of the last stored line.
+ * Numbering restarts with each `run`, such as a new process of the source.
+ */
 export interface Cursor {
   readonly source: string;
   readonly run: number | string;
@@ -35,7 +41,10 @@ export function encodeBlock(head: BlockHead, body: Uint8Array): Uint8Array[] {
   return [prefix, json, body];
 }
 
-/** Tests a block before it is checked and parsed, which costs far more. Its body may be damaged. */
+/**
+ * A cheap filter that runs before a block's checksum is verified and its head is parsed. It must tolerate
+ * damaged data.
+ */
 export type BlockFilter = (data: Buffer, bodyAt: number) => boolean;
 
 /** Returns the wanted blocks of a segment, up to the first one that is incomplete or damaged. */

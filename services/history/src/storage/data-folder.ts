@@ -6,13 +6,13 @@ import { type LogLimits, SegmentLog } from './segment-log.js';
 
 /** The format of everything in the folder. README.md describes it. */
 const format = 1;
-/** The collector has retried a refused batch within this time. */
+/** The time within which batches that could not be written are sent again. */
 const catchUpMs = 6_000;
 
-/** A folder with limits of its own. */
+/** A subdirectory of the data directory, such as one log, with separate size and age limits. */
 export interface Part {
   status(): Omit<PartStatus, 'name'>;
-  /** Applies the limits. */
+  /** Deletes the data that exceeds the size or age limit. */
   tidy(): Promise<void>;
   close(): Promise<void>;
 }
@@ -87,7 +87,10 @@ export class DataFolder {
     this.#parts.set(name, part);
   }
 
-  /** Returns false if the disk refuses the write. That is logged once, and shown in the status. */
+  /**
+   * Runs a write, and returns false if it fails with DiskError. The error is logged once, and shown in the
+   * status.
+   */
   async attempt(write: () => Promise<void>): Promise<boolean> {
     try {
       await write();
@@ -100,7 +103,10 @@ export class DataFolder {
     }
   }
 
-  /** Returns since when records are missing because of the disk, until their sources have sent them again. */
+  /**
+   * Returns when writes began to fail. Returns undefined once writes succeed and the sources have had time to
+   * resend their records.
+   */
   notStoringSinceMs(): number | undefined {
     const isRecent = this.#world.clock.nowMs() < (this.#failedWrites?.toMs ?? 0) + catchUpMs;
     return this.problem !== undefined || isRecent ? this.#failedWrites?.fromMs : undefined;

@@ -8,7 +8,9 @@ import type { Period, SegmentLog } from './segment-log.js';
 const diskShare = 0.001;
 const resultsMax = 200;
 
-/** Counts the records that sources had to drop. */
+/**
+ * Stores the gaps in the history: when and how many records a component dropped before they could be stored.
+ */
 export class Gaps {
   readonly #log: SegmentLog;
   readonly #dropped: Counter;

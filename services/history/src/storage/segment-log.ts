@@ -13,7 +13,10 @@ import {
 const segmentBytesMax = 4 * 2 ** 20;
 /** A log is split into at least this many segments, so that removing one drops only a small part of it. */
 const segmentsMin = 8;
-/** Segments are removed as a whole, so this is also how much longer than its limit a record may stay. */
+/**
+ * The open segment is sealed at this age. Segments are removed as a whole, so a record may exceed the log's
+ * age limit by this much.
+ */
 const segmentAgeMaxMs = 3_600_000;
 /**
  * A new segment requires this much free disk space. etcd-raft may be on the same disk, and must not run out
@@ -45,8 +48,9 @@ export interface Segment {
 }
 
 /**
- * A folder of blocks that are only appended. The oldest segments are removed when the folder exceeds its size
- * or they exceed their age. Memory holds only a few numbers per segment. README.md has the format.
+ * An append-only log of blocks, stored as a directory of segment files. The oldest segments are removed when
+ * the folder exceeds its size or they exceed their age. Memory holds only a few numbers per segment.
+ * README.md has the format.
  */
 export class SegmentLog<Head extends BlockHead = BlockHead> {
   readonly #world: Pick<World, 'disk' | 'clock'>;
@@ -83,7 +87,10 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     return this.#cursors.get(source);
   }
 
-  /** The block survives the end of the process once this resolves. Rejects with DiskError. */
+  /**
+   * Once this resolves, the block survives a process crash, but is not yet synced to disk. Rejects with
+   * DiskError.
+   */
   append(head: Head, body: Uint8Array): Promise<void> {
     return this.#serialize(async () => {
       const { bytesMax } = this.#limits;
@@ -135,7 +142,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     };
   }
 
-  /** Applies the limit of age, and makes the blocks so far survive a power cut. Call it periodically. */
+  /** Syncs the open segment to disk and removes expired segments. Call it periodically. */
   tidy(): Promise<void> {
     return this.#serialize(async () => {
       const ageMs = this.#world.clock.nowMs() - this.#openedMs;
@@ -174,7 +181,10 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     this.#openedMs = Math.min(clock.nowMs(), this.#segments.at(-1)?.fromMs ?? 0);
   }
 
-  /** An incomplete block at the end is overwritten. Its cursor does not count, so its source repeats it. */
+  /**
+   * Reopens the unsealed segment. An incomplete last block is ignored together with its cursor, so the source
+   * sends that data again.
+   */
   async #reopen(path: string, number: number): Promise<void> {
     const { disk } = this.#world;
     const segment = emptySegment(number);
@@ -211,7 +221,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     return this.#file;
   }
 
-  /** Gives the open segment its final name, which has its period. */
+  /** Closes the open segment, and renames it to include its time range. */
   async #seal(): Promise<void> {
     const { disk } = this.#world;
     const [file, segment] = [this.#file, this.#segments.at(-1)];

@@ -12,7 +12,10 @@ import type { UsageWindow } from './store.js';
 import { MergedSamples } from './summary.js';
 import { type Entry, entriesOf } from './tables.js';
 
-/** Beyond this many candidates for the top series, the smaller half is forgotten. */
+/**
+ * The maximum number of series whose totals are tracked for ranking. Beyond it, the half with the smallest
+ * totals is dropped.
+ */
 const candidatesMax = 20_000;
 
 export interface Selection extends UsageQuery {
@@ -24,8 +27,9 @@ export interface Selection extends UsageQuery {
 type Visit = (key: string, point: number, entry: Entry) => void;
 
 /**
- * Makes the curves of the selected series. Only `limit` series are ever in memory: if more match, the first
- * pass finds the largest ones, and a second pass reads these.
+ * Builds the response to a resource usage query. Each selected pod, node, component or group is a series,
+ * with one curve of values per metric. Only `limit` series are ever in memory: if more match, the first pass
+ * finds the largest ones, and a second pass reads these.
  */
 export async function curvesOf(
   reading: UsageWindow,

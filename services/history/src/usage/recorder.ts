@@ -15,6 +15,7 @@ import { UsageStore } from './store.js';
 const periodDefaultMs = 15 * 60_000;
 const limitDefault = 10;
 
+/** Starts the recorder that stores resource usage samples and serves the `history.usage` RPC. */
 export async function recordUsage({
   world: { clock },
   folder,

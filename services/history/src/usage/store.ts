@@ -7,15 +7,15 @@ import type { Segment, SegmentLog } from '../storage/segment-log.js';
 import { Summary } from './summary.js';
 import { decodeTables, encodeTables, type Table, type UsageHead } from './tables.js';
 
-/** Each tier summarizes the one before it. The shares add up to 0.15. */
+/** Each tier downsamples the previous tier. `share` is its fraction of the history's disk budget. */
 const layout = [
   { name: 'usage', stepMs: sampleStepMs, share: 0.08 },
   { name: 'usage-1m', stepMs: 60_000, share: 0.055 },
   { name: 'usage-10m', stepMs: 600_000, share: 0.015 },
 ] as const;
 /**
- * The source name in the cursors of summaries. There, `run` is a segment of the finer tier, and `last` an
- * offset in it.
+ * The name of the cursor that records how far a tier has summarized the next finer tier. In this cursor,
+ * `run` is a segment of the finer tier, and `last` an offset in it.
  */
 const finerTierSource = 'finer';
 
@@ -42,7 +42,7 @@ export interface UsageWindow {
   tables(scope: UsageScope): AsyncGenerator<Table>;
 }
 
-/** Keeps samples in three resolutions. Nothing but the logs' positions is in memory. */
+/** Stores resource usage samples on disk at three resolutions. Only the log positions are held in memory. */
 export class UsageStore implements LaneSink {
   readonly #clock: Clock;
   readonly #samples: Tier;
@@ -71,7 +71,10 @@ export class UsageStore implements LaneSink {
     return this.#samples.log.cursor(source);
   }
 
-  /** Summaries come first: if the disk refuses them, the batch is not stored, and arrives again. */
+  /**
+   * Writes the summaries before the batch. If that fails, the batch is not stored, and its source sends it
+   * again.
+   */
   async append({ cursor, toMs }: Batch['head'], lines: Batch['body']): Promise<void> {
     await this.#summarize();
     const { head, body } = encodeTables(parseLines<Table>(lines), toMs);
@@ -94,7 +97,7 @@ export class UsageStore implements LaneSink {
     const endMs = startMs + points * stepMs;
     const overlaps = ({ fromMs, toMs }: { fromMs: number; toMs: number }) =>
       toMs >= startMs && fromMs < endMs;
-    // The latest samples are not summarized yet, so the ends of the finer tiers belong to the result too.
+    // The latest samples are not summarized yet, so also read the newest blocks of the finer tiers.
     const used = this.#tiers.slice(0, this.#tiers.indexOf(tier) + 1);
     const ranges = used
       .flatMap(({ log }, at) => rangesAfter(log, used[at + 1]?.log.cursor(finerTierSource)))

@@ -10,12 +10,12 @@ import {
 } from '@kubelab/history/usage';
 import { type Entry, entriesOf, type Span, type Table } from './tables.js';
 
-/** The samples of one step of time, merged as each metric demands. */
+/** Merges the usage samples of one time step, by mean, maximum or sum depending on the metric. */
 export class MergedSamples {
   firstMs = Number.POSITIVE_INFINITY;
   lastMs = 0;
   samples = 0;
-  /** `samples` counts those that have this metric. */
+  /** Each metric's accumulated value, and the number of samples that contained the metric. */
   readonly #metrics = new Map<MetricName, { value: number; samples: number }>();
 
   add({ row, columns, firstMs, lastMs, samples }: Entry): void {
@@ -55,7 +55,10 @@ interface Step {
   readonly rows: Map<string, { readonly names: Omit<Measurement, 'values'>; readonly merged: MergedSamples }>;
 }
 
-/** Reduces tables to one row for each subject and step of time. Summaries can be reduced again. */
+/**
+ * Downsamples usage tables to one row per pod, node or component and time step. The result can be downsampled
+ * again.
+ */
 export class Summary {
   readonly #stepMs: number;
   readonly #steps = new Map<string, Step>();

@@ -1,3 +1,6 @@
+// Encodes resource usage samples for storage. A table has one row per pod, node or component, and one column
+// per metric.
+
 import { deflateSync, inflateSync } from 'node:zlib';
 import {
   isMetric,
@@ -12,6 +15,7 @@ import type { Block, BlockHead } from '../storage/block.js';
 
 /** Compressing less than this saves too little for the time that it takes. */
 const compressedMin = 512;
+/** The first byte of uncompressed JSON, which distinguishes it from deflated data. */
 const openingBracket = 0x5b;
 
 /**
@@ -31,10 +35,11 @@ export interface UsageHead extends BlockHead {
   readonly parts: readonly number[];
 }
 
+/** One table row, with the context needed to interpret it. */
 export interface Entry {
   readonly row: SampleRow;
   readonly node: string;
-  /** The metrics of the table, each with its place in the row. */
+  /** The metrics of the table, each with its index in the row. */
   readonly columns: readonly { readonly figure: MetricName; readonly at: number }[];
   readonly firstMs: number;
   readonly lastMs: number;

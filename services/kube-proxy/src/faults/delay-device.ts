@@ -9,7 +9,10 @@ const rulePriority = 100;
 /** Larger than the MTU of any pod. */
 const mtu = 9_000;
 
-/** The VXLAN device and the routes that send a node's marked packets to the relay. */
+/**
+ * Manages the VXLAN device and routes for injected network delays. They divert the packets that nftables has
+ * marked to a relay in kube-proxy, which delays them.
+ */
 export class DelayDevice {
   readonly name: string;
   readonly #world: World;
@@ -24,7 +27,7 @@ export class DelayDevice {
     this.#podCidrs = podCidrs;
   }
 
-  /** Rejects with the text of `ip` or `bridge`. remove() then undoes the finished steps. */
+  /** Rejects with the error output of `ip` or `bridge`. remove() then undoes the finished steps. */
   async create({ device, relay }: RelayPorts): Promise<void> {
     const { name } = this;
     const id = 1 + this.#world.random.int(2 ** 24 - 1);
@@ -64,7 +67,8 @@ export class DelayDevice {
       const routes = await this.#run(`${ipOf(cidr)} -o route show root ${cidr}`);
       for (const [, address = '', device = ''] of routes.matchAll(/^([\da-f.:]+) dev (\S+)/gm)) {
         const index = indexes.get(device);
-        // Routes are listed by metric. After a power-off, a second route resets old connections.
+        // Use the first route, which has the lowest metric. After a simulated power-off, an address has a
+        // second route that only resets old connections.
         if (index !== undefined && !found.has(address)) found.set(address, index);
       }
     }

@@ -1,8 +1,14 @@
+// Generates the nftables tables for injected network faults between pods. The kernel drops packets itself,
+// and sends packets that must be delayed to a relay in kube-proxy.
+
 import { isIP } from '@kubelab/api';
 import { hashOf, type NftSet, type NftTable } from '../nftables/table.js';
 import type { ActivePodFault } from './selected-pods.js';
 
-/** The bit of a packet's mark that routes it to the relay. The bits of `slotMask` name its sender. */
+/**
+ * The bit of a packet's mark that routes it to the relay. The `slotMask` bits hold the slot, a number that
+ * identifies the sending pod.
+ */
 export const delayMark = 0x2000;
 export const slotMask = 0xfff;
 const slotBits = Array.from({ length: Math.log2(slotMask + 1) }, (_, index) => 2 ** index);
@@ -25,7 +31,7 @@ export interface FaultTableInput {
   readonly filters: readonly ActivePodFault[];
   /** The faults whose packets wait in the relay. */
   readonly delays: readonly ActivePodFault[];
-  /** The addresses of those faults' pods, by slot. */
+  /** The addresses of the pods that `delays` select, by slot. */
   readonly senders: ReadonlyMap<number, string>;
   /** Undefined without delays. */
   readonly ports: RelayPorts | undefined;
@@ -36,7 +42,7 @@ export interface FaultTableInput {
   readonly interfaces: ReadonlyMap<string, number>;
 }
 
-/** The name of a fault's chain, and the beginning of the names of its sets. */
+/** The name of a fault's chain, which is also the prefix of its set names. */
 export function chainOf({ id }: ActivePodFault): string {
   return `f${hashOf(id)}`;
 }
@@ -120,7 +126,10 @@ function filterRules(active: ActivePodFault, family: Family, podCidrs: readonly 
   return [`${local} return`, ...blocked.map((match) => `${match} counter drop`), ...unknown];
 }
 
-/** Only the node of the sending pod judges a packet, so that the loss rate applies once. */
+/**
+ * Returns the rules for packet loss and TCP resets. They match only on the sending pod's node, so that the
+ * loss rate applies once.
+ */
 function linkRules(active: ActivePodFault, family: Family, podCidr: string): string[] {
   const { lossRate, reset } = active.segment;
   const lost = Math.ceil(lossRate * lossScale);
@@ -130,7 +139,8 @@ function linkRules(active: ActivePodFault, family: Family, podCidr: string): str
     ...(reset ? ['tcp flags & psh != 0 counter reject with tcp reset'] : []),
   ];
   const [forward, reverse] = directions(active, family);
-  // A packet between two pods that are on both sides matches in both directions, hence the return.
+  // A packet between two pods that both sides of the fault select matches in both directions, so return after
+  // the first match.
   return (active.segment.oneWay ? [forward] : [forward, reverse]).flatMap((match) =>
     [...verdicts, 'return'].map((verdict) => `${family.ip} saddr ${podCidr} ${match} ${verdict}`),
   );
@@ -166,7 +176,7 @@ function relayGuard({ device, relay }: RelayPorts): string[] {
 
 /**
  * Returns the table (family netdev) that hands packets from the relay to their pods. They are not routed
- * again, because they have already passed connection tracking, NetworkPolicies and translation. Pure.
+ * again, because they have already passed connection tracking, NetworkPolicies and NAT. Pure.
  */
 export function deliveryTable(device: string, interfaces: ReadonlyMap<string, number>): NftTable {
   const sets = new Map<string, NftSet>();

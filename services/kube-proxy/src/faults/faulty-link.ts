@@ -7,8 +7,8 @@ import type { ActivePodFault } from './selected-pods.js';
 import type { Path, Transfer } from './shaper.js';
 
 /**
- * A pod may connect before the API has its address. So while a selected pod starts, connections of unknown
- * clients to the other side wait, but at most for this time.
+ * A pod may connect before the API has its address. While a pod that a fault selects is starting, connections
+ * from unknown clients to the fault's other side are therefore held for up to this long.
  */
 const unknownClientMs = 2_000;
 
@@ -25,7 +25,7 @@ export interface LinkDependencies {
   readonly hit: (fault: ActivePodFault, connection: ProxiedConnection) => void;
 }
 
-/** Applies the faults between pods to a connection that kube-proxy passes on. */
+/** Applies injected pod network faults (partitions, delays, loss and resets) to one proxied connection. */
 export class FaultyLink implements Link {
   readonly #dependencies: LinkDependencies;
   readonly #connection: ProxiedConnection;
@@ -65,7 +65,7 @@ export class FaultyLink implements Link {
       }));
     return () => {
       const current = holds.filter(({ active }) => !active.isHealed);
-      // The queues drain at the same time, so the slowest one decides.
+      // The faults' bandwidth queues drain in parallel, so only the longest queue time counts.
       const slowestMs = Math.max(0, ...current.map(({ queueMs }) => queueMs));
       return current.reduce((sum, { randomMs }) => sum + randomMs, slowestMs);
     };

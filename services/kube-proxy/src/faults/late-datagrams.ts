@@ -13,7 +13,10 @@ interface DelayedPacket {
   readonly timer: Timer;
 }
 
-/** The packets and datagrams of a node that wait for the end of their delay. */
+/**
+ * Holds the IP packets and UDP datagrams that injected network faults delay on a node, and sends each when
+ * its delay has elapsed.
+ */
 export class LateDatagrams {
   readonly #world: World;
   readonly #waiting = new Set<DelayedPacket>();
@@ -41,7 +44,7 @@ export class LateDatagrams {
     this.#bytes += bytes;
   }
 
-  /** Passes the packets that a healed fault delays on to their remaining faults. */
+  /** Ends the delay of a healed fault early. Its packets continue through any remaining faults. */
   release(fault: ActivePodFault): void {
     for (const packet of this.#waiting) if (packet.fault === fault) this.#send(packet);
   }

@@ -16,9 +16,9 @@ export interface PacketFaultsOptions extends RemovalWatcher {
 }
 
 /**
- * Applies faults to the packets that the kernel forwards between pods. nftables drops those of partitions
- * and lossy links. Delays cannot use netem, which some kernels lack, or NAT to a proxy, which would miss
- * established connections. So delayed packets make a detour through this process:
+ * Applies faults to the packets that the kernel forwards between pods. For partitions and lossy links,
+ * nftables drops the packets. Delays cannot use netem, which some kernels lack, or NAT to a proxy, which
+ * would miss established connections. So delayed packets make a detour through this process:
  *
  *     mark -> route -> VXLAN device -> UDP -> relay, which waits -> UDP -> VXLAN device -> pod's interface
  *
@@ -36,7 +36,7 @@ export class PacketFaults {
   /** The kernel's drop counters as last read. */
   readonly #dropped = new WeakMap<ActivePodFault, number>();
   #relay: PacketRelay | undefined;
-  /** True at first, because a kube-proxy that was killed leaves its device. */
+  /** True at first, because a kube-proxy that was killed leaves its VXLAN device behind. */
   #mayHaveDevice = true;
   /** The reason why packets cannot be delayed. Partitions still work. */
   delayError: unknown;
@@ -49,7 +49,7 @@ export class PacketFaults {
     this.#delivery = new TableWriter(world, `netdev ${this.#device.name}`, options);
   }
 
-  /** Makes the kernel apply exactly these faults, and updates their hits. Calls must not overlap. */
+  /** Makes the kernel apply exactly these faults, and updates their hit counts. Calls must not overlap. */
   async apply(faults: readonly ActivePodFault[], localPods: readonly string[]): Promise<void> {
     const filters = faults.filter(({ filtersPackets }) => filtersPackets);
     const delays = faults.filter(({ holdsPackets }) => holdsPackets);
@@ -63,7 +63,10 @@ export class PacketFaults {
     if (filters.length > 0) await this.#countDrops(filters);
   }
 
-  /** An address keeps its slot. When the slots run out, the relay uses the packet's source address. */
+  /**
+   * Assigns each address a stable number (slot) for the packet mark. When the slots run out, the relay uses
+   * the packet's source address.
+   */
   #assignSlots(addresses: readonly string[]): ReadonlyMap<number, string> {
     const added = new Set(addresses);
     for (const [slot, address] of this.#senders) if (!added.delete(address)) this.#senders.delete(slot);

@@ -14,7 +14,7 @@ const loopback = '127.0.0.1';
 /** The system may allow less (net.core.rmem_max). Packets that do not fit are lost. */
 const receiveBufferBytes = 8 * 2 ** 20;
 /*
- * A datagram has VXLAN's header (RFC 7348) and an Ethernet frame. With the extension for group policies, the
+ * A datagram has VXLAN's header (RFC 7348) and an Ethernet frame. With the Group Based Policy extension,
  * bytes 2 and 3 of the header are the lower half of the packet's mark.
  */
 const markOffset = 2;
@@ -27,13 +27,16 @@ export interface PacketRelay {
   close(): void;
 }
 
-/** Receives the packets of a VXLAN device, and returns each to it when `hold` calls `send`. */
+/**
+ * Opens the UDP relay for injected network delays. It passes each packet from the VXLAN device to `hold`, and
+ * returns the packet to the device when that callback calls `send`.
+ */
 export async function openPacketRelay(
   log: Logger,
   hold: (packet: Transfer & { readonly slot: number }, send: () => void) => void,
 ): Promise<PacketRelay> {
-  // Finds a free port for the device. The relay's own port is taken on all addresses, so that no other
-  // program can send from it.
+  // Finds a free port for the device. The relay binds its port on all addresses, so that no other program can
+  // send from it.
   const probe = await bindFreePort();
   const device = probe.address().port;
   const socket = await bindFreePort().finally(() => probe.close());

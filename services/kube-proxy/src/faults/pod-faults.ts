@@ -47,7 +47,10 @@ export interface PodFaultHandle extends FaultActivity {
   heal(): Promise<void>;
 }
 
-/** Applies the faults between pods on one node: to the proxy's connections, and to forwarded packets. */
+/**
+ * Applies injected pod network faults on one node, both to proxied connections and to packets that the kernel
+ * forwards.
+ */
 export class PodFaults implements FaultList<PodNetworkFault> {
   readonly #options: PodFaultsOptions;
   readonly #links: LinkDependencies;
@@ -58,7 +61,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   #pods: PodSource | undefined;
   #addresses: ReadonlySet<string> = new Set();
   #localAddresses: readonly string[] = [];
-  /** Undefined unless the node's pods have networks of their own. */
+  /** Undefined unless the node's pods have separate network namespaces. */
   #packets: PacketFaults | undefined;
   #packetError: unknown;
   #syncTimer: Timer | undefined;
@@ -90,7 +93,10 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   readonly openLink: OpenLink = (connection) =>
     this.#faults.length === 0 ? undefined : new FaultyLink(this.#links, connection());
 
-  /** Resolves when the fault is in effect. Rejects with FaultError. `durationMs` is left to the caller. */
+  /**
+   * Resolves when the fault is in effect. Rejects with FaultError. The caller must heal the fault after its
+   * `durationMs`.
+   */
   async add(id: string, fault: PodNetworkFault): Promise<PodFaultHandle> {
     const active = new ActivePodFault({ id, fault });
     await this.#change({ added: [active], healed: [] });
@@ -265,7 +271,8 @@ export class PodFaults implements FaultList<PodNetworkFault> {
       from: client.address,
       to: backend.host,
       kind: `${protocol.toLowerCase()} ${active.segment.reset ? 'reset' : verb} by a fault`,
-      // chaos-0 numbers the cuts of one fault as `f3_0`, `f3_1`.
+      // The chaos service may split a fault `f3` into the partitions `f3_0` and `f3_1`. Record the original
+      // ID.
       key: active.id.replace(/_\d+$/, ''),
       bytes: 0,
       trace: undefined,

@@ -20,7 +20,7 @@ import {
 import { addressesOf, hasOwnNetwork } from '@kubelab/network-policy';
 import { type Path, Shaper } from './shaper.js';
 
-/** One side of a fault, with the pods that it selects at the moment. */
+/** The pods that one side (`from` or `to`) of an injected network fault currently selects. */
 export class SelectedPods {
   readonly #set: PodSet;
   readonly #selects: (pod: Pod) => boolean;
@@ -32,7 +32,10 @@ export class SelectedPods {
   /** A selected pod has a node, but its address is not known yet. */
   hasStartingPod = false;
 
-  /** Throws FaultError if the selector is invalid. `path` is its place in the fault. */
+  /**
+   * Throws FaultError if the selector is invalid. `path` is the field path for that error. `pinned` replaces
+   * the selector with fixed pod UIDs or address ranges.
+   */
   constructor(set: PodSet, path: string, pinned?: PinnedEnd) {
     this.#set = set;
     this.#isPinned = pinned !== undefined;
@@ -51,7 +54,7 @@ export class SelectedPods {
     }
   }
 
-  /** `pods` are those of the cluster that have not terminated. */
+  /** Recomputes the selection from all non-terminated pods of the cluster. */
   update(pods: readonly Pod[]): void {
     this.#pods = pods.filter(this.#selects);
     const withOwnNetwork = this.#pods.filter(hasOwnNetwork);
@@ -87,6 +90,7 @@ export class SelectedPods {
 /** A fault between pods, from its injection to its end. */
 export class ActivePodFault {
   readonly id: string;
+  /** The fault's effect on traffic: blocking, delay, jitter, loss, bandwidth limit and resets. */
   readonly segment: LinkSegment;
   readonly from: SelectedPods;
   readonly to: SelectedPods;
@@ -114,7 +118,7 @@ export class ActivePodFault {
     return this.isBlocking || this.segment.lossRate > 0 || this.segment.reset;
   }
 
-  /** Whether packets have to wait in the relay. */
+  /** Whether packets have to be delayed by kube-proxy's packet relay. */
   get holdsPackets(): boolean {
     const { delayMs, jitterMs, bandwidthBytesPerSecond } = this.segment;
     return !this.isBlocking && (delayMs + jitterMs > 0 || Number.isFinite(bandwidthBytesPerSecond));
@@ -123,7 +127,7 @@ export class ActivePodFault {
   /** Whether the fault affects traffic between two addresses in this direction. */
   affects({ source, target }: Path): boolean {
     if (source === target) return false;
-    // Traffic within an isolated node crosses no cut.
+    // Traffic within an isolated node does not cross the partition.
     if (this.from.ranges !== undefined && this.from.has(source) && this.from.has(target)) return false;
     if (this.from.has(source) && this.to.has(target)) return true;
     return !this.segment.oneWay && this.to.has(source) && this.from.has(target);

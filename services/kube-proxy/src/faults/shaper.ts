@@ -25,20 +25,26 @@ const keyOf = ({ source, target }: Path): string => `${source} ${target}`;
 /** Calculates the time that jitter, a bandwidth limit and loss add to a fault's fixed delay. */
 export class Shaper {
   readonly #segment: LinkSegment;
-  /** When each path has transmitted everything so far. The fault's pods are fixed, which bounds the size. */
+  /**
+   * The time at which each path's send queue will be empty. The map is bounded, because the fault's set of
+   * pods is fixed.
+   */
   readonly #freeAtMs = new Map<string, number>();
 
   constructor(segment: LinkSegment) {
     this.#segment = segment;
   }
 
-  /** Returns undefined if the queue is full. */
+  /** Returns a packet's extra delay, or undefined if the queue is full and the packet must be dropped. */
   packetMs(world: ClockAndRandom, transfer: Transfer): number | undefined {
     const queuedMs = (this.#freeAtMs.get(keyOf(transfer)) ?? 0) - world.clock.monotonicMs();
     return queuedMs > queueMsMax ? undefined : this.#queueMs(world, transfer) + this.#jitterMs(world);
   }
 
-  /** A proxied TCP stream loses no data. A loss costs it a retransmission timeout instead. */
+  /**
+   * Returns the delays for a chunk of a proxied TCP stream. Stream data cannot be dropped, so each simulated
+   * loss adds a retransmission timeout.
+   */
   chunkTimes(
     world: ClockAndRandom,
     transfer: Transfer,

@@ -11,8 +11,8 @@ export interface TargetNode {
 }
 
 /**
- * Returns the nodes that may get connections. Node conditions are ignored, because the balancer has its own
- * health checks.
+ * Returns the nodes to which the load balancer may forward connections. Node conditions are ignored, because
+ * the balancer has its own health checks.
  */
 export function targetNodes(nodes: readonly Node[], names: readonly string[]): TargetNode[] {
   return nodes.flatMap(({ metadata: { name, labels }, status }) => {
@@ -32,7 +32,8 @@ export interface ListenersInput {
 
 /**
  * Returns a listener for each published NodePort of a Service. Its backends are the nodes that serve the
- * port. A node is listed in `preferred` once for each of its endpoints, so that all pods get the same share.
+ * port. A node is listed in `preferred` once for each of its endpoints, so that connections are spread evenly
+ * over the pods.
  */
 export function balancerListeners(input: ListenersInput): DesiredListener[] {
   const { host, nodes, published } = input;

@@ -3,7 +3,7 @@ import type { BackendHealth } from '../proxy/tcp-proxy.adapter.js';
 import type { DesiredListener } from '../rules/rules.js';
 import type { TargetNode } from './listeners.js';
 
-/** The wire ports of a node's components. */
+/** The internal RPC ports at which a node's kubelet and kube-proxy are health-checked. */
 export interface HealthPorts {
   readonly kubelet: number;
   readonly proxy: number;
@@ -12,8 +12,9 @@ export interface HealthPorts {
 const proxyCheckName = (node: string) => `kube-proxy of ${node}`;
 
 /**
- * A node needs its kube-proxy to get connections. It is only preferred while its kubelet responds too,
- * because the pods run in the kubelet's container and fail with it.
+ * Filters the load balancer's backends by node health. A node is usable if its kube-proxy responds. It is
+ * preferred only if its kubelet responds too, because the pods run in the kubelet's container and fail with
+ * it.
  */
 export class NodeHealth implements BackendHealth {
   readonly #checks: HealthChecks;

@@ -4,8 +4,8 @@ import { noticeOf, publishedAnnotation } from './notice.js';
 import type { PublishedPorts } from './published-ports.js';
 
 /**
- * Maintains each Service's `kubelab.dev/published` annotation. When it changes, ports that are not published
- * get an Event.
+ * Maintains each Service's `kubelab.dev/published` annotation, which lists the Service's addresses on the
+ * user's machine. Whenever the annotation changes, a warning Event is recorded for each unpublished port.
  */
 export function noticeController(published: PublishedPorts): ControllerOf<ControllerBase & ControllerRun> {
   return {

@@ -13,7 +13,9 @@ export interface Notice {
 
 const labelOf = ({ port, protocol = 'TCP' }: ServicePort) => `${port}/${protocol}`;
 
-/** Returns the notice that tells users how to reach a Service. Pure. */
+/**
+ * Returns the annotation value and the warnings that tell users how to reach a Service from their machine.
+ */
 export function noticeOf({ spec }: Service, published: PublishedPorts): Notice {
   const ports = (spec?.ports ?? []).filter(({ nodePort = 0 }) => nodePort !== 0);
   const addressOf = ({ protocol = 'TCP', nodePort = 0 }: ServicePort) =>

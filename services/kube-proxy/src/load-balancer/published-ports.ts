@@ -1,8 +1,9 @@
 import { FlagError } from '@kubelab/component';
 import { parsePortRange, portsIn } from '@kubelab/topology';
 
+/** The NodePorts that the load balancer makes reachable from the user's machine. */
 export interface PublishedPorts {
-  /** By NodePort: the HOST:PORT on the user's machine that leads to it. */
+  /** Maps each NodePort to its HOST:PORT on the user's machine. */
   readonly addresses: ReadonlyMap<number, string>;
   /** The first range, for messages: `30080-30099`. */
   readonly range: string;

@@ -34,7 +34,10 @@ export interface LoadBalancerConfig extends ComponentConfig {
   readonly healthPorts: HealthPorts;
 }
 
-/** Starts the load balancer in front of the nodes. Without an apiserver, it keeps the rules that it has. */
+/**
+ * Starts the load balancer in front of the nodes. While no apiserver is reachable, it keeps forwarding with
+ * the last known rules.
+ */
 export async function startLoadBalancer(world: World, config: LoadBalancerConfig): Promise<RunningComponent> {
   const { telemetry, links, tls, published, host } = config;
   const { log, tracer } = telemetry;
@@ -52,9 +55,10 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
     health,
     mirror,
     hops: new HopRecorder({ timers: world.timers, telemetry, role: 'load-balancer' }),
-    // Docker's proxy accepts connections to a published port in any case, so its clients see no difference.
+    // Keep listening even without backends. Closing the port would not make clients see a refusal, because
+    // Docker's proxy accepts connections to a published port anyway.
     listensAlways: true,
-    // A connection that reaches a node is counted there.
+    // Count only failures. A connection that reaches a node is counted by that node's kube-proxy.
     counter: {
       add: (port, outcome, openedMs) => outcome === 'failed' && failures.add(port, outcome, openedMs),
     },

@@ -4,7 +4,7 @@ const commandTimeoutMs = 20_000;
 const outputBytesMax = 4 * 2 ** 20;
 const errorLengthMax = 4_096;
 
-/** Runs `nft` or a program of iproute2, and returns its output. Rejects with the program's message. */
+/** Runs `nft` or a program of iproute2, and returns its output. Rejects with its stderr if it fails. */
 export async function networkCommand(
   world: World,
   command: string,

@@ -16,15 +16,18 @@ export interface KernelServicesOptions {
   readonly log: Logger;
   /** The table's family and name: `ip kube-proxy`. */
   readonly table: string;
-  /** Absent: rules that another program removes are not written again until the next change. */
+  /**
+   * Detects when another program deletes the table. Without it, the rules are restored only at the next
+   * change.
+   */
   readonly watch?: TableWatch | undefined;
   /** Called when the kernel has new rules for a port of a Service, once for all of its addresses. */
   readonly changed: (listener: DesiredListener) => void;
 }
 
 /**
- * Serves Services with nftables. Level-triggered: apply() receives everything. The rules stay when the
- * process exits.
+ * Programs one nftables table with the rules for Services. Each apply() call receives the complete desired
+ * state. The rules stay when the process exits.
  */
 export class KernelServices {
   readonly #options: KernelServicesOptions;
@@ -52,7 +55,10 @@ export class KernelServices {
     });
   }
 
-  /** Resolves when the kernel has these rules or later ones, or when they have failed for the first time. */
+  /**
+   * Resolves when the kernel has these rules or later ones, or when the first attempt to write them has
+   * failed.
+   */
   apply(input: ServiceTableInput): Promise<void> {
     this.#latest = { ...input, listeners: input.listeners.filter(isInKernel) };
     this.#pending = this.#latest;
@@ -112,7 +118,7 @@ export class KernelServices {
     }, retryMs);
   }
 
-  /** Removes the kernel's entries for UDP endpoints that no longer serve. */
+  /** Removes the conntrack entries for UDP endpoints that no longer serve. */
   async #clearFlows({ listeners }: ServiceTableInput): Promise<void> {
     const udp = listeners.filter(({ protocol }) => protocol === 'UDP');
     const endpoints = JSON.stringify(

@@ -10,7 +10,7 @@ import { KernelServices } from './kernel-services.js';
 import { isInKernel } from './service-table.js';
 import { TableWriter } from './table-writer.js';
 
-/** Limit of endpoints that a message lists. */
+/** The maximum number of endpoints that a trace message names. */
 const namesMax = 3;
 
 export interface NodeServicesOptions {
@@ -29,7 +29,7 @@ export interface NodeServicesOptions {
 
 export type KnownServices = Pick<RulesInput, 'services' | 'slices' | 'servesExternalIp'>;
 
-/** Keeps the kernel's rules for the Services of a node (`--proxy-mode nftables`). */
+/** Maintains the nftables rules for the Services of a node (`--proxy-mode nftables`). */
 export class NodeServices {
   readonly #options: NodeServicesOptions;
   /** Each IP family has its own table. */
@@ -54,7 +54,7 @@ export class NodeServices {
     return listeners.filter((listener) => !isInKernel(listener) || !versions.includes(isIP(listener.host)));
   }
 
-  /** Resolves after the first try to change the rules. */
+  /** Resolves after the first attempt to write the rules, even if it fails. */
   async apply(
     known: KnownServices,
     { node, hostPorts }: { readonly node: Node | undefined; readonly hostPorts: readonly DesiredListener[] },

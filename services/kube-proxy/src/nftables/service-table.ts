@@ -3,7 +3,7 @@ import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { hashOf, type NftSet, type NftTable } from './table.js';
 
-/** All addresses are of one IP family, which is that of `nodeIp`. A node with both has two tables. */
+/** All addresses are of one IP family, which is that of `nodeIp`. A dual-stack node has two tables. */
 export interface ServiceTableInput {
   /** The listeners that isInKernel() selects. If several have the same key, the first listener is used. */
   readonly listeners: readonly DesiredListener[];
@@ -12,8 +12,8 @@ export interface ServiceTableInput {
   /** The CIDRs of this node's pods. */
   readonly ownPods: readonly string[];
   /**
-   * The other nodes whose pods are on this machine and in its network, with their pod CIDRs. Their
-   * kube-proxies have tables of their own for their pods.
+   * The other nodes whose pods are on this machine and in its network, with their pod CIDRs. Traffic from
+   * those pods is handled by the tables of their nodes' kube-proxies.
    */
   readonly neighbours: ReadonlyMap<string, readonly string[]>;
   /** See withPinnedHandshakes(). */
@@ -25,7 +25,10 @@ const nameLengthMax = 240;
 /** The bit of a packet's mark that requests masquerading (SNAT to the node's address), as in Kubernetes. */
 const masqueradeMark = '0x4000';
 const mark = `meta mark set meta mark or ${masqueradeMark}`;
-/** Linux retransmits a SYN for about 130 s. Connections beyond the size limit work, but are not pinned. */
+/**
+ * The options of the maps in `withPinnedHandshakes`. The timeout covers Linux's SYN retransmissions, which
+ * last about 130 s. Connections beyond the size limit work, but are not pinned.
+ */
 const handshakeLimits = 'flags dynamic,timeout; timeout 135s; size 65535;';
 const nodePortMap = 'inet_proto . inet_service : verdict';
 
@@ -100,8 +103,8 @@ const baseChains = (nodeIp: string): [string, readonly string[]][] => {
 };
 
 /**
- * Whether the kernel can serve a listener: it does not translate from or to loopback addresses. All
- * kube-proxies of a machine have to agree, so this does not depend on the node. Pure.
+ * Whether the kernel can serve a listener. DNAT does not work from or to loopback addresses. All kube-proxies
+ * of a machine have to agree, so this does not depend on the node. Pure.
  */
 export function isInKernel({ host, backends, serving = backends }: DesiredListener): boolean {
   return isRoutable(host) && serving.every((backend) => isRoutable(backend.host));
@@ -117,8 +120,8 @@ const isRoutable = (host: string) => {
 };
 
 /**
- * Translates the listeners of a node to the rules of its nftables table (README.md, "Tables"). Pure. The
- * listeners are those of a node with addresses of its own (RulesInput without `ownHosts`).
+ * Translates the listeners of a node to the rules of its nftables table (README.md, "Tables"). The listeners
+ * must be computed as for a node that shares no addresses with other nodes.
  */
 export function serviceTable(input: ServiceTableInput): NftTable {
   const family = familyOf(input.nodeIp);
@@ -295,7 +298,7 @@ function addChain({ chains }: TableParts, kind: string, name: string, rules: rea
 
 const protocolOf = ({ protocol = 'TCP' }: DesiredListener) => protocol.toLowerCase();
 
-/** `default/echo/tcp/http`. All parts consist of characters that names of chains may have. */
+/** `default/echo/tcp/http`. The result contains only characters that are valid in chain names. */
 function nameOf(listener: DesiredListener): string {
   const [service = '', port = ''] = listener.service.split(':');
   return `${service}/${protocolOf(listener)}/${port}`;

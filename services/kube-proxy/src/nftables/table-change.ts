@@ -8,7 +8,7 @@ const elementsPerCommandMax = 1_000;
 const emptyTable: NftTable = { sets: new Map(), chains: new Map(), hooks: new Map() };
 
 export interface TableChange {
-  /** Input of `nft -f` that changes the rules in one transaction. Empty: nothing changes. */
+  /** Input of `nft -f` that changes the rules in one transaction. Empty if nothing changes. */
   readonly apply: string;
   /**
    * Removes chains and sets that are no longer used. It must run after `apply`, because kernels before 6.2
@@ -48,7 +48,8 @@ export function tableChange(table: string, old: NftTable | undefined, next: NftT
   }
   const unusedChains = [...before.chains.keys()].filter((name) => !next.chains.has(name));
   const unusedSets = [...before.sets.keys()].filter((name) => !next.sets.has(name));
-  // Chains may refer to each other. An empty chain refers to nothing, so that any order works for `cleanUp`.
+  // Chains may refer to each other. Flushing them first removes those references, so that `cleanUp` can
+  // delete them in any order.
   commands.push(...unusedChains.map((name) => `flush chain ${table} ${name}`));
   const cleanUp = [
     ...unusedChains.map((name) => `delete chain ${table} ${name}`),

@@ -5,7 +5,8 @@ import type { NftTable } from './table.js';
 import { tableChange } from './table-change.js';
 
 /**
- * Notifies the owner of a table when another program has removed it. The next write() writes it as a whole.
+ * Notifies the owner of a table when another program has removed it. The next write() recreates the whole
+ * table.
  */
 export interface RemovalWatcher {
   readonly watch: TableWatch | undefined;
@@ -23,7 +24,7 @@ export class TableWriter {
   /** Another process has removed the table, perhaps while it was being changed. */
   #wasRemoved = false;
 
-  /** `table` has the family first: `ip kube-proxy`. */
+  /** `table` is the address family and the name, such as `ip kube-proxy`. */
   constructor(world: World, table: string, watcher?: RemovalWatcher) {
     this.#world = world;
     this.#table = table;
@@ -32,7 +33,7 @@ export class TableWriter {
 
   /**
    * Replaces the contents in one transaction; undefined removes the table. Rejects with the error message of
-   * `nft`. Then the table is as before, and the next call writes it as a whole.
+   * `nft`. After a failure, the next call rewrites the whole table.
    */
   async write(next: NftTable | undefined): Promise<void> {
     try {

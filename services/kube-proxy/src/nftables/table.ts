@@ -1,14 +1,20 @@
 import { createHash } from 'node:crypto';
 
-/** The elements of a set. For a map: the value of each key; otherwise the values are empty. */
+/** An nftables set or map. */
 export interface NftSet {
-  /** As nftables names it: `ipv4_addr`, or `ipv4_addr : verdict` for a map. */
+  /** The nftables type, such as `ipv4_addr`, or `ipv4_addr : verdict` for a map. */
   readonly type: string;
-  /** `type` consists of expressions. Use it for header fields whose type has no name. */
+  /**
+   * Declares the set with nft's `typeof` keyword, so `type` holds expressions. Needed for header fields whose
+   * type has no name.
+   */
   readonly isTypeof?: true;
   /** Further properties, for example `flags interval;`. */
   readonly more?: string;
-  /** Empty for a set that rules fill by themselves. */
+  /**
+   * Keys and values. In a plain set, the values are empty strings. A dynamic set, which rules fill at run
+   * time, has no entries here.
+   */
   readonly elements: ReadonlyMap<string, string>;
 }
 
@@ -20,9 +26,12 @@ export interface NftSet {
 export interface NftTable {
   readonly sets: ReadonlyMap<string, NftSet>;
   readonly chains: ReadonlyMap<string, readonly string[]>;
-  /** The chains that the kernel calls: `type filter hook forward priority filter; policy accept;` by name. */
+  /**
+   * The hook declaration of each base chain, by chain name, such as `type filter hook forward priority
+   * filter; policy accept;`.
+   */
   readonly hooks: ReadonlyMap<string, string>;
 }
 
-/** 64 bits, so that two different texts practically never have the same name. */
+/** A hash for chain and set names. With 64 bits, collisions are negligible. */
 export const hashOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 16);

@@ -25,7 +25,8 @@ export function staleFlows(entries: string, listeners: readonly DesiredListener[
     const flow = parseEntry(line);
     if (flow === undefined) continue;
     const { host, port, endpoint } = flow;
-    // At a NodePort, an entry without translation may be traffic that has nothing to do with the node.
+    // Match a NodePort only if the entry was translated. Otherwise it may be unrelated traffic to the same
+    // port number on another host.
     const endpoints =
       serving.get(`${host}:${port}`) ?? (host === endpoint ? undefined : serving.get(`:${port}`));
     if (endpoints !== undefined && !endpoints.has(endpoint)) stale.set(`${host}:${port} ${endpoint}`, flow);
@@ -35,7 +36,7 @@ export function staleFlows(entries: string, listeners: readonly DesiredListener[
 
 /**
  * `udp 17 28 src=10.64.1.2 dst=10.96.0.5 sport=4444 dport=53 src=10.64.1.3 dst=10.64.1.2 sport=5353
- * dport=4444`: first the client's direction, then that of the responses.
+ * dport=4444`: a conntrack entry lists the original direction first, and then the reply direction.
  */
 function parseEntry(line: string): UdpFlows | undefined {
   const [, host, port, endpoint] = /dst=(\S+) sport=\d+ dport=(\d+).* src=(\S+)/.exec(line) ?? [];

@@ -11,7 +11,10 @@ import {
 } from '@kubelab/network-policy';
 import { hashOf, type NftSet, type NftTable } from '../nftables/table.js';
 
-/** The rules for the pods of one node. Pods with the same rules share a chain. */
+/**
+ * The nftables table that enforces NetworkPolicies for the pods of one node. Pods with the same rules share a
+ * chain.
+ */
 export type FilterTable = NftTable;
 
 export interface FilterInput {
@@ -23,13 +26,17 @@ export interface FilterInput {
   /** Returns whether a pod runs on this node. */
   readonly isLocal: (pod: Pod) => boolean;
   /**
-   * Also check connections to pods of other nodes. Their nodes cannot do it if this node has masqueraded the
-   * client's address (services/kube-proxy/README.md, "Tables"). Default: false.
+   * Also check connections to pods of other nodes. The destination node cannot enforce its ingress policies
+   * if this node has masqueraded the client's address (services/kube-proxy/README.md, "Tables"). Default:
+   * false.
    */
   readonly checksOtherNodes?: boolean | undefined;
 }
 
-/** How nftables names an IP family, and the addresses of pods in it. */
+/**
+ * The nftables keywords of each IP family. `addresses` is the `PodFacts` field that holds a pod's addresses
+ * of that family.
+ */
 const families = {
   4: { version: 4, ip: 'ip', type: 'ipv4_addr', addresses: 'ipv4' },
   6: { version: 6, ip: 'ip6', type: 'ipv6_addr', addresses: 'ipv6' },
@@ -68,7 +75,10 @@ const nodeRules = ({ ip }: Family): readonly string[] => [
   `iif 0 ct state new ct status dnat ${ip} daddr != @pods ${ip} daddr vmap @ingress`,
 ];
 
-/** Translates the policies to a table (pure). The model behind it is `allowed` in packages/network-policy. */
+/**
+ * Translates NetworkPolicies to an nftables table. The table must give the same verdicts as `allowed` in
+ * packages/network-policy.
+ */
 export function filterTable(input: FilterInput): FilterTable {
   const { index, podCidr, nodes, isLocal, checksOtherNodes = false } = input;
   const family = families[podCidr.includes(':') ? 6 : 4];
@@ -120,7 +130,10 @@ interface RuleInput {
   readonly sets: Map<string, NftSet>;
 }
 
-/** Returns the lines that allow what a rule allows. `return` continues with the checks of the other pod. */
+/**
+ * Returns the nftables rules for one NetworkPolicy rule. They use `return` instead of `accept`, so that the
+ * policies of the connection's other pod are still checked.
+ */
 function ruleLines(input: RuleInput): string[] {
   const { rule, direction, index, pod } = input;
   const ports = rule.ports === undefined ? [''] : portMatches(rule.ports, direction, index.factsOf(pod));
@@ -163,7 +176,7 @@ function resolveNamedPort(pod: PodFacts, { name, protocol }: Extract<Ports, { na
     .map(({ number }) => number);
 }
 
-/** Returns a match for all pods of the rule's peers together, and one for each block of addresses. */
+/** Returns a match for all pods of the rule's peers together, and one for each ipBlock. */
 function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleInput): string[] {
   if (rule.peers === undefined) return [''];
   const side = `${family.ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
@@ -194,8 +207,8 @@ function blockMatch(
 }
 
 /**
- * For egress, lists targets whose port differs from pod to pod: pods with a named port, and components,
- * which listen on other ports than those in the policies.
+ * For egress, lists targets whose port differs from pod to pod: pods with a named port, and the built-in DNS
+ * and ingress servers, whose actual ports differ from the well-known ports that policies use.
  */
 function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput): string[] {
   const { ports, peers } = rule;

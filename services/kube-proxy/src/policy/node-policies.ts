@@ -28,8 +28,9 @@ export interface NodePoliciesOptions {
 export class NodePolicies {
   readonly #feed: PolicyFeed;
   readonly #filter: PacketFilter;
+  /** Checks a proxied connection against the policies. */
   readonly permits: Permits;
-  /** False until the first policies are known. Until then, no connection should be accepted. */
+  /** False until the initial list of policies has loaded. Until then, no connection should be accepted. */
   known = false;
 
   constructor(options: NodePoliciesOptions) {
@@ -58,7 +59,7 @@ export class NodePolicies {
     };
   }
 
-  /** Calls back when the first policies are known. */
+  /** Starts the informers, and calls `onSynced` once they have synced. */
   start(onSynced: () => void): void {
     this.#feed.start();
     void this.#feed.whenSynced().then(() => {
@@ -74,6 +75,9 @@ export class NodePolicies {
   }
 }
 
+/**
+ * Whether the kubelet reports that the node's pods have network namespaces whose packets nftables can filter.
+ */
 export function hasPodNetworks(node: Node | undefined): boolean {
   const conditions = node?.status?.conditions ?? [];
   return conditions.some(({ type, status }) => type === packetFilterCondition && status === 'True');

@@ -33,13 +33,13 @@ export interface PacketFilterOptions {
 }
 
 /**
- * Enforces the NetworkPolicies between this node's pods and their peers with nftables, if the node's
- * kubelet reports that its pods have a network of their own. The rules stay when this process exits; the
+ * Enforces the NetworkPolicies between this node's pods and their peers with nftables, if the node's kubelet
+ * reports that its pods have separate network namespaces. The rules stay when this process exits; the
  * kubelet's runtime removes them with the node. Without policies there is no table.
  */
 export class PacketFilter {
   readonly #options: PacketFilterOptions;
-  /** One for each IP family of the node's pods. Undefined until their ranges are known. */
+  /** One table for each IP family. Undefined until the node's pod CIDRs are known. */
   #tables: readonly { readonly podCidr: string; readonly table: TableWriter }[] | undefined;
   #timer: Timer | undefined;
   #work: Promise<void> = Promise.resolve();

@@ -12,17 +12,17 @@ export interface ProxiedConnection {
 }
 
 /**
- * Decides whether the proxy may pass a connection on. It calls `connection` only if there are policies,
- * because reading the addresses costs system calls. It writes the verdict to `trace`.
+ * Decides whether NetworkPolicies allow the proxy to forward a connection. It calls `connection` only if
+ * there are policies, because reading the addresses costs system calls. It writes the verdict to `trace`.
  */
 export type Permits = (
   connection: () => ProxiedConnection,
   trace?: { policy: string | undefined },
 ) => boolean;
 
-/** The processes that connect from the machine's own addresses. */
+/** How to identify a client that connects from a local address of this machine instead of a pod IP. */
 export interface LocalClients {
-  /** Finds the pod to which such a process belongs. */
+  /** Finds the pod whose process owns the client socket. */
   readonly owners?: Pick<SocketOwners, 'podAddress'>;
   /**
    * This node's addresses. Set only if every local process belongs to this node, which requires pod network
@@ -38,7 +38,8 @@ export function isLocalClient({ client, service }: Pick<ProxiedConnection, 'clie
 
 /**
  * Applies the NetworkPolicies to a proxied connection. The endpoint only sees the proxy's address, so only
- * the proxy can check the connection. A node always reaches its own pods. Undefined: no policy can apply.
+ * the proxy can check the connection. A node always reaches its own pods. Returns undefined if no policy
+ * applies, or if a local client cannot be matched to a pod.
  */
 export function verdictOn(
   index: PolicyIndex,

@@ -15,8 +15,8 @@ export interface SocketEnds {
 }
 
 /**
- * A search reads the links of many processes, which takes some milliseconds. Searches beyond this rate are
- * skipped.
+ * A search reads the /proc/PID/fd symlinks of many processes, which takes some milliseconds. Searches beyond
+ * this rate are skipped.
  */
 const searchesPerSecondMax = 50;
 /** The number of recent client processes that are checked first. */
@@ -24,6 +24,7 @@ const recentMax = 16;
 /** Limit of links that are read at once. */
 const linksMax = 64;
 
+/** The synchronous (`now`) and asynchronous (`later`) way to read each type of /proc entry. */
 const readers = {
   file: {
     now: (path: string) => readFileSync(path, 'latin1'),
@@ -34,7 +35,8 @@ const readers = {
 };
 
 /**
- * Yields the paths that it needs, and gets their contents. Files of processes that have exited, or that
+ * A search through /proc. It is a generator so that it can run with synchronous or asynchronous I/O: it
+ * yields the paths to read, and is resumed with their contents. Files of processes that have exited, or that
  * belong to other users, count as absent.
  */
 type Search = Generator<[keyof typeof readers, ...string[]], string | undefined, string[]>;
@@ -55,7 +57,8 @@ export class SocketOwners {
   }
 
   /**
-   * Returns the variable POD_IP of the process that has the client's socket. Undefined: not found, or no pod.
+   * Returns the POD_IP environment variable of the process that owns the client's socket. Returns undefined
+   * if the process is not found or does not belong to a pod.
    */
   podAddress(ends: SocketEnds): string | undefined {
     const search = this.#search(ends);
@@ -126,8 +129,8 @@ const ipv4MappedPrefix = '0000000000000000FFFF0000';
 
 /**
  * Looks the client's socket up in the kernel's tables (proc(5)). Each line has both addresses, then state,
- * queues, timer, retransmissions, user, timeout and inode. UDP sockets often have no address of their own,
- * and no peer.
+ * queues, timer, retransmissions, user, timeout and inode. UDP sockets are often bound to the wildcard
+ * address and not connected.
  */
 function* inodeOf({ client, service, protocol }: SocketEnds): Search {
   const [from, to] = [hexOf(client), hexOf(service)];
@@ -154,7 +157,7 @@ function* inodeOf({ client, service, protocol }: SocketEnds): Search {
   return undefined;
 }
 
-/** `127.0.0.1` and 80 are `0100007F:0050`: the table has the bytes in the order of this machine. */
+/** `127.0.0.1` and 80 are `0100007F:0050`: /proc/net shows addresses in host byte order. */
 function hexOf({ address, port }: SocketAddress): string {
   const hex = (value: number, width: number) => value.toString(16).toUpperCase().padStart(width, '0');
   const bytes = address.split('.').map((part) => hex(Number(part), 2));

@@ -11,10 +11,11 @@ const downMs = 1_000;
 /**
  * Chooses the backend of a connection: round robin, but the client's previous backend comes first (session
  * affinity), and backends that failed recently come last. Preferred backends are used until all have refused.
- * In a strict cluster, it acts like the kernel: one random choice, regardless of earlier failures.
+ * In strict mode, which reproduces the behavior of Kubernetes, the balancer acts like the kernel: one random
+ * choice, regardless of earlier failures.
  */
 export class Balancer {
-  /** Set in a strict cluster. */
+  /** Set only in strict mode. */
   readonly #random: World['random'] | undefined;
   #next = 0;
   #plainRoundRobinIndex = 0;
@@ -25,7 +26,7 @@ export class Balancer {
     this.#random = world?.isStrict ? world.random : undefined;
   }
 
-  /** Returns undefined if the client may use no other backend than those in `refused`. */
+  /** Returns undefined if no backend is left to try. */
   choose(listener: DesiredListener, { client, nowMs, refused }: ChoiceInput): Backend | undefined {
     if (this.#random !== undefined && refused.length > 0) return undefined;
     const isRefused = (backend: Backend) => refused.some((other) => keyOf(other) === keyOf(backend));
@@ -57,8 +58,9 @@ export class Balancer {
   }
 
   /**
-   * Whether a new connection would have gone to a failing backend if choose() did not avoid those. Kubernetes
-   * does not avoid them. Call it once for each connection.
+   * Whether plain round robin would have sent a new connection to a failing backend. This identifies
+   * connections that would have failed in Kubernetes, which does not avoid such backends. Call it once for
+   * each connection.
    */
   avoidsFailure(listener: DesiredListener, client: string, nowMs: number): boolean {
     if (this.#downUntilMs.size === 0 || this.#affinity.has(client)) return false;

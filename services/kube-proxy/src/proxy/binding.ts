@@ -19,18 +19,20 @@ export interface BindingOptions {
   readonly address: string;
   readonly service: string;
   /**
-   * Starts to listen. Rejects with the system's error, and leaves nothing open then. EAGAIN only requests a
-   * retry.
+   * Starts to listen. On failure, it must close its sockets and reject with the system error. EAGAIN causes a
+   * retry without a log message.
    */
   readonly listen: () => Promise<void>;
   readonly neighbours?: Neighbours | undefined;
-  /** Called once if the process may not listen at the port. Default: it is logged. */
+  /**
+   * Called once if the process lacks permission to bind the port (EACCES). By default, the error is logged.
+   */
   readonly denied?: ((service: string) => void) | undefined;
 }
 
 /** Listens on one address. If it cannot be bound, tries again until it succeeds or the binding is closed. */
 export class Binding {
-  /** Resolves after the first try. */
+  /** Resolves after the first attempt to listen, whether or not it succeeded. */
   readonly firstTry: Promise<void>;
   readonly #options: BindingOptions;
   readonly #unwatch: (() => void) | undefined;
@@ -93,7 +95,8 @@ export class Binding {
     if (neighbours === undefined) return retryMs;
     const waitMs = this.#waitMs;
     this.#waitMs = Math.min(waitMs * 2, retryMsMax);
-    // Long waits of all addresses end at the same time, so the process wakes up once for all of them.
+    // Align the longest retry interval across all bindings, so that the process wakes up once for all of
+    // them.
     return waitMs < retryMsMax ? waitMs : retryMsMax - (world.clock.monotonicMs() % retryMsMax);
   }
 

@@ -24,7 +24,10 @@ export function withRetryMetric(
   };
 }
 
-/** Returns the counts for a TCP proxy to update. Connections that the kernel forwards never reach it. */
+/**
+ * Registers the TCP connection metrics, and returns the counts that the proxy must increment. Connections
+ * that the kernel forwards bypass the proxy, and are not counted.
+ */
 export function connectionMetrics(metrics: Metrics): ConnectionCounts {
   const counts = { accepted: 0, closed: 0 };
   const total = metrics.counter(

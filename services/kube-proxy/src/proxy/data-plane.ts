@@ -27,14 +27,15 @@ export interface DataPlaneOptions {
   readonly healthHosts: readonly string[];
   /** The TCP address through which the kube-proxies of one machine notify each other. */
   readonly meetingAddress: Address | undefined;
-  /** Called for a Service with a port at which this process may not listen. */
+  /** Called for a Service whose port this process lacks permission to bind. */
   readonly denied: (service: string) => void;
 }
 
+/** The part of `DataPlane` that kube-proxy depends on, so that a simulation can replace the real sockets. */
 export type ServicePlane = Pick<DataPlane, 'reportsShared' | 'apply' | 'stop'> &
   Partial<Pick<DataPlane, 'hostsInUse' | 'linksChanged'>>;
 
-/** All sockets at which a node serves Services. */
+/** The userspace data plane of a node: its TCP proxy, UDP proxy and health check servers. */
 export class DataPlane {
   readonly #spans: ProxySpans;
   readonly #neighbours: LocalNeighbours | undefined;
@@ -60,12 +61,18 @@ export class DataPlane {
     this.#health = healthHosts.map((host) => new HealthCheckServer({ world, log: telemetry.log, host }));
   }
 
-  /** True for exactly one of the kube-proxies that share addresses. It reports the problems common to all. */
+  /**
+   * True for exactly one of the kube-proxies that share addresses. That kube-proxy reports the problems that
+   * affect all of them, to avoid duplicates.
+   */
   get reportsShared(): boolean {
     return this.#neighbours?.isFirst ?? true;
   }
 
-  /** `applyKernelRules` runs within the same spans as the change of the sockets. */
+  /**
+   * Opens and closes sockets to match the desired listeners. `applyKernelRules` runs inside the same trace
+   * spans.
+   */
   apply(
     listeners: readonly DesiredListener[],
     checks: readonly HealthCheck[],

@@ -1,7 +1,7 @@
 import type { Link, TrafficDirection } from './link.js';
 import type { StreamReader, TcpStream } from './tcp-stream.js';
 
-/** Above this many queued bytes the line stops reading, like a full TCP window. */
+/** Above this many queued bytes reading is paused, like a full TCP window. */
 const queuedBytesMax = 256 * 1024;
 const queuedChunksMax = 1_024;
 
@@ -12,7 +12,10 @@ export interface DelayLineOptions extends Pick<StreamReader, 'ended' | 'broken'>
   readonly to: TcpStream;
 }
 
-/** One direction of a TCP connection under faults. Data, FIN and RST arrive late, but in order. */
+/**
+ * Forwards one direction of a proxied TCP connection that an injected fault affects. Data, FIN and RST are
+ * queued for the fault's delay, and delivered in order.
+ */
 export class DelayLine implements StreamReader {
   readonly #options: DelayLineOptions;
   /** An entry without bytes marks the end of the stream. */
@@ -26,7 +29,7 @@ export class DelayLine implements StreamReader {
   #wait: ReturnType<Link['wait']> | undefined;
   #isWriting = false;
   #isPaused = false;
-  /** After the end or a reset there is nothing to read. */
+  /** True once the source has sent FIN or RST. */
   #isReadClosed = false;
   #isClosed = false;
 
@@ -38,7 +41,7 @@ export class DelayLine implements StreamReader {
     const { link, way } = this.#options;
     if (this.#applyResetFault()) return;
     const holdMs = link.hold(way, bytes.byteLength);
-    // A copy, because the stream uses its buffer again.
+    // Copy the bytes, because the stream reuses its buffer.
     this.#queue.push({ arrivedMs: link.monotonicMs(), holdMs, bytes: Buffer.from(bytes) });
     this.#queuedBytes += bytes.byteLength;
     this.#flush();
@@ -61,7 +64,7 @@ export class DelayLine implements StreamReader {
     this.#wait?.cancel();
   }
 
-  /** Resets the connection if a fault says so. */
+  /** Resets the connection and returns true if a reset fault affects this direction. */
   #applyResetFault(): boolean {
     const { link, way, from, broken } = this.#options;
     if (!link.resets(way)) return false;
@@ -85,7 +88,7 @@ export class DelayLine implements StreamReader {
         this.#wait = link.wait(leftMs, () => this.#flush());
         break;
       }
-      // A partition may have kept this data from a fault that resets connections.
+      // Check again, because reset faults do not apply during a partition, which may have just ended.
       if (next?.bytes !== undefined && this.#applyResetFault()) return;
       this.#queue.shift();
       this.#queuedBytes -= next?.bytes?.byteLength ?? 0;

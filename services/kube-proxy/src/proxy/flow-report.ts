@@ -2,10 +2,15 @@ import type { CountedOutcome, HopTrace } from '@kubelab/telemetry/connections';
 import type { Timer, Timers } from '@kubelab/world';
 import type { Backend } from '../rules/endpoints.js';
 
-/** Many protocols never respond, so a flow has succeeded if nothing has refused it for this long. */
+/**
+ * Many UDP protocols send no response, so a flow counts as successful if it is not refused within this time.
+ */
 const assumeSuccessAfterMs = 900;
 
-/** Counts and records the beginning of a UDP flow: until its first response, or until it is refused. */
+/**
+ * Reports the outcome of a new UDP flow to the connection counter and the trace. The outcome is decided by
+ * the first response, a refusal, or a timeout.
+ */
 export class FlowReport {
   readonly #timer: Timer;
   #onSettled: ((outcome: CountedOutcome) => void) | undefined;
@@ -22,18 +27,18 @@ export class FlowReport {
     this.#timer = timers.setTimeout(() => this.unanswered(), assumeSuccessAfterMs);
   }
 
-  /** The wait for a response is over, or the flow is closed. */
+  /** Called when the wait for a response times out, or the flow is closed. */
   unanswered(): void {
     this.settle('succeeded', 'no answer');
   }
 
-  /** A partition has dropped a datagram or its response. */
+  /** Called when a partition has dropped a datagram or its response. */
   partitioned(): void {
     if (this.backend !== undefined) this.trace?.tried(this.backend, 'partitioned');
     this.settle('failed');
   }
 
-  /** Only the first call counts. */
+  /** Reports the outcome. Later calls are ignored. */
   settle(outcome: CountedOutcome, remark = ''): void {
     if (this.#onSettled === undefined) return;
     this.#timer.cancel();

@@ -7,12 +7,15 @@ import type { StreamReader, TcpStream } from './tcp-stream.js';
 
 /** libuv's code for the end of a stream (UV_EOF). */
 const endOfStream = -4_095;
-/** After these errors of a write, the connection is closed in both directions. */
+/** After these write errors, the connection is closed in both directions. */
 const resetErrors = new Set([-constants.errno.ECONNRESET, -constants.errno.EPIPE]);
 const noop = () => undefined;
 const noopReader: StreamReader = { data: noop, ended: noop, broken: noop };
 
-/** A TcpStream on a handle of Node.js, without a `net.Socket`. */
+/**
+ * A TcpStream that uses an internal Node.js TCP handle directly, which needs less CPU time than a
+ * `net.Socket`.
+ */
 export class HandleStream implements TcpStream {
   readonly #nodeTcp: NodeTcp;
   readonly #handle: TcpHandle;
@@ -172,7 +175,7 @@ export class HandleStream implements TcpStream {
   }
 }
 
-/** Most writes are complete immediately, so one request serves all of them. */
+/** A request object for reuse. Most writes complete synchronously, so they can all share one object. */
 let freeWriteRequest: WriteRequest | undefined;
 
 function takeWriteRequest({ WriteRequest }: NodeTcp): WriteRequest {

@@ -15,7 +15,7 @@ interface HealthListener {
 
 /**
  * Serves the health checks of load balancers at the healthCheckNodePort of Services: 200 if this node has
- * ready endpoints, otherwise 503. Header and body are those of Kubernetes
+ * ready endpoints, otherwise 503. The headers and body match Kubernetes
  * (pkg/proxy/healthcheck/service_health.go).
  */
 export class HealthCheckServer {
@@ -40,6 +40,7 @@ export class HealthCheckServer {
     }
   }
 
+  /** Resolves when binding has been tried once for every port. */
   async settled(): Promise<void> {
     await Promise.all([...this.#listeners.values()].map(({ binding }) => binding?.firstTry));
   }
@@ -90,7 +91,7 @@ function close({ binding, server }: HealthListener): void {
   server?.closeAllConnections();
 }
 
-/** The indentation is that of Kubernetes. */
+/** Returns the JSON response body, indented with tabs as in Kubernetes. */
 function healthText({ namespace, name, localEndpoints }: HealthCheck): string {
   const service = { namespace, name };
   return JSON.stringify({ service, localEndpoints, serviceProxyHealthy: true }, undefined, '\t');

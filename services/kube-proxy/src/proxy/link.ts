@@ -2,28 +2,34 @@ import type { ProxiedConnection } from '../policy/permits.js';
 
 export type TrafficDirection = 'toBackend' | 'toClient';
 
-/** The faults between the client and the backend of one connection or flow. */
+/**
+ * The injected network faults between the client and the backend of one TCP connection or UDP flow. The proxy
+ * consults it before forwarding data.
+ */
 export interface Link {
-  /** The current delay: 0 without a fault, Infinity while nothing may pass. */
+  /** The current delay: 0 without a fault, Infinity during a partition. */
   delayMs(way: TrafficDirection): number;
   /** Whether no fault affects this direction. */
   isClear(way: TrafficDirection): boolean;
   /**
-   * Call it once for each chunk. The returned function gives the milliseconds that jitter, loss and bandwidth
-   * limits add to the chunk's delay, without the share of faults that have been healed since.
+   * Call this once for each chunk of TCP data. The returned function gives the milliseconds that jitter, loss
+   * and bandwidth limits add to the chunk's delay, excluding faults that have been healed since.
    */
   hold(way: TrafficDirection, bytes: number): () => number;
   /** Whether data in this direction resets the connection. */
   resets(way: TrafficDirection): boolean;
   /** Calls `send` immediately, later or never. Returns false if a partition drops the datagram. */
   passDatagram(way: TrafficDirection, bytes: number, send: () => void): boolean;
-  /** Calls `then` once, later: after `waitMs` (may be Infinity), or earlier if the delay may have changed. */
+  /**
+   * Calls `then` once, asynchronously: after `waitMs` (may be Infinity), or earlier if the delay may have
+   * changed.
+   */
   wait(waitMs: number, then: () => void): { cancel(): void };
   monotonicMs(): number;
 }
 
 /**
- * Returns undefined while there are no faults. It calls `connection` only if there are faults, because
- * reading the addresses costs system calls.
+ * Returns the `Link` of a connection, or undefined while there are no faults. It calls `connection` only if
+ * there are faults, because reading the addresses costs system calls.
  */
 export type OpenLink = (connection: () => ProxiedConnection) => Link | undefined;

@@ -6,8 +6,9 @@ import type { DesiredListener } from '../rules/rules.js';
 const listeningStates = { TCP: '0A', UDP: '07' } as const;
 
 /**
- * With `afterBackend`, rejects with EAGAIN while nothing listens at the first backend. It reads /proc/net
- * (Linux), because a test connection could disturb the pod's program.
+ * Delays binding a hostPort until the pod has bound its own port: if `afterBackend` is set, this rejects with
+ * EAGAIN until the first backend is listening. It reads /proc/net (Linux), because a test connection could
+ * disturb the pod's program.
  */
 export async function requireListeningBackend({
   afterBackend,
@@ -25,7 +26,9 @@ export async function requireListeningBackend({
   if (!isListening) throw Object.assign(new Error('the pod does not listen yet'), { code: 'EAGAIN' });
 }
 
-/** False for a pod with a network of its own, whose sockets this /proc/net does not show. IPv4 only. */
+/**
+ * False for a pod with a separate network namespace, whose sockets this /proc/net does not show. IPv4 only.
+ */
 function isLocalAddress(host: string): boolean {
   if (host.startsWith('127.')) return true;
   const interfaces = Object.values(networkInterfaces());

@@ -9,18 +9,16 @@ const neighboursMax = 1_024;
 const signal = Buffer.from('.');
 
 /**
- * Connects the kube-proxies of one machine. The first to bind a shared TCP address becomes the hub, and the
- * others connect to it. When one of them exits, the system closes its connection immediately. The connections
- * carry only signals that an address is free, which the hub relays. When the hub exits, another kube-proxy
- * takes its place.
+ * Lets the kube-proxies of one machine notify each other when a shared Service address becomes free. The
+ * first to bind a shared TCP address becomes the hub, and the others connect to it. When one of them exits,
+ * the system closes its connection immediately. The connections carry only signals that an address is free,
+ * which the hub relays. When the hub exits, another kube-proxy takes its place.
  */
 export class LocalNeighbours implements Neighbours {
   readonly #world: World;
   readonly #address: Address;
   readonly #watchers = new Set<() => void>();
-  /**
-   * The connections to all other kube-proxies if this one listens, otherwise the connection to the listener.
-   */
+  /** On the hub, the connections to all other kube-proxies. Otherwise, the connection to the hub. */
   readonly #peers = new Set<Socket>();
   #server: Server | undefined;
   #pending: Timer | undefined;
@@ -68,7 +66,7 @@ export class LocalNeighbours implements Neighbours {
     });
   }
 
-  /** Connects to the kube-proxy that listens, and replaces it when it has exited. */
+  /** Connects to the hub, and tries to become the hub when that connection closes. */
   #join(): void {
     if (this.#closed) return;
     const peer = dial(this.#address);

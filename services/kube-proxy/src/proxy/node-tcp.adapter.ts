@@ -1,8 +1,8 @@
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 
 /**
- * The part of Node.js below `net.Socket`, as lib/net.js and lib/internal/stream_base_commons.js use it. Using
- * it directly halves the CPU time per connection.
+ * The internal Node.js bindings under `net.Socket`, as used by lib/net.js and
+ * lib/internal/stream_base_commons.js. Using them directly halves the CPU time per connection.
  */
 export interface NodeTcp {
   readonly Tcp: new (type: number) => TcpHandle;
@@ -11,13 +11,18 @@ export interface NodeTcp {
   readonly ConnectRequest: new () => ConnectRequest;
   readonly WriteRequest: new () => WriteRequest;
   readonly ShutdownRequest: new () => ShutdownRequest;
-  /** Results of the latest call or event, at the following indexes. */
+  /**
+   * The array in which Node.js stores the result of the latest read or write. `readBytesOrError` and
+   * `lastWriteWasAsync` are indexes into it.
+   */
   readonly state: Int32Array;
   readonly readBytesOrError: number;
   readonly lastWriteWasAsync: number;
 }
 
-/** Methods with a number as their result return 0, or a negative error code. */
+/**
+ * An internal libuv TCP handle. Methods that return a number return 0 on success, or a negative error code.
+ */
 export interface TcpHandle {
   readonly fd: number;
   /** Called after each read. Returns the buffer for the next read, or undefined to reuse the current one. */
@@ -73,7 +78,7 @@ const handleMethods = [
   'reset',
 ];
 
-/** Undefined if this version of Node.js has other internals, or does not permit the access. */
+/** Undefined if this version of Node.js has different internals, or does not permit the access. */
 export const nodeTcp: NodeTcp | undefined = loadNodeTcp();
 
 function loadNodeTcp(): NodeTcp | undefined {

@@ -3,12 +3,13 @@ import type { KernelSocket } from '@kubelab/launcher/sockets';
 /** A peer that has acknowledged something within this time is reachable, regardless of packet loss. */
 const unresponsiveMsMin = 400;
 
-/** Decides from successive readings of a TCP socket whether its peer has stopped responding. */
+/** Decides from successive samples of a TCP socket's kernel state whether its peer has stopped responding. */
 export class PeerState {
   #sinceAckMs = 0;
   #wasSuspect = false;
   /**
-   * Retries that the peer could not answer because the socket was muted. Infinity until the next reading.
+   * Retransmissions that do not count, because the proxy itself was dropping the peer's packets (the socket
+   * was muted). Infinity until the first sample after muting.
    */
   #ignoredRetries = 0;
   isUnreachable = false;
@@ -19,7 +20,8 @@ export class PeerState {
     this.#ignoredRetries = Math.min(this.#ignoredRetries, retries);
     const hasResponded = sinceAckMs < Math.max(unresponsiveMsMin, this.#sinceAckMs);
     const isSuspect = !hasResponded && retries > this.#ignoredRetries;
-    // A single reading may fall between a probe and its response.
+    // Require two samples in a row, because a single sample may fall between a keepalive probe and its
+    // response.
     if (isSuspect && this.#wasSuspect) this.isUnreachable = true;
     if (hasResponded) this.isUnreachable = false;
     this.#wasSuspect = isSuspect;

@@ -5,10 +5,13 @@ const largeBytes = 65_536;
 const freeSmallMax = 1_024;
 const freeLargeMax = 64;
 const pools = { small: [] as Buffer[], large: [] as Buffer[] };
-/** The number of buffers in use. When it drops to 0, the pools in `pools` are emptied. */
+/** The number of buffers in use. When it drops to 0, both pools are emptied to free memory. */
 let inUseCount = 0;
 
-/** A stream's reusable read buffer. It is small by default, and large while much data arrives. */
+/**
+ * A stream's reusable read buffer. It starts small, grows when a read fills it, and shrinks again after a
+ * short read.
+ */
 export class ReadBuffer {
   bytes: Buffer = takeFromPool(pools.small, smallBytes);
 

@@ -58,7 +58,8 @@ class Side {
   optionsFor(mode: Mode): SocketOption[] {
     const isIpv4 = this.stream.localAddress().address.includes('.');
     return [
-      // Packets start with a TTL of 64 or 128, so the kernel drops them all, without a response (RFC 5082).
+      // A minimum TTL of 255 makes the kernel silently drop all incoming packets, whose TTL starts at 64 or
+      // 128 (RFC 5082).
       { name: isIpv4 ? 'IP_MINTTL' : 'IPV6_MINHOPCOUNT', value: mode === 'muted' ? 255 : 0 },
       // Without this, ten unanswered keepalives would close the connection.
       { name: 'TCP_USER_TIMEOUT', value: mode === 'waiting' ? giveUpMs : 0 },
@@ -71,15 +72,17 @@ class Side {
 interface Entry {
   /** The client, then the backend if it is connected. */
   readonly sides: Side[];
-  /** True after the first check. Only such connections are probed, so short ones cost no system call. */
+  /**
+   * True after the first check. Only long-lived connections are probed, so short ones cost no system call.
+   */
   isLasting: boolean;
 }
 
 /**
- * Makes the proxy unresponsive while the peer that it represents is unresponsive. While one side of a
- * connection is unreachable, the socket to the other side acknowledges nothing. So that side's own keepalives
- * and timeouts decide what happens, as on a direct connection. All state is in socket options, which
- * disappear with the sockets.
+ * Propagates an unreachable peer through the TCP proxy. Normally the proxy's kernel would keep acknowledging
+ * packets for a dead backend or client. While one side is unreachable, this class mutes the socket to the
+ * other side, so that its keepalives and timeouts fire as on a direct connection. All state is in socket
+ * options, which disappear with the sockets.
  */
 export class SilenceMirror {
   readonly #timers: Timers;
@@ -113,7 +116,7 @@ export class SilenceMirror {
     return this.#entries.get(connection)?.sides[0]?.hasPeerClosed ?? true;
   }
 
-  /** Mutes and unmutes sockets according to the faults and the latest readings, before it returns. */
+  /** Synchronously mutes and unmutes sockets according to the faults and the latest socket states. */
   sync(): void {
     const changes: { side: Side; mode: Mode; descriptor: number; options: SocketOption[] }[] = [];
     for (const [connection, { sides }] of this.#entries) {
@@ -176,7 +179,8 @@ export class SilenceMirror {
   }
 
   async #readSocketStates(sides: readonly Side[]): Promise<void> {
-    // A lookup fails in the same way for a closed socket and for a kernel without sock_diag. A list does not.
+    // Test for sock_diag support with a list request, because a lookup fails in the same way for a closed
+    // socket as for missing support.
     if (!this.#hasSockDiag) await this.#table.list(tcpSocketsRequest('listening'));
     this.#hasSockDiag = true;
     const sockets = await this.#table.lookUp(sides.map(({ lookup }) => lookup));

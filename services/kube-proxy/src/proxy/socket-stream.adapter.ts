@@ -12,7 +12,7 @@ export class SocketStream implements TcpStream {
 
   constructor(socket: Socket) {
     this.#socket = socket.pause().setNoDelay(true);
-    // Without a reader, an error only closes the socket.
+    // Ignore errors until start() attaches a reader. An unhandled error event would crash the process.
     socket.on('error', () => undefined);
   }
 

@@ -12,8 +12,9 @@ interface Stalls {
 }
 
 /**
- * Reports to history-0 the endpoints that open connections cannot reach. The client's own socket may not show
- * such a stall, because the proxy has acknowledged its last request.
+ * Counts the Service endpoints that have stopped responding on open connections, and reports the counts to
+ * the history service every second. The client's own socket may not show such a stall, because the proxy has
+ * acknowledged its last request.
  */
 export class StallCounter {
   readonly #timers: Timers;

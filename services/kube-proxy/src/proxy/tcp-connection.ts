@@ -13,7 +13,7 @@ import type { MirroredConnection, SilenceMirror } from './silence-mirror.adapter
 import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
 
 const connectTimeoutMs = 2_000;
-/** A new connection waits for the end of a partition for this time. Then it is reset. */
+/** How long a new connection waits for a partition to heal before the connection is reset. */
 const partitionedMsMax = 30_000;
 /**
  * Data is held for up to this long, so that a short-lived client does not exit before its process is
@@ -26,15 +26,20 @@ export interface TcpConnectionOptions {
   readonly connect: ConnectStream;
   readonly openLink?: OpenLink | undefined;
   readonly mirror?: Pick<SilenceMirror, 'add' | 'delete'> | undefined;
-  /** Whether to extend the connect timeout, so that the client's timeout or the kernel's decides. */
+  /**
+   * Whether to extend the connect timeout, so that the attempt continues until the client or the kernel gives
+   * up.
+   */
   readonly waitsForBackend?: (connection: TcpConnection) => boolean;
-  /** Whether the first choice for this client has avoided a backend that would have failed it. */
+  /**
+   * Whether the balancer skipped a failing backend that plain round robin would have chosen for this client.
+   */
   readonly avoidedFailure?: (client: TcpStream) => boolean;
   /** Called repeatedly while an open connection cannot reach its backend. */
   readonly stalled?: (backend: Backend) => void;
   /**
-   * Returns the backend to try next. `refused` are those that did not accept the
-   * connection. None, or `denied` by a NetworkPolicy: the client is refused.
+   * Returns the backend to try next. `refused` lists the backends that did not accept the connection. The
+   * client is reset if the result is undefined, or `denied` because of a NetworkPolicy.
    */
   readonly choose: (
     client: TcpStream,
@@ -58,14 +63,14 @@ export function proxiedConnection(client: TcpStream, backend: Backend): ProxiedC
 }
 
 /**
- * A client's connection, and the one to its backend. The end of one direction is forwarded, and the other
- * direction stays open. If either connection breaks, the other one is reset.
+ * A proxied TCP connection, which consists of a client stream and a backend stream. A half-close is
+ * forwarded, and the other direction stays open. If either connection breaks, the other one is reset.
  */
 export class TcpConnection implements MirroredConnection {
   readonly trace: HopTrace | undefined;
   readonly #options: TcpConnectionOptions;
   readonly #client: TcpStream;
-  /** The time under which the connection is counted. */
+  /** The timestamp that the connection counter records for this connection. */
   #openedMs: number;
   readonly #refused: Backend[] = [];
   #target: Backend | undefined;
@@ -133,7 +138,8 @@ export class TcpConnection implements MirroredConnection {
   #connectAfterPartition(target: Backend, link: Link, untilMs: number): void {
     const leftMs = untilMs - link.monotonicMs();
     if (Number.isFinite(link.delayMs('toBackend'))) {
-      // A success after the partition must not count as one during it.
+      // Add the waiting time to the timestamp, so that a success is not recorded as having happened during
+      // the partition.
       this.#openedMs += Math.round(partitionedMsMax - leftMs);
       this.#connect(target);
     } else if (leftMs <= 0) {
@@ -256,8 +262,8 @@ interface PipeOptions {
 }
 
 /**
- * Passes on the bytes of one direction. It reads only when the system has taken everything that was read
- * before. So a slow receiver costs one buffer, and slows down the sender.
+ * Forwards the bytes of one direction. It pauses reading until the kernel has accepted the previous write. So
+ * a slow receiver costs one buffer, and slows down the sender.
  */
 class Pipe implements StreamReader {
   readonly #connection: TcpConnection;
@@ -265,7 +271,7 @@ class Pipe implements StreamReader {
   readonly #to: TcpStream;
   readonly #way: TrafficDirection;
   #onFirstBytes: (() => void) | undefined;
-  /** Takes over once a fault has hit this direction. */
+  /** Once a fault affects this direction, all further data goes through this queue. */
   #line: DelayLine | undefined;
 
   constructor(connection: TcpConnection, { way, from, to, first }: PipeOptions) {

@@ -26,10 +26,10 @@ import { acceptStreams, connectStream } from './tcp-streams.adapter.js';
 const attemptsMax = 8;
 /** Limit of concurrent connections per listener. Further ones are reset. */
 const connectionsMax = 4_096;
-/** Limit of connections that the system has accepted and this process has not. */
+/** The length of the kernel's accept queue. */
 const backlog = 4_096;
 
-/** Knowledge about backends beyond whether they accept connections. */
+/** Filters backends by active health checks. Used by the load balancer. */
 export interface BackendHealth {
   /** Calls `then` once, as soon as `usable` is up to date. That may happen immediately. */
   whenKnown(then: () => void): void;
@@ -41,9 +41,9 @@ export interface TcpProxyOptions {
   readonly world: World;
   readonly telemetry: Telemetry;
   readonly spans?: ProxySpans | undefined;
-  /** Default: every connection is permitted. */
+  /** Checks NetworkPolicies. By default, every connection is allowed. */
   readonly permits?: Permits;
-  /** Default: there are no faults between pods. */
+  /** Applies injected pod network faults. By default, there are none. */
   readonly openLink?: OpenLink;
   readonly neighbours?: Neighbours | undefined;
   readonly health?: BackendHealth;
@@ -52,9 +52,14 @@ export interface TcpProxyOptions {
   readonly awaitsResponse?: TcpConnectionOptions['awaitsResponse'];
   /** Accepts and resets connections to an address without backends, so that they can be counted. */
   readonly listensAlways?: boolean;
-  /** Called for a Service with a port at which this process may not listen. Default: it is logged. */
+  /**
+   * Called for a Service whose port this process lacks permission to bind. By default, the error is logged.
+   */
   readonly denied?: ((service: string) => void) | undefined;
-  /** Default: the proxy acknowledges packets even for a peer that is unreachable. */
+  /**
+   * Propagates stalls from one side of a connection to the other. Without it, the proxy acknowledges packets
+   * even for a peer that is unreachable.
+   */
   readonly mirror?: SilenceMirror;
   /** Called repeatedly while an open connection cannot reach a current endpoint of this Service port. */
   readonly stalled?: (port: string, backend: Backend) => void;
@@ -63,9 +68,10 @@ export interface TcpProxyOptions {
 }
 
 /**
- * Passes TCP connections on to backends. apply() changes only the differences between listeners. Connections
- * outlive their listener and changes of its backends, as with nftables. Nothing listens at an address without
- * backends. If an address is in use, binding is retried until it is free.
+ * Forwards TCP connections to backends. apply() takes the complete list of listeners, and opens or closes
+ * only those that changed. Connections outlive their listener and changes of its backends, as with nftables.
+ * Nothing listens at an address without backends. If an address is in use, binding is retried until it is
+ * free.
  */
 export class TcpProxy {
   readonly #options: TcpProxyOptions;
@@ -262,7 +268,7 @@ class ProxyListener {
     else health.whenKnown(() => this.#connections.has(connection) && connection.dial());
   }
 
-  /** Returns the backend to try next. None: the client is refused. */
+  /** Returns the backend to try next, or undefined if none is left. */
   #choose(client: TcpStream, refused: readonly Backend[], trace?: HopTrace): Backend | 'denied' | undefined {
     const nowMs = this.#options.world.clock.monotonicMs();
     const last = refused.at(-1);

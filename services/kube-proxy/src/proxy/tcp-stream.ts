@@ -1,6 +1,9 @@
 import type { SocketAddress } from '../policy/socket-owners.adapter.js';
 
-/** This process's end of a TCP connection. Calls after close() or reset() do nothing. */
+/**
+ * The minimal TCP socket interface that the proxy uses for both clients and backends. Calls after close() or
+ * reset() do nothing.
+ */
 export interface TcpStream {
   /** Begins to read. To be called once. */
   start(reader: StreamReader): void;
@@ -14,28 +17,35 @@ export interface TcpStream {
   pause(): void;
   resume(): void;
   /**
-   * Returns true if the system has taken all bytes. Otherwise the caller must not write again until `written`
-   * is called. An error is reported to the reader, as `broken`, after the bytes that have arrived.
+   * Returns true if the kernel accepted all bytes immediately. Otherwise the caller must not write again
+   * until `written` is called. An error is reported to the reader only after it has read the bytes that were
+   * already received.
    */
   write(bytes: Uint8Array, written: () => void): boolean;
   /** Half-closes the connection. The peer can still send. */
   end(): void;
   close(): void;
-  /** Closes the connection in a way that the other side sees as an error. */
+  /** Closes the connection with a TCP RST. */
   reset(): void;
 }
 
-/** After `ended` or `broken`, the reader gets no more calls. */
+/** The callbacks for incoming data. None is called after the end of the stream or an error. */
 export interface StreamReader {
-  /** `bytes` are valid until this returns, or if it pauses the stream, until the stream is resumed. */
+  /**
+   * The `bytes` buffer is reused after this returns. If the reader pauses the stream, it stays valid until
+   * the stream is resumed.
+   */
   data(bytes: Uint8Array): void;
-  /** The other side sends nothing more, but can still receive. */
+  /** The peer has sent FIN, but can still receive. */
   ended(): void;
   /** The connection was reset or has failed. The stream has to be closed. */
   broken(): void;
 }
 
-/** Connects to an IP address or a host name. Calls `done` once, later, unless the stream is closed before. */
+/**
+ * Connects to an IP address or a host name. Calls `done` once, asynchronously, unless the stream is closed
+ * first.
+ */
 export type ConnectStream = (
   to: { readonly host: string; readonly port: number },
   done: (isConnected: boolean) => void,

@@ -1,3 +1,6 @@
+// Creates TcpStreams. Uses the faster internal Node.js handles if they are available, and `net.Socket`
+// otherwise.
+
 import { isIP, type Server, type Socket } from 'node:net';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { HandleStream } from './handle-stream.adapter.js';
@@ -5,7 +8,10 @@ import { nodeTcp } from './node-tcp.adapter.js';
 import { SocketStream } from './socket-stream.adapter.js';
 import type { ConnectStream, TcpStream } from './tcp-stream.js';
 
-/** Calls `accept` for each connection of a listening server with `allowHalfOpen` and `pauseOnConnect`. */
+/**
+ * Calls `accept` for each connection of a listening server, which must have been created with `allowHalfOpen`
+ * and `pauseOnConnect`.
+ */
 export function acceptStreams(server: Server, accept: (client: TcpStream) => void): void {
   const node = nodeTcp;
   const listening = propertiesOf(server)._handle;
@@ -16,8 +22,7 @@ export function acceptStreams(server: Server, accept: (client: TcpStream) => voi
     'onconnection' in listening
   ) {
     listening.onconnection = (status: number, handle: unknown) => {
-      // A connection that could not be accepted, for example without a free file
-      // descriptor, concerns only its client.
+      // Ignore a failed accept, for example for lack of file descriptors. It affects only that client.
       if (status === 0 && handle instanceof node.Tcp) accept(new HandleStream(node, handle));
     };
     return;

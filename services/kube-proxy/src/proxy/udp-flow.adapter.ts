@@ -6,12 +6,13 @@ import type { Backend } from '../rules/endpoints.js';
 import type { FlowReport } from './flow-report.js';
 import type { Link, TrafficDirection } from './link.js';
 
-/**
- * Flows end after this time without a datagram. Linux has the same limits for connections that it translates.
- */
+/** The idle timeouts of flows, which match those of Linux conntrack. */
 const unrepliedIdleMs = 30_000;
 const streamIdleMs = 120_000;
-/** For a single request and reply, as in DNS. The client will probably use another port next time. */
+/**
+ * The idle timeout after a single request and reply, as in DNS. The client will probably use another port
+ * next time.
+ */
 const repliedIdleMs = 10_000;
 /** A flow is a stream if its client still sends after this time. */
 const streamAfterMs = 2_000;
@@ -33,19 +34,19 @@ export interface UdpFlowOptions {
   readonly client: Client;
   readonly clock: Clock;
   readonly report: FlowReport | undefined;
-  /** Returns the backend to use. `refused` are those that did not take the client's latest datagrams. */
+  /** Returns the backend to use. `refused` lists the backends that rejected the client's latest datagrams. */
   readonly choose: (refused: readonly Backend[]) => Backend | undefined;
   /** Returns undefined while there are no faults between pods. */
   readonly openLink?: ((client: Client, backend: Backend) => Link | undefined) | undefined;
   /** Sends the backend's response to the client. */
   readonly answer: (data: Uint8Array, flow: UdpFlow) => void;
-  /** No backend is left. The owner closes the flow. */
+  /** Called when no backend is left to try. The callback must close the flow. */
   readonly failed: (flow: UdpFlow) => void;
 }
 
 /**
- * The datagrams between one client and one backend. If the backend refuses them
- * or exits, another one gets them.
+ * Forwards datagrams between one client and one backend. If the backend refuses a datagram or exits, recent
+ * datagrams are resent to another backend.
  */
 export class UdpFlow {
   readonly #options: UdpFlowOptions;
@@ -90,8 +91,8 @@ export class UdpFlow {
   }
 
   /**
-   * The backend no longer serves, and may have exited before it responded. Returns false if no datagram waits
-   * for a response. Otherwise another backend gets the latest ones.
+   * Call this when the backend is removed. Resends recent datagrams that have no response to another backend.
+   * Returns false if there are none.
    */
   leaveBackend(): boolean {
     const sinceMs = this.#options.clock.monotonicMs() - refusalMs;

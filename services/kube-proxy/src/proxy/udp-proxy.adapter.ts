@@ -22,12 +22,14 @@ export interface UdpProxyOptions {
   readonly world: World;
   readonly telemetry: Telemetry;
   readonly spans?: ProxySpans | undefined;
-  /** Default: every flow is permitted. */
+  /** Checks NetworkPolicies. By default, every flow is allowed. */
   readonly permits?: Permits;
-  /** Default: there are no faults between pods. */
+  /** Applies injected pod network faults. By default, there are none. */
   readonly openLink?: OpenLink;
   readonly neighbours?: Neighbours | undefined;
-  /** Called for a Service with a port at which this process may not listen. Default: it is logged. */
+  /**
+   * Called for a Service whose port this process lacks permission to bind. By default, the error is logged.
+   */
   readonly denied?: ((service: string) => void) | undefined;
   readonly hops?: HopRecorder;
   readonly counter?: Pick<ConnectionCounter, 'add'>;
@@ -35,11 +37,12 @@ export interface UdpProxyOptions {
 }
 
 /**
- * The data plane for UDP. A flow is a client's address and port with its backend, and has a socket of its
- * own, so that responses reach the right client. Flows end after a time without datagrams (UdpFlow.isIdle).
+ * The data plane for UDP. A flow maps a client's address and port to a backend. Each flow has a separate
+ * socket, so that responses reach the right client. Flows end after a time without datagrams
+ * (UdpFlow.isIdle).
  *
- * apply() changes only the differences. When a backend no longer serves, its clients' next datagrams go to
- * another one, and so do the latest ones if they have no response. Nothing listens at a Service without
+ * apply() opens or closes only the listeners that changed. When a backend is removed, its flows move to
+ * another backend, and recent datagrams without a response are resent. Nothing listens at a Service without
  * backends, so the system refuses its datagrams like Kubernetes does.
  */
 export class UdpProxy {

@@ -14,17 +14,20 @@ const sweepMs = 5_000;
 export interface UdpServerOptions {
   readonly world: World;
   readonly flowsMax?: number | undefined;
-  /** Returns the backend for a client. `refused` are those that did not take its latest datagrams. */
+  /**
+   * Returns the backend for a client. `refused` lists the backends that rejected the client's latest
+   * datagrams.
+   */
   readonly choose: (client: Client, refused: readonly Backend[], report?: FlowReport) => Backend | undefined;
   readonly report?: (client: Client) => FlowReport;
   readonly openLink?: UdpFlowOptions['openLink'];
-  /** Called when a flow starts. The result is called with its first response. */
+  /** Called when a flow starts. Returns a callback for the flow's first response. */
   readonly started?: () => (backend: Backend) => void;
 }
 
 /**
- * Forwards the datagrams of one socket. A flow is a client's address and port with its backend, and has a
- * socket of its own, so that responses reach the right client. Flows end after a time without datagrams
+ * Forwards the datagrams of one socket. A flow maps a client's address and port to a backend. Each flow has a
+ * separate socket, so that responses reach the right client. Flows end after a time without datagrams
  * (UdpFlow.isIdle).
  */
 export class UdpServer {
@@ -35,7 +38,7 @@ export class UdpServer {
   #sweep: Timer | undefined;
   #closed = false;
 
-  /** The socket may be bound later. The server closes it. */
+  /** Takes ownership of the socket, which need not be bound yet. */
   constructor(socket: Socket, options: UdpServerOptions) {
     this.#socket = socket;
     this.#options = options;

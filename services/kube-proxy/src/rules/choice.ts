@@ -3,7 +3,8 @@ import type { Backend } from './endpoints.js';
 import type { DesiredListener } from './rules.js';
 
 /**
- * Returns the backends that a client of a listener may use. If there are none, the client is refused. Pure.
+ * Returns the backends that a client may use, based on its source IP. If there are none, the client is
+ * refused. Pure.
  */
 export function backendsFor(listener: DesiredListener, client: string): readonly Backend[] {
   const { backends, bySource, sourceRanges } = listener;
@@ -12,13 +13,13 @@ export function backendsFor(listener: DesiredListener, client: string): readonly
   return bySource?.find(({ sources }) => isWithin(sources, client))?.backends ?? backends;
 }
 
-/** Returns the backends that a client tries before the others. */
+/** Returns the backends that the proxy tries first for this client. */
 export function preferredFor({ preferred }: DesiredListener, client: string): readonly Backend[] {
   if (preferred === undefined) return [];
   return preferred.sources === undefined || isWithin(preferred.sources, client) ? preferred.backends : [];
 }
 
-/** Whether any client has a backend. If not, nothing has to listen. */
+/** Whether any client has a backend. If not, the proxy need not open the listener's socket. */
 export function isServed({ backends, bySource = [] }: DesiredListener): boolean {
   return (
     backends.length > 0 || bySource.some((group) => group.sources.length > 0 && group.backends.length > 0)

@@ -28,7 +28,7 @@ export interface PortEndpoints {
   readonly cluster: readonly Backend[];
   /** For the traffic policy Local: the endpoints on this node. */
   readonly local: readonly Backend[];
-  /** All that still serve, ready or terminating. They keep the UDP flows that they have. */
+  /** All serving endpoints, whether ready or terminating. Existing UDP flows to them stay open. */
   readonly serving: readonly Backend[];
 }
 

@@ -4,8 +4,9 @@ import type { DesiredListener } from './rules.js';
 const firstUnprivilegedPort = 1_024;
 
 /**
- * Adds a listener on a high port for each privileged TCP port of a Service, unless the Service uses that high
- * port itself. The original listener keeps retrying, so allowing low ports takes effect without a restart.
+ * Without root, kube-proxy may be unable to bind ports below 1024. This adds a listener on a high port for
+ * each privileged TCP port of a Service, unless the Service uses that high port itself. The original listener
+ * keeps retrying, so allowing low ports takes effect without a restart.
  */
 export function withFallbackPorts(listeners: readonly DesiredListener[]): DesiredListener[] {
   const taken = new Set(listeners.map(({ key }) => key));

@@ -3,7 +3,10 @@ import type { NodeTopology } from './endpoints.js';
 
 const zoneLabel = 'topology.kubernetes.io/zone';
 
-/** A node with the addresses of its pods. */
+/**
+ * A node's name and zone, with its pod CIDRs in `sources`. Used to choose endpoints by the node that a client
+ * runs on.
+ */
 export interface ClientTopology extends NodeTopology {
   readonly sources: readonly Cidr[];
 }

@@ -30,7 +30,7 @@ export interface DesiredListener {
   readonly key: string;
   /** Default: TCP. */
   readonly protocol?: Protocol;
-  /** Its IP family is also that of the backends (`ipFamilyOf`). */
+  /** The IP address to listen on. The backends have the same IP family (`ipFamilyOf`). */
   readonly host: string;
   readonly port: number;
   /** `default/echo:http` */
@@ -40,7 +40,8 @@ export interface DesiredListener {
   /** Without backends, nothing listens at the address, so the system refuses connections. */
   readonly backends: readonly Backend[];
   /**
-   * Backends that keep the UDP flows that they have, although they may get no new ones. Default: `backends`.
+   * The backends whose existing UDP flows stay open, including terminating backends that get no new flows.
+   * Default: `backends`.
    */
   readonly serving?: readonly Backend[];
   /**
@@ -54,8 +55,8 @@ export interface DesiredListener {
   /** Clients with other addresses are refused. Default: all may connect. */
   readonly sourceRanges?: readonly Cidr[] | undefined;
   /**
-   * For hostPorts: listen only when the first backend does, if it is in the node's own network. Otherwise a
-   * program that listens at all addresses of the node by itself would find its port taken.
+   * For hostPorts: if the pod shares the node's network, wait until the pod listens before binding this
+   * address. Otherwise, a pod that binds the wildcard address would find its port in use.
    */
   readonly afterBackend?: boolean;
   /** For sessionAffinity ClientIP: a client keeps its backend for this long after its last connection. */
@@ -67,12 +68,12 @@ export interface RulesInput extends NodeTopology {
   readonly slices: readonly EndpointSlice[];
   /** The addresses of this node on which NodePorts listen. */
   readonly nodePortHosts: readonly string[];
-  /** The same for UDP. Default: nodePortHosts. */
+  /** The addresses on which UDP NodePorts listen. Default: nodePortHosts. */
   readonly udpNodePortHosts?: readonly string[] | undefined;
   /**
-   * Set on the loopback network, where all nodes share the addresses of Services: the only addresses that
-   * belong to this node. An external address that is shared is like a load balancer in front of all nodes,
-   * so it has all endpoints, whatever the policy is.
+   * The addresses that belong only to this node. Set on the loopback network, where nodes share all other
+   * addresses. A shared external address acts like a load balancer in front of all nodes, so it uses all
+   * endpoints regardless of externalTrafficPolicy.
    */
   readonly ownHosts?: readonly string[] | undefined;
   /**
@@ -84,7 +85,10 @@ export interface RulesInput extends NodeTopology {
   readonly servesExternalIp?: (address: string) => boolean;
   /** The addresses of this node and its pods. externalTrafficPolicy Local does not restrict them. */
   readonly insideSources?: readonly Cidr[];
-  /** A load balancer that chooses nodes by their health. Its connections go to this node's pods first. */
+  /**
+   * The source addresses of kubelab's load balancer. Its connections prefer this node's pods, because it has
+   * already chosen a healthy node.
+   */
   readonly balancerSources?: readonly Cidr[] | undefined;
 }
 
@@ -101,7 +105,8 @@ export function desiredListeners(input: RulesInput): DesiredListener[] {
     const { namespace, name } = service.metadata;
     return serviceListeners(service, slices.get(`${namespace}/${name}`) ?? [], input);
   });
-  // Two Services have the same address only if allocation has gone wrong. The first by name gets it.
+  // Two Services have the same address only if allocation has gone wrong. The Service whose name sorts first
+  // gets the address.
   const unique = new Map<string, DesiredListener>();
   for (const listener of listeners.sort((a, b) => (a.service < b.service ? -1 : 1)))
     if (!unique.has(listener.key)) unique.set(listener.key, listener);

@@ -1,24 +1,25 @@
 /**
  * Reads and restores PVC data for backups (docs/tasks/backup.md). A volume is named by its path in the
- * archive: `volumes/NAME` for the local provisioner's, `disks/ID` for a disk of the cloud provider.
+ * archive: `volumes/NAME` for a volume of the local provisioner, `disks/ID` for a disk of the cloud provider.
  *
- * Data travels as the entries of a tar archive, without the end-of-archive blocks. The first entry is the
- * volume's folder, and each folder is followed by all that it contains.
+ * Data is transferred as the entries of a tar archive, without the end-of-archive blocks. The first entry is
+ * the volume's folder, and each folder is followed by all that it contains.
  */
 export interface VolumeFolders {
   /**
-   * Yields the entries, and a warning wherever they differ from the folder. Yields nothing if the volume has
-   * no folder, because no pod has used it. `recordedPath` is the path in the PersistentVolume.
+   * Yields the volume's tar entries, and a warning for each file that could not be copied exactly. Yields
+   * nothing if the volume has no folder, because no pod has used it. `recordedPath` is the path in the
+   * PersistentVolume.
    */
   read(volume: string, recordedPath?: string): AsyncIterable<Uint8Array | BackupWarning>;
   /**
-   * Unpacks the entries next to the volume's folder, which stays as it is. Returns the number of files whose
-   * owner could not be set. After a failure, nothing stays staged.
+   * Unpacks the entries into a staging folder, without changing the volume's folder. Returns the number of
+   * files whose owner could not be set. After a failure, nothing stays staged.
    */
   stage(volume: string, entries: AsyncIterable<Uint8Array>): Promise<number>;
   /** Deletes the result of stage(). */
   unstage(volume: string): Promise<void>;
-  /** Replaces the folder by the staged one. No pod may use the volume. */
+  /** Replaces the volume's folder with the staging folder. No pod may use the volume. */
   install(volume: string): Promise<void>;
   /** Creates an empty folder for a volume that has none. */
   provide(volume: string): Promise<void>;
@@ -26,15 +27,27 @@ export interface VolumeFolders {
 
 export interface BackupWarning {
   readonly text: string;
-  /** Data is missing or wrong. False for sockets, pipes and devices, which hold none. */
+  /**
+   * True if data in the backup is missing or inconsistent. False for skipped sockets, pipes and devices,
+   * which hold no data.
+   */
   readonly isGap: boolean;
 }
 
-/** The methods of a kubelet's wire port, for system:masters. Each takes { volume }. */
+/**
+ * The RPC methods that expose `VolumeFolders` on a kubelet. Only system:masters may call them. Each takes {
+ * volume }.
+ */
 export const volumeMethods = {
-  /** Also takes { recordedPath }. A stream from the kubelet: payloads, and heads that are warnings. */
+  /**
+   * Also takes { recordedPath }. The kubelet streams messages that carry either tar data in the payload or a
+   * `BackupWarning` in the head.
+   */
   read: 'volumes.read',
-  /** A stream of payloads from the caller. After the last one, the kubelet replies with { notOwned }. */
+  /**
+   * The caller streams tar data. The kubelet then replies with { notOwned }, the number of files whose owner
+   * could not be set.
+   */
   stage: 'volumes.stage',
   unstage: 'volumes.unstage',
   install: 'volumes.install',

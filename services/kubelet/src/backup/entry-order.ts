@@ -2,8 +2,9 @@ import { posix } from 'node:path';
 import { quoteTarName, type TarEntry, TarError } from '@kubelab/registry';
 
 /**
- * Checks that the entries of one volume stay inside of it. The parent of each entry must be a folder of the
- * archive whose entries are still being read. So no entry is reached through a symbolic link.
+ * Validates the tar entries of a volume backup, so that a restore cannot write outside the volume. The parent
+ * of each entry must be a folder of the archive whose entries are still being read. So no entry is reached
+ * through a symbolic link.
  */
 export class EntryOrder {
   readonly #volume: string;
@@ -13,7 +14,10 @@ export class EntryOrder {
     this.#volume = volume;
   }
 
-  /** Returns the folders that are complete before this entry, the innermost first. Throws TarError. */
+  /**
+   * Validates the next entry, or throws TarError. Returns the folders whose contents ended before this entry,
+   * innermost first.
+   */
   take(entry: TarEntry): TarEntry[] {
     const { path, type, target } = entry;
     const isRoot = this.#openFolders.length === 0 && path === this.#volume && type === 'directory';

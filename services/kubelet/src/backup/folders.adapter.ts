@@ -5,12 +5,13 @@ import { isVolumePath, type VolumeFolders } from './contract.js';
 import { packFolder } from './pack.adapter.js';
 import { unpackFolder } from './unpack.adapter.js';
 
-/** The folders that hold each sort of volume. */
+/** The parent folders of the local provisioner's volumes and of the cloud provider's disks. */
 export interface VolumeRoots {
   readonly volumes: string | undefined;
   readonly disks: string | undefined;
 }
 
+/** Implements backup and restore of PVC data on the node's file system. */
 export function volumeFolders(roots: VolumeRoots): VolumeFolders {
   const pathsOf = (volume: string) => {
     if (!isVolumePath(volume)) throw new Error(`${JSON.stringify(volume)} names no volume`);

@@ -8,7 +8,7 @@ const chunkBytes = 256 * 1024;
 /** A file up to this size is held in memory, so that it can be read again if it changes. */
 const smallBytesMax = 4 * chunkBytes;
 const readsMax = 5;
-/** The smallest hole that is left out. */
+/** Sparse files are scanned in blocks of this size. A block of zeros is omitted from the archive. */
 const zeros = Buffer.alloc(32 * 1024);
 /** Keeps the map of a sparse file below the 1 MiB that readTar() accepts. Later holes are stored as zeros. */
 const extentsMax = 20_000;
@@ -25,7 +25,10 @@ export const dataGapWarning = (path: string, what: string): BackupWarning => ({
 const isUnchanged = (before: Stats, after: Stats) =>
   before.size === after.size && before.mtimeMs === after.mtimeMs;
 
-/** Yields the entry of a file, and then a warning if the file changed while it was read. */
+/**
+ * Yields the tar entry of one file in a volume backup, and then a warning if the file changed while it was
+ * read.
+ */
 export async function* packFile(
   handle: FileHandle,
   path: string,
@@ -48,7 +51,10 @@ export async function* packFile(
   yield* streamFile(handle, path, stats);
 }
 
-/** The header fixes the size. So, as with tar, a file that grows is cut, and one that shrinks gets zeros. */
+/**
+ * Packs a file without buffering it. The size is written first, so, as with tar, a file that grows is
+ * truncated and a file that shrinks is padded with zeros.
+ */
 async function* streamFile(
   handle: FileHandle,
   path: string,
@@ -94,7 +100,7 @@ async function findDataExtents(handle: FileHandle, sizeBytes: number): Promise<E
   return extents;
 }
 
-/** Returns the number of bytes read, which is lower than the buffer's only at the end of the file. */
+/** Returns the number of bytes read, which is less than the buffer's length only at the end of the file. */
 async function readFully(handle: FileHandle, buffer: Buffer, position: number): Promise<number> {
   let filled = 0;
   while (filled < buffer.length) {

@@ -6,7 +6,10 @@ import type { BackupWarning } from './contract.js';
 import { dataGapWarning, headerOf, packFile } from './pack-file.adapter.js';
 import { tarHeader } from './tar-header.js';
 
-/** Limit of tracked files with hard links. Further ones are stored once for each of their names. */
+/**
+ * The maximum number of hard-linked files that are tracked. Beyond this limit, each link is stored as a full
+ * copy.
+ */
 const linkedFilesMax = 100_000;
 /** Leaves room for the volume's folder in the 4,096 bytes that a path can have when it is restored. */
 const pathBytesMax = 3_072;
@@ -86,12 +89,16 @@ async function* packDirectory({ source, path, handle, stats }: OpenedFile, walk:
   for await (const { name } of entries)
     yield* pack(Buffer.concat([directoryPath, Buffer.from(`/${name}`, 'latin1')]), `${path}/${name}`, walk);
   const { mtimeMs } = await handle.stat();
-  // A change before the folder was opened counts too: a file may have moved to one that was read already.
+  // A change before the folder was opened counts too: a file may have moved to a folder that was already
+  // packed.
   if (mtimeMs !== stats.mtimeMs || (mtimeMs >= walk.startedMs && mtimeMs <= Date.now() + 1))
     yield dataGapWarning(path, 'gained or lost files while the volume was being read');
 }
 
-/** Returns the entries for an inode that is already packed. Otherwise remembers it, and returns undefined. */
+/**
+ * Returns a hard link entry if the inode is already packed. Otherwise records the inode, and returns
+ * undefined.
+ */
 function asHardLink(path: string, stats: Stats, { linked }: WalkState): Buffer[] | undefined {
   // The key includes the birth time, because the inodes of deleted files are reused.
   const inode = `${stats.dev} ${stats.ino} ${stats.birthtimeMs}`;

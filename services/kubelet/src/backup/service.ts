@@ -4,11 +4,15 @@ import { type VolumeFolders, volumeMethods } from './contract.js';
 import type { VolumeRoots } from './folders.adapter.js';
 
 /**
- * Only this group has access. Other operators, such as history-0 and the dashboard, must not read PVC data.
+ * Only this group has access. Other privileged clients, such as history-0 and the dashboard, must not read
+ * PVC data.
  */
 const administrators = 'system:masters';
 
-/** Serves and accepts the data of volumes, whose files the command line cannot see or may not read. */
+/**
+ * The kubelet's RPC service for backing up and restoring volumes. The CLI uses it because the volumes' files
+ * may be invisible or unreadable to the CLI's process.
+ */
 export function volumeBackupService(roots: VolumeRoots): WireService {
   const withVolume = async <T>(
     head: unknown,
@@ -22,7 +26,8 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
       throw new WireError('failedPrecondition', error.message, { cause: error });
     }
   };
-  // The last step of a restore that was killed may still run when the next restore begins.
+  // Restore steps run one at a time, because a step of an interrupted restore may still be running when the
+  // next restore begins.
   const serialize = createSerialQueue();
   const withVolumeLocked: typeof withVolume = (head, work) => serialize(() => withVolume(head, work));
   const unary =
@@ -66,7 +71,10 @@ function stringField(head: unknown, field: string): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
-/** Does not close the stream when the reader stops, so that the caller still gets the reason. */
+/**
+ * Iterates over the payloads. Leaves the stream open if iteration stops early, so that the error can still be
+ * sent to the client.
+ */
 function payloadsOf(stream: AsyncIterable<Message>): AsyncIterable<Uint8Array> {
   const messages = stream[Symbol.asyncIterator]();
   const next = async (): Promise<IteratorResult<Uint8Array>> => {

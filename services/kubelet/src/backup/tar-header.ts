@@ -1,6 +1,9 @@
 import type { Extent } from '@kubelab/registry';
 
-/** Names are bytes, so each character stands for one byte (Latin-1), as in readTar(). */
+/**
+ * The metadata of a tar entry. File names are raw bytes, so each character stands for one byte (Latin-1), as
+ * in readTar().
+ */
 export interface Header {
   readonly path: string;
   readonly type: keyof typeof flags;

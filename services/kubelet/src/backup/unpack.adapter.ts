@@ -19,7 +19,7 @@ import { attributesOf } from './tar-header.js';
 const chownErrorCodes = ['EPERM', 'EINVAL'];
 
 /**
- * Creates `folder` from the entries of a volume. No link is followed.
+ * Creates `folder` from the tar entries of a volume backup. No link is followed.
  * Returns the number of entries whose owner could not be set.
  */
 export async function unpackFolder(
@@ -42,7 +42,7 @@ class Unpacker {
   readonly #folder: Buffer;
   readonly #volume: string;
   readonly #order: EntryOrder;
-  /** `left` has the extents that wait for their data, the next one last. */
+  /** The file being written. `left` is a stack of the extents whose data has not arrived yet. */
   #file: { readonly entry: TarEntry; readonly handle: FileHandle; readonly left: Extent[] } | undefined;
   #chownFailures = 0;
 
@@ -76,7 +76,10 @@ class Unpacker {
     }
   }
 
-  /** Pieces of zeros become holes, so that a sparse file does not fill the disk. */
+  /**
+   * Writes data to the current file. Chunks of zeros become holes, so that a sparse file does not fill the
+   * disk.
+   */
   async write(piece: Buffer): Promise<void> {
     const file = this.#file;
     if (file === undefined) return;
@@ -119,7 +122,9 @@ class Unpacker {
     return Buffer.concat([this.#folder, Buffer.from(path.slice(this.#volume.length), 'latin1')]);
   }
 
-  /** Returns the file that a hard link names, after checking that no symbolic link is on the way. */
+  /**
+   * Returns the file that a hard link names, after checking that its path passes through no symbolic link.
+   */
   async #linkedFile({ path, target }: TarEntry): Promise<Buffer> {
     const parts = target.split('/');
     for (let length = this.#volume.split('/').length + 1; length <= parts.length; length += 1) {

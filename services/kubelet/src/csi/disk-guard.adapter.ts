@@ -1,3 +1,6 @@
+// Starts and stops disk guards. A guard is a small process, controlled through a named pipe, that kills a pod
+// when the pod's cloud disk is forcibly detached from the node.
+
 import { readdir, readlink, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +13,10 @@ const killPodScript = fileURLToPath(new URL('../end-pod-main.js', import.meta.ur
 const releasePollMs = 10;
 const releaseWaitMs = 5_000;
 
-/** Returns undefined unless the target path is one of this kubelet's pods and links to a disk. */
+/**
+ * Returns the pod UID and the guard's pipe for a CSI target path, or undefined if the path is not a pod's
+ * link to a disk.
+ */
 async function guardOf(target: string): Promise<{ readonly uid: string; readonly pipe: string } | undefined> {
   const [, uid, volume] = /\/pods\/([^/]+)\/([^/]+)\/mount$/.exec(target) ?? [];
   const device = await readlink(target).catch(ignoring('ENOENT', 'EINVAL'));

@@ -13,8 +13,9 @@ interface DiskPluginOptions {
 }
 
 /**
- * Returns the node plugin for the disks of the cloud provider (`@kubelab/api/machine-disks`). A target path
- * is a link to the node's device, which needs no mount privileges. Runtimes make mounts read-only themselves.
+ * Returns the CSI node plugin for the disks of the cloud provider (`@kubelab/api/machine-disks`). A target
+ * path is a link to the node's device, which needs no mount privileges. Runtimes make mounts read-only
+ * themselves.
  */
 export function diskPlugin({ world, nodeName, dataDirectory, diskDirectory }: DiskPluginOptions): NodePlugin {
   return {
@@ -39,6 +40,7 @@ export function diskPlugin({ world, nodeName, dataDirectory, diskDirectory }: Di
         await rm(targetPath, { force: true });
         await symlink(device, targetPath);
       }
+      // The guard is a process that kills the pod if the disk is forcibly detached from this node.
       await ensureGuard(world, dataDirectory, targetPath);
       // Check again: the controller may have found no guard and detached the disk before this guard started.
       await assertAttached();

@@ -14,11 +14,11 @@ export interface PluginSockets {
   connect(path: string, timeoutMs: number): { readonly client: NodeClient; close(): void };
 }
 
-/** A node plugin that is registered. */
+/** A CSI node plugin that has registered with the kubelet. */
 export interface Driver {
   readonly name: string;
   readonly nodeId: string;
-  /** 0: no limit. */
+  /** The maximum number of this driver's volumes on the node, or 0 for no limit. */
   readonly volumesMax: number;
   readonly topology: Readonly<Record<string, string>>;
   /** Values of `nodeCapability`. */
@@ -35,11 +35,11 @@ export class RegistrationError extends Error {
 interface DriversOptions {
   readonly log: Logger;
   readonly sockets: PluginSockets;
-  /** Writes the drivers to the API. Rejects with RegistrationError or ApiError. */
+  /** Lists the drivers in the Node and CSINode objects. Rejects with RegistrationError or ApiError. */
   readonly publish: (drivers: readonly Driver[]) => Promise<void>;
 }
 
-/** The drivers of this node, by the sockets in `plugins_registry`. */
+/** Discovers and registers the node's CSI drivers through their sockets in `plugins_registry`. */
 export class Drivers {
   readonly #options: DriversOptions;
   readonly #bySocket = new Map<string, { readonly identity: string; readonly driver: Driver }>();

@@ -16,7 +16,7 @@ interface ExpandDependencies {
 
 /**
  * Expands the file system if the driver's controller has made the volume larger than its PVC reports. A
- * failure is an Event, and the pod runs with the old size.
+ * failure is reported as an Event, and the pod keeps running with the old size.
  */
 export async function expandIfDue(
   { client, events, nodeName }: ExpandDependencies,

@@ -8,7 +8,8 @@ import { csiPaths } from './paths.js';
 const pollIntervalMs = 5_000;
 
 /**
- * Watches `plugins_registry`, and loads the code for CSI when the node first has a plugin or a CSI volume.
+ * Watches `plugins_registry`, and imports the CSI volume manager only when a plugin or a CSI volume first
+ * appears on the node.
  */
 export class LazyVolumes implements CsiVolumes {
   readonly #options: CsiOptions;

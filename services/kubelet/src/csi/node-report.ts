@@ -6,8 +6,8 @@ import { type Driver, RegistrationError } from './drivers.js';
 const nodeIdsAnnotation = 'csi.volume.kubernetes.io/nodeid';
 
 /**
- * Writes the drivers to the Node (ids and topology labels) and to its CSINode. Labels stay when a driver is
- * removed.
+ * Writes the registered CSI drivers to the Node (ids and topology labels) and to its CSINode. Labels stay
+ * when a driver is removed.
  */
 export async function publishDrivers(
   client: Client,
@@ -47,7 +47,7 @@ export async function publishDrivers(
   };
   const csiNodes = client.for<CSINode>(csiNodeKind);
   try {
-    // The entry of a driver is immutable, so a changed one is removed first.
+    // CSINode driver entries are immutable, so an entry that has changed is removed and then added again.
     const listed = (await csiNodes.get(undefined, name)).spec.drivers ?? [];
     const remaining = listed.filter((entry) =>
       spec.drivers.some((driver) => sameStored('io.k8s.api.storage.v1.CSINodeDriver', entry, driver)),

@@ -8,20 +8,22 @@ import { pluginSockets } from './sockets.adapter.js';
 import { VolumeManager, type VolumeManagerOptions } from './volume-manager.js';
 
 export interface CsiOptions extends Omit<VolumeManagerOptions, 'sockets' | 'startDriver'> {
-  /** The folder of the cloud provider's disks. Undefined: this node has no plugin for them. */
+  /**
+   * The folder of the cloud provider's disks. If undefined, the node does not run the built-in disk plugin.
+   */
   readonly diskDirectory?: string | undefined;
 }
 
 export interface OpenVolumes {
   readonly volumes: CsiVolumes;
-  /** Reports a change in `plugins_registry`. */
+  /** Scans `plugins_registry` again. Call it when that folder changes. */
   rescan(): void;
   close(): Promise<void>;
 }
 
 /**
- * Starts the volume manager. The node plugin for disks runs in this process from its first use, and registers
- * through its socket like any other.
+ * Starts the CSI volume manager. The built-in disk plugin starts in this process on first use, and registers
+ * through a socket like an external CSI plugin.
  */
 export async function openVolumes(options: CsiOptions): Promise<OpenVolumes> {
   const { world, dataDirectory, diskDirectory, nodeName } = options;

@@ -4,8 +4,8 @@ import type { CsiVolumeId } from '@kubelab/api/csi-volumes';
 export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 /**
- * The folders of CSI below a kubelet's data directory. Unlike in Kubernetes, target paths are not in the
- * folders of pods, which runtimes delete with all their content.
+ * Returns the CSI folders below a kubelet's data directory. Unlike in Kubernetes, target paths are outside
+ * the pod directories, because runtimes delete those recursively, which would destroy the volume's data.
  */
 export function csiPaths(dataDirectory: string) {
   const own = `${dataDirectory}/plugins/kubernetes.io/csi`;

@@ -3,8 +3,9 @@ import type { World } from '@kubelab/world';
 import { readRecord, writeRecord } from '../runtime/process/files.js';
 
 /**
- * The content of `vol_data.json`: a volume of a pod that may be staged or published. It is written before the
- * first call of the driver and removed after the last, so a restarted kubelet can release the volume.
+ * The content of `vol_data.json`: a volume of a pod that may be staged or published. The file is written
+ * before the CSI driver is first called and removed after the volume is unmounted, so a restarted kubelet can
+ * release the volume.
  */
 export interface MountRecord extends CsiVolumeId {
   readonly podKey: string;
@@ -17,12 +18,13 @@ export interface MountRecord extends CsiVolumeId {
 
 type MountId = Pick<MountRecord, 'podUid' | 'name'>;
 
+/** The node's CSI mount records, stored on disk and cached in memory. */
 export class MountRecords {
   readonly #world: World;
   readonly #directory: string;
   readonly #byFolder = new Map<string, MountRecord>();
 
-  /** `directory` is `pods` of `csiPaths`. */
+  /** `directory` is `csiPaths(dataDirectory).pods`. */
   constructor(world: World, directory: string) {
     this.#world = world;
     this.#directory = directory;
@@ -67,7 +69,10 @@ export class MountRecords {
   }
 }
 
-/** Removes a mount point and its parent folder. Rejects if it has files, which belong to the volume. */
+/**
+ * Removes a mount point and its parent folder. Rejects if the mount point is not empty, because the volume
+ * may still be mounted.
+ */
 export async function removeUnmounted({ disk }: World, path: string): Promise<void> {
   if ((await disk.exists(path)) && (await disk.list(path)).length > 0)
     throw new Error(`the driver has left files in ${path}, so the volume may still be mounted`);

@@ -7,7 +7,7 @@ import type { CsiRequest } from '../pod/volumes/csi-contract.js';
 import type { Driver } from './drivers.js';
 import { sha256 } from './paths.js';
 
-/* Translates the objects of the API into the fields of a driver's requests. */
+/* Builds the fields of CSI requests from Pods, PersistentVolumes and CSIDriver objects. */
 
 const prefix = 'csi.storage.k8s.io';
 
@@ -55,7 +55,7 @@ export function capabilityOf(request: CsiRequest, { capabilities }: Driver): Vol
   };
 }
 
-/** Whether the kubelet gives the volume's files to the pod's fsGroup. Pure. */
+/** Whether the kubelet must change the group of the volume's files to the pod's fsGroup. Pure. */
 export function needsFsGroup(
   request: CsiRequest,
   driver: Driver,

@@ -4,6 +4,7 @@ import { clientOf, GrpcChannel } from '@kubelab/wire/grpc';
 import { ignoring } from '@kubelab/world';
 import type { PluginSockets } from './drivers.js';
 
+/** Lists the Unix sockets of CSI plugins in the `plugins_registry` folder, and connects to them with gRPC. */
 export function pluginSockets(registry: string): PluginSockets {
   return {
     list: async () => {
@@ -11,6 +12,7 @@ export function pluginSockets(registry: string): PluginSockets {
       for (const name of (await readdir(registry).catch(ignoring('ENOENT'))) ?? []) {
         const path = `${registry}/${name}`;
         const found = name.startsWith('.') ? undefined : await stat(path).catch(ignoring('ENOENT'));
+        // The inode and mtime change when a restarted plugin recreates its socket.
         if (found?.isSocket()) sockets.set(path, `${found.ino} ${found.mtimeMs}`);
       }
       return sockets;

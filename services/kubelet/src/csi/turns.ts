@@ -1,6 +1,6 @@
 /**
- * Runs the operations of each key one after the other. Only the workers of pods and of the volume manager
- * call it, so their number bounds the queues.
+ * Serializes operations that have the same key. The queues need no limit, because the only callers are a
+ * bounded number of pod workers and volume manager workers.
  */
 export class KeyedMutex {
   readonly #lastOperation = new Map<string, Promise<unknown>>();

@@ -35,7 +35,7 @@ import {
 } from './requests.js';
 import { KeyedMutex } from './turns.js';
 
-/** A socket that does not respond is tried again after this time, which doubles up to the limit. */
+/** The initial back-off after a plugin fails to register. It doubles up to `scanRetryMaxMs`. */
 const scanRetryMinMs = 100;
 const scanRetryMaxMs = 30_000;
 
@@ -63,9 +63,9 @@ interface MountOperation {
 }
 
 /**
- * Stages and publishes volumes with the node's drivers, and reports them as in use. It reports a volume
- * before it mounts it, and mounts it only if that same version of the Node lists it as attached. So the
- * attach/detach controller cannot detach a volume that is being mounted.
+ * Stages and publishes volumes with the node's drivers, and reports them as in use. A volume is first added
+ * to the Node's `volumesInUse`, and is mounted only if the updated Node still lists it in `volumesAttached`.
+ * So the attach/detach controller cannot detach a volume that is being mounted.
  */
 export class VolumeManager implements CsiVolumes {
   readonly #options: VolumeManagerOptions;
@@ -73,6 +73,7 @@ export class VolumeManager implements CsiVolumes {
   readonly #drivers: Drivers;
   readonly #node: Informer<Node>;
   readonly #csiDriverInformer: Informer<CSIDriver>;
+  /** Has two keys: `use` updates the Node's `volumesInUse`, and `drivers` scans for plugins. */
   readonly #queue: WorkQueue;
   readonly #mutex = new KeyedMutex();
   /** The publish contexts of the target paths that this process has published. */

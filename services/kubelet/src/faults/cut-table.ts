@@ -1,15 +1,18 @@
+// Generates the nftables rules that drop packets during an injected network partition.
+
 import type { Peer } from '@kubelab/component';
 
 /**
- * The node's end of each veth pair (assets/network-attach.sh). On a shared network, kube-proxy and the
- * kubelet connect to a pod from the same address. An isolated node's probes use this one instead, so that
- * they pass.
+ * The address of the node's side of each veth pair (assets/network-attach.sh). On a shared network,
+ * kube-proxy and the kubelet connect to a pod from the same address. While a node is isolated, the kubelet
+ * sends probes from `probeAddress` instead, which the rules exempt.
  */
 export const probeAddress = '169.254.1.1';
 
 export interface CutNode {
   /** The node's addresses and pod CIDRs. */
   readonly ranges: readonly string[];
+  /** Whether the node shares the machine's network with the other nodes. */
   readonly sharesNetwork: boolean;
   /** Ports that stay open on a node with its own network, so that chaos-0 can heal the fault. */
   readonly controlPorts: readonly number[];
@@ -18,9 +21,9 @@ export interface CutNode {
 /** A network partition: packets between `addresses` and `peers` are dropped. */
 export interface Cut {
   readonly id: string;
-  /** Pod addresses. Undefined: the whole node. */
+  /** The addresses of the affected pods, or undefined for the whole node. */
   readonly addresses: readonly string[] | undefined;
-  /** Undefined: everything else. */
+  /** The other side of the partition, or undefined for all other addresses. */
   readonly peers: readonly Peer[] | undefined;
   readonly direction: 'both' | 'in' | 'out';
 }
@@ -86,7 +89,10 @@ function peerMatches(localRange: string, { range, port }: Peer): Match[] {
   ]);
 }
 
-/** All processes of the machine count as outside the node. `podCidr` contains the node's address. */
+/**
+ * Isolates a node that shares the machine's network. All host processes count as outside the node. `podCidr`
+ * contains the node's address.
+ */
 function sharedNodeMatches(podCidr: string): Match[] {
   const ip = familyOf(podCidr);
   const outbound = `${ip} saddr ${podCidr} ${ip} daddr != ${podCidr}`;
@@ -102,7 +108,7 @@ function sharedNodeMatches(podCidr: string): Match[] {
   ];
 }
 
-/** Cuts all interfaces but loopback and kubelab's own, whose names begin with `kl`. */
+/** Matches traffic on all interfaces except loopback and kubelab's own, whose names begin with `kl`. */
 function uplinkMatches({ controlPorts }: CutNode): Match[] {
   const uplink = (side: string) => `${side} != "lo" ${side} != "kl*"`;
   const ports = `{ ${controlPorts.join(', ')} }`;

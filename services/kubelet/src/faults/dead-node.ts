@@ -1,5 +1,5 @@
-// The network of a node that fails during a partition: it drops packets while the node is down, and resets
-// connections after the node has booted.
+// Simulates the network behavior of a failed node: packets to its pods are dropped while the node is down,
+// and old connections are reset after it reboots.
 import type { ProcessReference, World } from '@kubelab/world';
 import { type NodeFile, nodeFileName } from '../runtime/namespace/records.js';
 import { killGroup } from '../runtime/namespace/sandbox.js';
@@ -7,7 +7,10 @@ import { runScriptFile, systemPath } from '../runtime/namespace/shell.js';
 import { namesIn, readRecord, writeRecord } from '../runtime/process/files.js';
 import { readSandbox } from '../runtime/sandbox-record.js';
 
-/** Linux retransmits at least every 120 s (TCP_RTO_MAX), so each busy connection gets its reset. */
+/**
+ * How long TCP resets are sent after a reboot. Linux retransmits at least every 120 s (TCP_RTO_MAX), so every
+ * connection with unacknowledged data is reset within this time.
+ */
 const resetSeconds = 130;
 
 const resetFileOf = (dataDirectory: string) => `${dataDirectory}/resets.json`;
@@ -16,7 +19,10 @@ async function networkOf(world: World, dataDirectory: string) {
   return (await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`))?.bridge;
 }
 
-/** Runs assets/network-silence.sh, if the node's pods have networks of their own. */
+/**
+ * Runs assets/network-silence.sh, which makes the node's pod addresses stop responding, or undoes that. Does
+ * nothing if the node has no pod bridge.
+ */
 export async function runSilenceScript(
   world: World,
   dataDirectory: string,
@@ -29,7 +35,10 @@ export async function runSilenceScript(
   await runScriptFile(world, 'network-silence.sh', args, `network ${name}`);
 }
 
-/** Resets connections to the pods from before the boot, including pods that were evicted in the meantime. */
+/**
+ * Starts sending TCP resets for the addresses of the pods that ran before the reboot, including pods that
+ * were evicted in the meantime.
+ */
 export async function startResets(world: World, dataDirectory: string): Promise<void> {
   const network = await networkOf(world, dataDirectory);
   const addresses: string[] = [];

@@ -3,7 +3,9 @@ import type { World } from '@kubelab/world';
 import { readRecord } from '../runtime/process/files.js';
 
 /**
- * `faults.json` in the data directory. It is written before a fault is applied, and removed after healing.
+ * The injected faults that are active on this node, stored as `faults.json` in the data directory so that
+ * they survive a kubelet restart. The file is written before a fault is applied, and removed when all faults
+ * are healed.
  */
 export interface FaultFile {
   readonly faults: readonly NodeFault[];

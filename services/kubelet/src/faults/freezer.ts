@@ -9,9 +9,14 @@ import { processTreeOf } from '../runtime/process/stats.js';
 import { recordedProcess } from '../runtime/recorded.js';
 import { namespacesOf } from './namespaces.adapter.js';
 
-/** Each search finds the processes that were forked during the previous one. */
+/**
+ * The maximum number of process table scans per freeze. Scans repeat because processes can fork before they
+ * are stopped.
+ */
 const searchesMax = 20;
-/** The holder for `pause --whole-node`. Other holders are fault ids. */
+/**
+ * A holder identifies why processes are frozen: either a fault id, or this value for `pause --whole-node`.
+ */
 const wholeNode = 'whole-node';
 
 interface FrozenFile {
@@ -22,8 +27,8 @@ interface FrozenFile {
 
 /**
  * Freezes containers with SIGSTOP, because many nodes have no writable freezer cgroup. A process is recorded
- * in `frozen/HOLDER.json` before it is stopped, so the supervisor or a later kubelet can always resume it. It
- * resumes when its last holder releases it.
+ * in `frozen/HOLDER.json` before it is stopped, so the supervisor or a later kubelet can always resume it. A
+ * process with several holders stays frozen until all of them are released.
  */
 export class Freezer {
   readonly #world: World;
@@ -105,7 +110,8 @@ export class Freezer {
   }
 
   /**
-   * The shim and the monitors keep running, so that a frozen container can be killed and its exit recorded.
+   * Returns the processes to freeze. The shim and the monitors are excluded, so that a frozen container can
+   * be killed and its exit recorded.
    */
   async #membersOf(
     container: string,
@@ -120,8 +126,8 @@ export class Freezer {
       const leaders = [shim.pid, ...(await execPids(this.#world, directory))];
       return processTreeOf(table, leaders).filter(({ pid }) => pid !== shim.pid);
     }
-    // Commands of `kubectl exec` and daemons need not descend from the first process. A privileged container
-    // may have entered the machine's namespaces, whose other processes are not its own.
+    // Commands of `kubectl exec` and daemons need not descend from the container's init process. A privileged
+    // container may have entered the machine's namespaces, whose other processes must not be frozen.
     const initNamespace = namespaces.get(init.pid);
     const isPrivate =
       initNamespace !== undefined &&

@@ -20,9 +20,13 @@ export interface NodeFaultsOptions extends CutNode {
   readonly runtimeKind: 'namespace' | 'process' | 'remote';
 }
 
+/** The reason shown to the user when a node with a remote CRI runtime does not support a fault. */
 const remoteProblem = 'its containers belong to containerd or CRI-O';
 
-/** Applies the faults of chaos-0 to this node and its pods. They stay in effect while the kubelet is down. */
+/**
+ * Applies the faults that chaos-0 injects (network partitions, freezes and power-offs) to this node and its
+ * pods. The faults stay in effect while the kubelet is down.
+ */
 export class NodeFaults implements FaultableNode {
   readonly freezer: Freezer;
   /** The node's runtime. Like runc, it refuses to run a command in a frozen container. */
@@ -33,7 +37,7 @@ export class NodeFaults implements FaultableNode {
   /** The ids of the containers that each fault has frozen. */
   readonly #frozen = new Map<string, readonly string[]>();
   #file: FaultFile | undefined;
-  /** Hosts that probes reach only from `probeAddress`. */
+  /** The pod IPs that must be probed from `probeAddress` while the node is isolated. */
   #isolatedHosts: ReadonlySet<string> = new Set();
 
   constructor(options: NodeFaultsOptions) {
@@ -54,7 +58,8 @@ export class NodeFaults implements FaultableNode {
   };
 
   /**
-   * Continues the faults of the previous kubelet. A power-off or a node pause ends when the kubelet starts.
+   * Restores the faults that were active before the kubelet restarted. A power-off or a node pause ends when
+   * the kubelet starts.
    */
   async resume(): Promise<void> {
     const { world, log, dataDirectory } = this.#options;
@@ -166,8 +171,8 @@ export class NodeFaults implements FaultableNode {
     const { world, dataDirectory, sharesNetwork } = this.#options;
     await startResets(world, dataDirectory);
     if (sharesNetwork) return;
-    // The node's network namespace survived, with the sockets of killed processes that still want to send a
-    // FIN.
+    // The network namespace survives a simulated power-off. Destroy the sockets of the killed processes,
+    // which would otherwise still send a FIN.
     const states = ['fin-wait-1', 'closing', 'last-ack'].flatMap((state) => ['state', state]);
     await runTool(world, ['ss', '--kill', '--tcp', '--numeric', ...states]);
   }

@@ -17,12 +17,16 @@ interface NodeConfig extends ComponentConfig {
   readonly runtimeSocket?: string | undefined;
 }
 
-/** Call it before the kubelet starts pods or connects to the API. */
+/**
+ * Sets up fault injection for the node, and restores the faults that were active before a restart. Must be
+ * called before the kubelet starts pods or connects to the API.
+ */
 export async function openNodeFaults(
   world: World,
   config: NodeConfig,
   runtime: ContainerRuntime,
 ): Promise<NodeFaults> {
+  // The RPC ports of the node's components stay open during a partition, so that chaos-0 can heal it.
   const nodeComponents = descriptions.filter(({ container }) => container.address === 'machine');
   const ports = new Set([
     config.listen.port,
@@ -44,6 +48,7 @@ export async function openNodeFaults(
   return faults;
 }
 
+/** Returns the CIDRs that cover the node's pods and its IP. */
 function rangesOf({ nodeIp, podCidr }: Pick<NodeConfig, 'nodeIp' | 'podCidr'>): string[] {
   const cidr = parseCidr(podCidr);
   const address = parseIp(nodeIp);

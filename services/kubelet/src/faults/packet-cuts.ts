@@ -10,22 +10,27 @@ const countEveryMs = 2_000;
 const tableOf = (dataDirectory: string) => `inet ${nodeNames(dataDirectory).bridge}-cut`;
 const deleteTableCommands = (table: string) => `add table ${table}\ndelete table ${table}\n`;
 
-/** Idempotent. Rejects with RuntimeError. */
+/**
+ * Deletes the node's nftables table of injected network partitions. Idempotent. Rejects with RuntimeError.
+ */
 export async function removeCuts(world: World, dataDirectory: string): Promise<void> {
   await nft(world, deleteTableCommands(tableOf(dataDirectory)));
 }
 
 /**
- * Keeps a node's cuts (network partitions) in one nftables table, which outlives the kubelet. Calls must not
- * overlap.
+ * Keeps a node's injected network partitions in one nftables table, which outlives the kubelet. Calls must
+ * not overlap.
  */
 export class PacketCuts {
   readonly #world: World;
   readonly #table: string;
   readonly #node: CutNode;
-  /** Undefined: the content of the table is unknown. */
+  /** The nft commands that were last applied, or undefined if the table's content is unknown. */
   #written: string | undefined;
-  /** The packets that earlier versions of the table dropped, and those of the present one. */
+  /**
+   * Dropped packets by fault id. Rewriting the table resets its counters, so earlier counts are stored
+   * separately.
+   */
   #earlierHits = new Map<string, number>();
   #currentHits = new Map<string, number>();
   #countedAtMs = 0;
@@ -58,7 +63,10 @@ export class PacketCuts {
     return (this.#earlierHits.get(id) ?? 0) + (this.#currentHits.get(id) ?? 0);
   }
 
-  /** Reads the counters. A fault without hits is always counted, so that zero is exact when it is healed. */
+  /**
+   * Reads the drop counters, at most every `countEveryMs`. That limit is ignored while a fault has no hits,
+   * so that a reported zero is never stale.
+   */
   async count(): Promise<void> {
     const nowMs = this.#world.clock.monotonicMs();
     const isDue = nowMs - this.#countedAtMs >= countEveryMs;

@@ -1,9 +1,9 @@
 import type { ApiTransport } from '@kubelab/client';
 
 /**
- * Limits a transport to `callsMax` concurrent requests. Further ones wait in order; the callers limit their
- * number. Streams do not count. The apiserver rejects requests beyond its limit of concurrent ones, so
- * requests for the pods of a thousand nodes must leave room for the renewal of the nodes' leases.
+ * Limits a transport to `callsMax` concurrent requests. Further requests wait in a FIFO queue, whose length
+ * the callers must bound. Streams do not count. The apiserver rejects requests beyond its concurrency limit,
+ * so without this bound, the pod updates of many hollow nodes could crowd out their lease renewals.
  */
 export function boundedTransport(transport: ApiTransport, callsMax: number): ApiTransport {
   const waiting: (() => void)[] = [];

@@ -9,7 +9,9 @@ type NodeLookup = (
   podKey: string,
 ) => { readonly runtime: SimulatedRuntime; readonly manager: PodManager } | undefined;
 
-/** Handles `kubelet.containerLogs` for logs in memory. */
+/**
+ * Serves `kubectl logs` (the `kubelet.containerLogs` RPC) for simulated containers, whose logs are in memory.
+ */
 export function hollowLogs(world: World, nodeOf: NodeLookup): StreamHandler {
   return async (stream, { head }, { signal }) => {
     const options = parseLogOptions(head, world.clock.nowMs());

@@ -10,7 +10,7 @@ import type { TimingWheel } from '../runtime/hollow/timing-wheel.js';
 const renewMs = 10_000;
 const statusMs = 300_000;
 const retryMs = 1_000;
-/** Limit of concurrent calls for all nodes together. Further ones wait in order. */
+/** The maximum number of concurrent API calls across all nodes. Further calls are queued. */
 const callsMax = 32;
 export const hollowNodesMax = 10_000;
 
@@ -44,14 +44,17 @@ export interface HollowNodesOptions {
    * it are scheduled on these nodes.
    */
   readonly tainted: boolean;
-  /** The name of the only node, if it has a kubelet of its own. It lacks the label `type=hollow`. */
+  /**
+   * Set to the node's name if this kubelet serves just one node. That Node does not get the label
+   * `type=hollow`.
+   */
   readonly onlyNode?: string;
 }
 
 /**
- * Registers the Nodes and renews their leases and statuses, spread evenly over the interval. A Node with the
- * annotation `hollow.kubelab.dev/heartbeat: stop` sends no heartbeats until the annotation is removed. A
- * deleted Node stays deleted until the next start, as with Kubernetes' kubelets.
+ * Registers the hollow (simulated) Nodes and renews their leases and statuses, spread evenly over the
+ * interval. A Node with the annotation `hollow.kubelab.dev/heartbeat: stop` sends no heartbeats until the
+ * annotation is removed. A deleted Node stays deleted until the next start, as with Kubernetes' kubelets.
  */
 export class HollowNodes {
   readonly #options: HollowNodesOptions;
@@ -99,7 +102,10 @@ export class HollowNodes {
     this.#informer.stop();
   }
 
-  /** Returns false if the Node is not Ready, which the node lifecycle controller may have written. */
+  /**
+   * Returns false if the Node is not Ready, for example because the node lifecycle controller has marked it
+   * Unknown.
+   */
   #isReadyOrNew(node: Node): boolean {
     const conditions = node.status?.conditions ?? [];
     // A Node without conditions is new, and its first status is about to be written.

@@ -11,10 +11,11 @@ import { annotationsWithRules, type ParsedRule } from './pod-rules.js';
 const defaultRunDuration = '1s';
 
 /**
- * Prepares a pod for a hollow node. Removes everything that needs a disk, process or network (volumes,
- * environment, hooks, probes) and the RuntimeClass, whose handler no hollow node has. Adds annotations for
- * the pod rules, and a default `run-duration` for containers that are meant to exit. `ready` and
- * `ready-delay` become a readiness probe, which the runtime answers. Pure.
+ * Prepares a pod for a hollow node, which simulates containers as the pod's `hollow.kubelab.dev/*`
+ * annotations specify. Removes everything that needs a disk, process or network (volumes, environment, hooks,
+ * probes) and the RuntimeClass, because hollow nodes have no runtime handlers. Adds annotations for the pod
+ * rules, and a default `run-duration` for containers that are meant to exit. The `ready` and `ready-delay`
+ * annotations become a readiness probe, whose result the runtime simulates. Pure.
  */
 export function hollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
   const { spec } = pod;

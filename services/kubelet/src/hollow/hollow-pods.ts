@@ -17,8 +17,8 @@ import { annotationsWithRules } from './pod-rules.js';
 import { RuleSource, type RuleSourceOptions } from './rule-source.js';
 
 /**
- * The workers of all nodes together. A pod whose containers take time to stop
- * (`stop-delay`) occupies one for that time.
+ * The number of pod workers, shared by all nodes. A pod whose containers take time to stop (`stop-delay`)
+ * occupies a worker for that time.
  */
 const workers = 256;
 
@@ -54,7 +54,9 @@ export class HollowPods {
   readonly #queue: WorkQueue;
   readonly #nodes: ReadonlyMap<string, HollowNode>;
   readonly #ruleSource: RuleSource;
-  /** The nodes that run a pod of this name, or still have to clean up after an earlier one. */
+  /**
+   * For each pod key, the nodes that run the pod or still have to clean up a deleted pod with the same name.
+   */
   readonly #nodesByPod = new Map<string, Set<HollowNode>>();
   readonly #scheduled = new Map<string, { readonly atMs: number; readonly entry: WheelEntry }>();
 
@@ -92,7 +94,7 @@ export class HollowPods {
     return this.#pods.list().filter((pod) => this.#nodes.has(pod.spec?.nodeName ?? ''));
   }
 
-  /** Returns the usage that the annotations define. */
+  /** Returns the simulated CPU and memory usage, as set by the pods' annotations. */
   usage(): UsageReport {
     return hollowUsage(this.#nodes, this.#options.world.clock.nowMs());
   }
@@ -175,7 +177,10 @@ export class HollowPods {
     return Number.isNaN(sinceMs) ? 0 : sinceMs + delayMs - this.#options.world.clock.nowMs();
   }
 
-  /** Schedules the next reconciliation of a pod. An earlier time that is already scheduled stays. */
+  /**
+   * Schedules the next reconciliation of a pod. Does nothing if an earlier reconciliation is already
+   * scheduled.
+   */
   #schedule(key: string, delayMs: number | undefined): void {
     const { wheel, world } = this.#options;
     const nowMs = world.clock.monotonicMs();

@@ -2,7 +2,10 @@ import type { SimulatedRuntime } from '../runtime/hollow/contract.js';
 import { statsIntervalMs } from '../stats/collector.js';
 import type { UsageReport } from '../stats/snapshot.js';
 
-/** The usage of a node is the sum of its pods. */
+/**
+ * Reports the simulated CPU and memory usage of hollow nodes and their pods. A node's usage is the sum over
+ * its pods.
+ */
 export function hollowUsage(
   byName: ReadonlyMap<string, { readonly runtime: SimulatedRuntime }>,
   timeMs: number,

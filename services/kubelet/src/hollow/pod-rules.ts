@@ -1,5 +1,6 @@
 /**
- * Pod rules give the settings of runtime/hollow/life.ts to pods that a test cannot annotate
+ * Pod rules configure how matching pods behave on simulated nodes: start delay, exit code and so on. They are
+ * an alternative to the annotations in runtime/hollow/lifecycle.ts, for pods that a test cannot annotate
  * (docs/tasks/simulated-nodes.md). A rule's field `readyDelay` stands for the annotation `ready-delay`, and
  * so on.
  */
@@ -18,7 +19,7 @@ import { UserFileError } from '@kubelab/world';
 import { periodMs } from '@kubelab/world/duration';
 import { type Annotations, hollowDomain, hollowSetting } from '../runtime/hollow/life.js';
 
-/** The limit for one list of rules. */
+/** The maximum number of rules in one list. */
 const rulesMax = 200;
 const patternLengthMax = 512;
 const logLengthMax = 4_096;
@@ -137,8 +138,8 @@ function checkFields(
 }
 
 /**
- * Returns the pod's annotations together with those that the rules stand for. For each setting, a later rule
- * overrides an earlier one, and the pod's own annotation overrides all rules.
+ * Returns the pod's annotations merged with the annotations that the matching rules generate. For each
+ * setting, a later rule overrides an earlier one, and the pod's own annotation overrides all rules.
  */
 export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Record<string, string> {
   const { annotations: podAnnotations = {}, namespace = '', name, labels = {} } = pod.metadata;
@@ -168,7 +169,7 @@ function settingsOf({ name, image = '' }: Container, rules: readonly ParsedRule[
   for (const { match, settings } of rules)
     if (matchesGlob(match.container, name) && matchesGlob(match.image, image))
       Object.assign(merged, settings);
-  // The annotation `exit-code` alone does not end a container that would run forever, so add a duration.
+  // The annotation `exit-code` alone does not make a long-running container exit, so add a duration.
   if (merged['exit-code'] !== undefined && merged.failures === undefined) merged['run-duration'] ??= '1s';
   return merged;
 }

@@ -13,11 +13,13 @@ export interface RuleSourceOptions {
   readonly world: World;
   readonly log: Logger;
   readonly client: Client;
-  /** Called once for each invalid list. The list is ignored, and those of other keys apply. */
+  /**
+   * Called once for each invalid list. The list is ignored, and the lists under the other keys still apply.
+   */
   readonly onInvalidRules: (configMap: ConfigMap, message: string) => void;
 }
 
-/** Watches the ConfigMap with the pod rules. */
+/** Watches the ConfigMap with the pod rules, which configure how matching pods behave on simulated nodes. */
 export class RuleSource {
   readonly informer: Informer<ConfigMap>;
   readonly #options: RuleSourceOptions;

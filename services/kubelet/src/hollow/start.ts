@@ -46,7 +46,7 @@ export interface RunningHollowKubelet extends RunningComponent {
   rulesRevision(): number;
 }
 
-/** Starts one kubelet for many nodes, whose pods have no processes. */
+/** Starts the hollow kubelet, which simulates many nodes in one process. Their pods run no real processes. */
 export async function startHollowKubelet(
   world: World,
   config: HollowKubeletConfig,

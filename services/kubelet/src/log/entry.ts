@@ -6,8 +6,8 @@ export type LogStream = 'stdout' | 'stderr';
  *     2016-10-06T00:17:09.669794202Z stdout F a whole line, or the end of one
  *     2016-10-06T00:17:10.113242941Z stderr P a part of a line that continues in the stream's next entry
  *
- * The kubelet's own writer always writes nine fractional digits. Others, such as containerd, leave out zeros
- * at the end and may use the machine's time zone.
+ * The kubelet's own writer always writes nine fractional digits. Other writers, such as containerd, omit
+ * trailing zeros and may use the machine's time zone.
  */
 export interface LogEntry {
   /** The time in UTC with nine fractional digits. Such times can be compared as text. */
@@ -104,8 +104,8 @@ export function countLines(data: Uint8Array): { readonly lines: number; readonly
 }
 
 /**
- * Finds the offset at which the last `count` lines begin. `left` is the number of lines that must be read
- * from the previous file, where the first line may begin. `isEnd`: this is the newest file.
+ * Finds the offset at which the last `count` lines begin. If `data` does not reach back that far, `left` is
+ * the number of lines still to find in the previous log file. It can be 0, because a line can span two files.
  */
 export function tailOffset(
   data: Uint8Array,

@@ -1,6 +1,6 @@
 import { linePrefix } from '@kubelab/history/container-logs';
 
-/** An unfinished line is passed on when it has this size, marked as a part. */
+/** An unfinished line is emitted, marked as partial, when it reaches this size. */
 export const lineBytesMax = 64 * 1024;
 
 const newline = 10;
@@ -8,18 +8,19 @@ const carriageReturn = 13;
 /** The time of an entry, its stream and its tag (entry.ts). */
 const entryHead = /(\d{4}-[\d:.T-]{14,24}(?:Z|[+-]\d\d:\d\d)) std(out|err) ([FP]) ?/y;
 
+/** `o` is stdout, and `e` is stderr. */
 type Stream = 'o' | 'e';
-/** The beginning of a character in UTF-8, at the end of a text. */
+/** Matches a truncated UTF-8 sequence at the end of a string. */
 const incompleteUtf8 = /(?:[\xc2-\xf4]|[\xe0-\xf4][\x80-\xbf]|[\xf0-\xf4][\x80-\xbf]{2})$/;
 const streams: readonly Stream[] = ['o', 'e'];
 
-/** An offset in one of a log's files. */
+/** A byte offset in a rotated log. `part` is the number of the log file. */
 export interface LogOffset {
   readonly part: number;
   readonly offset: number;
 }
 
-/** Lines in the form in which history-0 gets them. */
+/** A batch of lines, encoded for history-0, with the time range that it covers. */
 export interface Lines {
   readonly payload: Uint8Array;
   readonly fromMs: number;
@@ -27,34 +28,38 @@ export interface Lines {
 }
 
 interface PartialLine {
-  /** The place and the time of the line's first entry. */
+  /** Where the line's first entry starts. */
   readonly place: LogOffset;
   readonly timeMs: number;
   text: string;
 }
 
 /**
- * Joins the entries of a log to lines. Texts are Latin-1 strings, in which each character is one byte, so
- * output that is not UTF-8 stays as it is.
+ * Reassembles the CRI entries of a container log into whole lines, to be sent to history-0. Texts are Latin-1
+ * strings, in which each character is one byte, so output that is not UTF-8 stays as it is.
  *
- * The entries of the two streams alternate freely, so there may be no place at which both are between two
- * lines. A position therefore has a place for each stream: its first entry that has not been passed on.
+ * Entries of stdout and stderr interleave, so there may be no offset at which both streams are at a line
+ * boundary. `position` therefore stores, for each stream, the offset of its first entry that has not been
+ * emitted.
  */
 export class LineJoiner {
   /** The next entry to read. */
   place: LogOffset;
-  /** The number of entries before the position that end a line. */
+  /** The number of complete lines before `position`. */
   #lineCount: number;
-  /** The position at which each stream resumed. Earlier entries were passed on by a previous reader. */
+  /** The position at which each stream resumed. Earlier entries were emitted by a previous reader. */
   readonly #resumed: Readonly<Record<Stream, LogOffset>>;
   readonly #unfinished = new Map<Stream, PartialLine>();
-  /** The bytes of a character at which the last part was cut. They begin the stream's next text. */
+  /**
+   * The bytes of a UTF-8 character that was split at the end of a partial line. They are prepended to the
+   * stream's next output.
+   */
   #carried: Record<Stream, string>;
   #output = '';
   #fromMs = Number.POSITIVE_INFINITY;
   #toMs = 0;
 
-  /** Without a position it begins at the start of the log. */
+  /** Resumes from a saved `position`, or starts at the beginning of the log. */
   constructor(position = '') {
     const [count = 0, outPart = 0, out = 0, errPart = 0, err = 0] = position.split('-').map(Number);
     const [o = '', e = ''] = position
@@ -67,7 +72,7 @@ export class LineJoiner {
     this.place = isBefore(this.#resumed.o, this.#resumed.e) ? this.#resumed.o : this.#resumed.e;
   }
 
-  /** A LineJoiner that begins here continues after the lines that have been taken. */
+  /** A resume token. Pass it to the constructor to continue after the lines emitted so far. */
   get position(): string {
     const places = streams.map((stream) => {
       const resumed = this.#resumed[stream];
@@ -120,7 +125,10 @@ export class LineJoiner {
       if (line.timeMs <= untilMs) this.#finish(stream, line, Number.isFinite(untilMs));
   }
 
-  /** Continues at a later file, before which the log has `lines` lines. Returns how many are missed. */
+  /**
+   * Skips to a later log file. `lines` is the total number of lines before that file. Returns the number of
+   * skipped lines.
+   */
   skipTo(part: number, lines: number | undefined): number {
     this.flush();
     this.#carried = { o: '', e: '' };

@@ -1,3 +1,5 @@
+// A container's log is a folder of numbered files, called parts. This module lists and deletes them.
+
 import { DiskError, type World } from '@kubelab/world';
 import { countLines } from './entry.js';
 import {
@@ -21,7 +23,7 @@ export async function unlessAbsent<T>(work: Promise<T>): Promise<T | undefined> 
   }
 }
 
-/** Lists a log's files `0`, `1`, ... in order. A new one begins when the previous one is full. */
+/** Lists a log's files `0`, `1`, ... in order. The log rotates to the next number when a file is full. */
 export async function partsOf({ disk }: Disk, logPath: string): Promise<number[]> {
   const names = (await unlessAbsent(disk.list(logPath))) ?? [];
   return names.map(Number).sort((a, b) => a - b);

@@ -12,7 +12,10 @@ export interface ReadResult {
   readonly dropped: number;
 }
 
-/** Gives the next piece of a log to the joiner. No file stays open. Rejects with DiskError. */
+/**
+ * Reads the next chunk of a container's log, which consists of numbered files (parts), and feeds it to
+ * `joiner`, which assembles lines. No file stays open. Rejects with DiskError.
+ */
 export async function readStep(
   world: Pick<World, 'disk' | 'clock'>,
   logPath: string,
@@ -27,8 +30,8 @@ export async function readStep(
     if (removed.part > part) return { isAtEnd: false, dropped: joiner.skipTo(removed.part, removed.lines) };
     return { isAtEnd: next === undefined, dropped: next === undefined ? 0 : joiner.skipTo(next, undefined) };
   }
-  // A runtime may append to a file after the next file was created. It has switched once the next file has
-  // data.
+  // A runtime may append to a file after the next file was created. So a file counts as complete only when
+  // the next file has data.
   const isComplete =
     next !== undefined &&
     (afterNext !== undefined || (await unlessAbsent(disk.fileSize(`${logPath}/${next}`))) !== 0);

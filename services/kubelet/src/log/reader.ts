@@ -4,7 +4,7 @@ import { partsOf } from './parts.js';
 
 const chunkBytes = 4 * entryBytesMax;
 
-/** Reads a container's log in order, across its files. */
+/** Reads a container's log in order, across its rotated files, which are called parts. */
 export class LogReader {
   readonly #world: Pick<World, 'disk'>;
   readonly #logPath: string;
@@ -24,7 +24,7 @@ export class LogReader {
       if (found.length > 0) return found;
       const later = (await partsOf(this.#world, this.#logPath)).find((part) => part > this.#part);
       if (later === undefined) return [];
-      // Read what was written to this file before the later one was begun.
+      // Read the current file once more: it may have grown just before the log was rotated.
       const rest = await this.#read();
       if (rest.length > 0) return rest;
       await this.#open(later, 0);

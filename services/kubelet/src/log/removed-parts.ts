@@ -1,11 +1,12 @@
 /**
- * The record next to a log's folder that counts the lines in its deleted files. It is written before a file
- * is deleted. A slow reader uses it to compute how many lines it has missed.
+ * Counts the lines in the deleted files (parts) of a rotated container log. The record is stored next to the
+ * log's folder, and updated before each deletion. A slow reader uses it to compute how many lines it has
+ * missed.
  */
 export interface RemovedParts {
-  /** The first file that is kept. */
+  /** The number of the oldest remaining log file. */
   readonly part: number;
-  /** The number of lines before it. */
+  /** The total number of lines in the deleted files. */
   readonly lines: number;
 }
 

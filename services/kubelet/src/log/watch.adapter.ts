@@ -1,13 +1,13 @@
 import { watch } from 'node:fs';
 
 /**
- * Calls `changed` once, when a file in the folder is next written or created. Returns the function that
- * cancels this, or undefined if the folder cannot be watched: it is absent, the user has no inotify watches
+ * Calls `changed` once, when a file in the folder is next written or created. Returns a function that cancels
+ * the watch, or undefined if the folder cannot be watched: it is absent, the user has no inotify watches
  * left, or the system does not report writes to open files.
  */
 export type WatchOnce = (folder: string, changed: () => void) => (() => void) | undefined;
 
-/** The watch ends with its first event, so a flood of writes causes no flood of events. */
+/** The watcher closes after its first event, so a burst of writes triggers only one callback. */
 export const watchOnce: WatchOnce = (folder, changed) => {
   if (process.platform !== 'linux') return undefined;
   try {

@@ -23,7 +23,9 @@ const { O_APPEND, O_CREAT, O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 /** Kubernetes' defaults of containerLogMaxSize and containerLogMaxFiles. */
 const logPartBytesMax = 10 * 2 ** 20;
 export const logPartsMax = 5;
-/** The interval of checks whether the node's folder still exists. The writer exits when it is removed. */
+/**
+ * How often the writer checks that the node's data directory still exists. If it is gone, the writer exits.
+ */
 const checkEveryMs = 1_000;
 const countChunkBytes = 64 * 1024;
 const streams: readonly LogStream[] = ['stdout', 'stderr'];
@@ -104,9 +106,9 @@ interface Pipe {
  * containers neither exit nor block when the kubelet exits. Their outputs are named pipes, which the
  * containers themselves hold open for reading and writing.
  *
- * When a container's pipes exist, its shim writes the folder's path to `control`
- * (assets/shim.sh). A restarted writer searches the folders for earlier containers. The pipes are
- * deleted when all output has been written.
+ * When a container's pipes exist, its shim writes the container's directory path to the named pipe `control`
+ * (assets/shim.sh). A restarted writer searches the folders for earlier containers. The pipes are deleted
+ * when all output has been written.
  */
 export class LogWriter {
   readonly #dataDirectory: string;
@@ -119,10 +121,10 @@ export class LogWriter {
   /** Runs until the node's folder is removed, then calls `onEnd`. */
   start(onEnd: () => void): void {
     const control = `${this.#dataDirectory}/logs/control`;
-    // Search before opening `control`, so that shims that wait for a writer can end, and again afterwards for
-    // shims that wrote to `control` while no writer was reading it.
+    // Scan before opening `control`, to unblock shims that are waiting for a log writer. Scan again
+    // afterwards to find shims that wrote to `control` while no writer was reading it.
     this.#scanContainers();
-    // Opened for reading and writing, the pipe does not reach its end when a shim closes it.
+    // Open the pipe read-write, so that it does not report EOF when a shim closes it.
     const fd = openSync(control, O_RDWR | O_NONBLOCK);
     let text = '';
     new Socket({ fd, readable: true, writable: false }).on('data', (chunk: Buffer) => {
@@ -159,7 +161,7 @@ export class LogWriter {
         closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
       }
       if (pipes.length === 0) return; // The pipes are already being read, or have been read to their end.
-      // The shim waits for this folder: once it exists, no output is lost when the shim exits.
+      // The shim waits for the `log` folder: once it exists, no output is lost when the shim exits.
       this.#follow(pipes, new LogParts(`${directory}/log`));
     } catch (error) {
       for (const { fd } of pipes) closeSync(fd);
@@ -190,8 +192,8 @@ function isAbsent(error: unknown): boolean {
 }
 
 /**
- * Appends output to the log. If the disk does not accept it, the output is lost and the container
- * continues, as with other runtimes.
+ * Appends output to the log. If the write fails, the output is lost and the container continues, as with
+ * other runtimes.
  */
 function appendOutput(log: LogParts, stream: LogStream, chunk: Buffer): void {
   try {

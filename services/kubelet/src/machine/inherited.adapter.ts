@@ -5,8 +5,9 @@ import { codeOf } from '@kubelab/world/helpers';
 const closeOnExec = 0o2000000;
 
 /**
- * Closes the descriptors that this process got from its parent and would pass on to containers. Node.js
- * opens its own with O_CLOEXEC, and sets that flag only for the first 16 of those that it inherits.
+ * Closes inherited file descriptors, which would otherwise leak into containers. They are recognized by a
+ * missing O_CLOEXEC: Node.js sets that flag on every descriptor that it opens, but only on the first 16
+ * inherited descriptors.
  */
 export function closeInheritedDescriptors(): void {
   if (process.platform !== 'linux') return;
@@ -16,7 +17,7 @@ export function closeInheritedDescriptors(): void {
   }
 }
 
-/** Returns undefined for the descriptor with which the folder was listed, which is closed by now. */
+/** Returns undefined if the descriptor is already closed, like the one that readdirSync() used. */
 function flagsOf(descriptor: number): number | undefined {
   try {
     const [, octal = ''] =

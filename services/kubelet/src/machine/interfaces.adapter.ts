@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { codeOf } from '@kubelab/world/helpers';
 
-/** Totals since the interface was made. */
+/** The counters of a network interface for one direction, since the interface was created. */
 export interface Traffic {
   readonly bytes: number;
   readonly errors: number;
@@ -17,8 +17,8 @@ export interface InterfaceUse {
 }
 
 /**
- * Returns the interfaces of a process's network namespace that have had traffic, without `lo`. Undefined: the
- * process has exited, or the system is not Linux.
+ * Returns the interfaces of a process's network namespace that have had traffic, without `lo`. Returns
+ * undefined if the process has exited, or the system is not Linux.
  */
 export function readInterfaces(pid: number | 'self'): InterfaceUse[] | undefined {
   try {

@@ -15,7 +15,7 @@ export async function mountTable(): Promise<MountEntry[]> {
   const lines = (await readFile('/proc/self/mountinfo', 'utf8')).trim().split('\n');
   return lines.map((line) => {
     const [path = '', options = ''] = line.split(' ').slice(4);
-    // Blanks and the like are written as octal numbers (proc_pid_mountinfo(5)).
+    // Whitespace and backslashes in paths are escaped in octal (proc_pid_mountinfo(5)).
     const unescaped = path.replace(/\\([0-7]{3})/g, (_, octal) =>
       String.fromCharCode(Number.parseInt(octal, 8)),
     );
@@ -29,7 +29,7 @@ export const isWithin = (path: string, folder: string): boolean =>
 
 /**
  * Returns the options that a read-only bind mount of the path has to repeat, because a user namespace may not
- * drop them (mount_namespaces(7)). A missing path has none.
+ * drop them (mount_namespaces(7)). Returns an empty list if the path does not exist.
  */
 export async function lockedOptions(table: readonly MountEntry[], path: string): Promise<string[]> {
   const real = await realpath(path).catch((error) => {

@@ -4,25 +4,26 @@ let cachedHasSingleId: boolean | undefined;
 
 /**
  * Whether this process is limited to one user id, because its user namespace has one id (user_namespaces(7)).
- * This is so in the cluster of an ordinary user without a range of ids in /etc/subuid.
+ * That is the case in a rootless cluster whose user has no range in /etc/subuid.
  */
 export function hasSingleId(): boolean {
   cachedHasSingleId ??= mapsSingleId(readMap());
   return cachedHasSingleId;
 }
 
-/** Returns how many user ids there are here: 2^32 - 1, or fewer in a user namespace. */
+/** Returns how many user ids this process can use: 2^32 - 1, or fewer in a user namespace. */
 export const userIdCount = (): number => mappedIdCount(readMap());
 export const groupIdCount = (): number => mappedIdCount(readMap('gid_map'));
 
 /** Returns the mappings of user and group IDs, as the kernel prints them. */
 export const idMaps = (): string[] => [readMap(), readMap('gid_map')];
 
-/** Whether this process is root only in a user namespace, as in the cluster of an ordinary user. */
+/** Whether this process is root only in a user namespace, as in a rootless cluster. */
 export const isInUserNamespace = (): boolean => userIdCount() < 2 ** 32 - 1;
 
 /**
- * Lines of uid_map have three numbers: the first id inside, the first id outside, and how many follow. Pure.
+ * Lines of uid_map have three numbers: the first id inside, the first id outside, and the length of the
+ * range. Pure.
  */
 export const mapsSingleId = (uidMap: string): boolean => mappedIdCount(uidMap) === 1;
 

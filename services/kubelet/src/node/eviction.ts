@@ -83,7 +83,7 @@ export function isEvictable(pod: Pod): boolean {
   return isActive(pod) && !isCritical(pod);
 }
 
-/** The text is the same as in Kubernetes. */
+/** Returns the evicted pod's status message, with the same wording as Kubernetes. */
 export function evictionMessage(threshold: Threshold, availableBytes: number, candidate: Candidate): string {
   const resource = threshold.signal === 'memory.available' ? 'memory' : 'ephemeral-storage';
   const summary = `The node was low on resource: ${resource}. Threshold quantity: ${threshold.text}, available: ${formatKi(availableBytes)}. `;

@@ -30,9 +30,9 @@ export interface HeartbeatOptions {
   readonly nodeIp: string;
   /** The node's second InternalIP, if the cluster has both IP families. */
   readonly nodeIpv6?: string | undefined;
-  /** One for each IP family of the cluster. */
+  /** One CIDR for each IP family of the cluster. */
   readonly podCidrs: readonly string[];
-  /** The disk that holds this directory is measured. */
+  /** DiskPressure is reported for the disk that holds this directory. */
   readonly dataDirectory: string;
   readonly kubeletPort: number;
   readonly machine: Machine;

@@ -14,7 +14,7 @@ import { ImageCollector, type ImageGcThresholds } from './image-gc.js';
 import { LocalStorageManager, type LocalStorageUsage } from './local-storage.js';
 import { freeDiskBytes } from './pressure.js';
 
-/** The longest time for which a container may exceed its memory limit, or its log may lack a writer. */
+/** How often memory limits are enforced and the log writer process is restarted if it has exited. */
 const checkIntervalMs = 1_000;
 
 export interface HousekeepingDependencies {
@@ -30,8 +30,8 @@ export interface HousekeepingDependencies {
 }
 
 /**
- * Runs the periodic checks of what pods use: eviction, limits of disk and memory,
- * and the process that writes logs.
+ * Runs the kubelet's periodic tasks: node-pressure eviction, storage and memory limits, image garbage
+ * collection, and restarting the log writer.
  */
 export class Housekeeping {
   readonly #dependencies: HousekeepingDependencies;

@@ -4,8 +4,7 @@ import { readDiskSize } from '../machine/machine.adapter.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
 
 /**
- * Percentages of the disk in use: from `highPercent` on, unused images are removed until the usage is down to
- * `lowPercent`.
+ * When disk usage reaches `highPercent`, unused images are removed until the usage is down to `lowPercent`.
  */
 export interface ImageGcThresholds {
   readonly highPercent: number;

@@ -5,8 +5,8 @@ export function nodeLabels(
   name: string,
   { os, architecture }: { readonly os: string; readonly architecture: string },
 ): Record<string, string> {
-  // Label macOS nodes as linux: common manifests select that, and their pods can run here as processes.
-  // status.nodeInfo has the real system.
+  // Label macOS nodes as linux: many manifests select `kubernetes.io/os: linux`, and their pods can still run
+  // on macOS as processes. status.nodeInfo has the real system.
   const system = os === 'darwin' ? 'linux' : os;
   return {
     'kubernetes.io/hostname': name,

@@ -27,7 +27,10 @@ export interface ExceededLimit {
   readonly message: string;
 }
 
-/** Returns the limit that the pod exceeds, with Kubernetes' text, or undefined if it keeps to all limits. */
+/**
+ * Returns the limit that the pod exceeds, with Kubernetes' eviction message, or undefined if the pod is
+ * within all limits.
+ */
 export function localStorageProblem({ spec }: Pod, use: LocalStorageUsage): ExceededLimit | undefined {
   for (const { name, emptyDir } of spec?.volumes ?? []) {
     const limit = quantityValue(emptyDir?.sizeLimit);

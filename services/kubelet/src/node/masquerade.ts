@@ -30,7 +30,7 @@ export class MasqueradeReconciler {
     this.#writing = this.#write();
   }
 
-  /** Leaves the rule in place for the pods. Resolves when nothing writes it any more. */
+  /** Leaves the rule in place for the pods. Resolves when any write in progress has finished. */
   async stop(): Promise<void> {
     this.#watch.stop();
     await this.#writing;

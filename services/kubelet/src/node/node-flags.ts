@@ -2,6 +2,7 @@ import { parseQuantity } from '@kubelab/api';
 import { FlagError, type Flags } from '@kubelab/component';
 import { type NodeTaint, parseTaint } from './taints.js';
 
+/** The kubelet flags that customize its Node object. */
 export const nodeFlags = {
   'node-labels': { kind: 'list', description: 'labels of a new Node: KEY=VALUE,...', default: '' },
   'register-with-taints': {
@@ -21,14 +22,14 @@ export const nodeFlags = {
   },
 } as const;
 
-/** The settings by which a node overrides or adds to the properties of its machine. */
+/** Extra labels and taints for the Node, and capacity values that replace those of the machine. */
 export interface NodeTraits {
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly NodeTaint[];
   readonly capacity: Readonly<Record<string, string>>;
 }
 
-/** Throws FlagError. */
+/** Throws FlagError if a label, taint or quantity is malformed. */
 export function readNodeFlags(flags: Flags<typeof nodeFlags>): NodeTraits {
   const labels = flags['node-labels'].map((text): [string, string] => {
     const [, key, value] = /^([^=]+)=(.*)$/.exec(text) ?? [];

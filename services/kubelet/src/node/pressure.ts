@@ -2,6 +2,7 @@ import { DiskError, type World } from '@kubelab/world';
 import type { MachineUsage } from '../machine/machine.adapter.js';
 import type { Signal, Threshold } from './eviction.js';
 
+/** The node reports PIDPressure when more than this fraction of its PIDs is in use. */
 const processesShareMax = 0.9;
 
 export interface Pressure {

@@ -14,9 +14,9 @@ export interface NodeRoutesOptions {
   readonly client: Client;
   readonly nodeName: string;
   /**
-   * Set if kubelab's nodes share the network of this machine: the range of the cluster's pods. Then only
-   * nodes whose kubelet is not kubelab's get routes, within this range, and stop() removes them from the
-   * machine.
+   * The cluster's pod CIDR, set only if kubelab's nodes share this machine's network. In that case, routes
+   * are added only for nodes that run another kubelet implementation and whose podCIDR is within this range,
+   * and stop() removes the routes.
    */
   readonly sharedRange?: string | undefined;
 }

@@ -6,9 +6,9 @@ import { criticalPriority } from '../pod/admission/priority.js';
 const checkEveryMs = 100;
 
 export interface ShutdownPeriods {
-  /** The time for all pods together. 0: pods keep running when the kubelet stops. */
+  /** The total time that the node's pods get to terminate. If 0, pods keep running when the kubelet stops. */
   readonly shutdownGracePeriodMs: number;
-  /** The last part of that time, which is reserved for critical pods. */
+  /** The last part of `shutdownGracePeriodMs`, which is reserved for critical pods. */
   readonly shutdownGracePeriodCriticalPodsMs: number;
 }
 
@@ -29,10 +29,10 @@ const isCritical = ({ spec }: Pod) => (spec?.priority ?? 0) >= criticalPriority;
 const isTerminal = ({ status }: Pod) => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 /**
- * Graceful node shutdown (KEP-2000): the node first reports that it is not ready, then terminates its pods,
- * critical ones last. A pod has its own grace period, but at most that of its group. If a group ends early,
- * the next one does not get the remaining time. Pods that still run after their group's period are left
- * alone.
+ * Graceful node shutdown (KEP-2000): the node first reports that it is not ready, then terminates its pods in
+ * two groups: regular pods, then critical pods. A pod's grace period is capped at its group's period. Time
+ * that the regular pods do not use is not passed on to the critical pods. Pods that still run after their
+ * group's period are left alone.
  */
 export class NodeShutdown {
   readonly #dependencies: NodeShutdownDependencies;

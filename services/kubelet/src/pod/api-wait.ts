@@ -1,6 +1,9 @@
 import type { Timer, World } from '@kubelab/world';
 
-/** A running pod's worker waits this long for the API, and then continues with its probes and restarts. */
+/**
+ * How long the sync of a running pod waits for an API request, so that a slow apiserver does not hold up
+ * probes and container restarts.
+ */
 export const apiWaitMs = 1_000;
 
 /** Resolves to false if the request takes longer than `apiWaitMs`. Rejects if it fails before that. */

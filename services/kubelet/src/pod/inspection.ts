@@ -8,7 +8,7 @@ import type { ContainerRuntime } from '../runtime/cri.js';
 const probeMsMax = 2_000;
 
 /**
- * Evaluates the scenario conditions that only a node can judge:
+ * Debug RPCs with which scenarios check conditions that can only be observed on a node:
  * - `debug.service.probe` { namespace, name, port } -> { failure? }: a GET of `/` at a Service's cluster IP.
  * - `debug.pod.runs` { namespace, name } -> { runs }: whether the runtime has a running container of the pod.
  */

@@ -71,7 +71,7 @@ export interface PodManagerOptions
   readonly dnsOf?: (pod: Pod) => Promise<PodDns>;
   /** Default: real sockets. */
   readonly probeClient?: ProbeClient;
-  /** Replaces the volumes on the disk, for a simulated machine. It has the guarantees of setUpVolumes(). */
+  /** Used instead of setUpVolumes() on a simulated machine, with the same contract. */
   readonly simulatedVolumes?: (pod: Pod, sources: EnvSources) => Promise<ReadonlyMap<string, string>>;
   readonly readSimulatedVolume?: typeof readVolumeText;
   /** Undefined on nodes without processes. */
@@ -224,7 +224,8 @@ export class PodManager {
 
   async #removeSandbox(sandbox: PodSandbox): Promise<void> {
     const { world, runtime } = this.#options;
-    // Remove the sandbox last. If the kubelet is killed in between, the next one needs it to find the mounts.
+    // Remove the sandbox last. If the kubelet is killed in between, it needs the sandbox after its restart to
+    // find the mounts.
     if (hasDisk(sandbox) && (await hasMemoryVolumes(world, sandbox.uid))) {
       await this.#starts.run(() => runtime.StopPodSandbox(sandbox.id));
       await removeMemoryVolumes(world, sandbox.uid);
@@ -330,7 +331,10 @@ export class PodManager {
       if (action.do === 'finish') await this.#containers.perform(prepared, action);
   }
 
-  /** Kills the containers if a rule restarts all of them. Returns the runs after that. */
+  /**
+   * Kills all containers if a RestartAllContainers rule has matched (see restart-all.ts). Returns the
+   * resulting container statuses.
+   */
   async #enterRound({ pod, memory, sandbox }: PreparedPod): Promise<Runs> {
     const runs = await listRuns(this.#options.runtime, sandbox);
     const { number, outdated, isNew } = roundOf(pod, memory, runs);
@@ -362,14 +366,17 @@ export class PodManager {
       setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi, warn }));
     const isLive = hasLiveVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
     const syncMs = isLive ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
-    // A token stays due for as long as the API cannot renew it.
+    // Wait at least `apiWaitMs`: a token that cannot be renewed stays overdue, which would cause a busy loop.
     const renewMs = Math.max(apiWaitMs, this.#tokens.refreshInMs(sandbox.uid));
     const dueMs = world.clock.monotonicMs() + Math.min(syncMs, renewMs);
     memory.mounted = { directories, dueMs, inputs };
     return memory.mounted;
   }
 
-  /** Checks running containers too, because a kubelet that has just started has no record of their mounts. */
+  /**
+   * Whether a pod already uses this volume path. Checks running containers too, because a kubelet that has
+   * just started has no record of their mounts.
+   */
   async #isInUse(path: string, sandbox: PodSandbox): Promise<boolean> {
     for (const { mounted } of this.#memory.values())
       if ([...(mounted?.directories.values() ?? [])].includes(path)) return true;

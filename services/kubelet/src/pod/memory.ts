@@ -22,20 +22,20 @@ export interface PodMemory extends PodTrace {
   written?: string;
   /** The pod's resourceVersion after the kubelet's last status write, whose content is `written`. */
   writtenVersion?: string | undefined;
-  /** The condition Ready in that write. */
+  /** Whether the last written status had the Ready condition set to True. */
   wroteReady?: boolean;
-  /** The incident step of the latest container start. Kept until the pod is ready. */
+  /** Identifies the latest container start in incident reports. Kept until the pod is ready. */
   lastStart?: StepCause | undefined;
   /** True once the `Killing` Events for the pod's deletion are recorded. */
   ending?: boolean;
-  /** The round in which containers are started (restart-all.ts). Absent: 0. */
+  /** How many times RestartAllContainers has restarted the pod (restart-all.ts). Defaults to 0. */
   round?: number;
   /**
    * Set if the node terminated the pod: activeDeadlineSeconds has expired, the pod was evicted, or the node
    * shuts down. `graceMs` is the longest grace period that the node allows.
    */
   failed?: { readonly reason: string; readonly message: string; readonly graceMs?: number };
-  /** Decided once, before the sandbox is created. */
+  /** The pod's DNS configuration. Computed once, before the sandbox is created. */
   dns?: PodDns | undefined;
 }
 
@@ -50,7 +50,10 @@ export interface StatusWrite {
 export interface MountedVolumes {
   readonly directories: ReadonlyMap<string, string>;
   readonly dueMs: number;
-  /** The pod's labels and annotations, which the volumes may contain, and the number of volumes in use. */
+  /**
+   * The volumes are set up again when this value changes. It encodes the pod's labels and annotations, which
+   * the volumes may contain, and the number of volumes in use.
+   */
   readonly inputs: string;
 }
 
@@ -64,6 +67,7 @@ export interface RunningPull {
   readonly ended: Promise<void>;
 }
 
+/** In-memory state of one container. A run is one execution of the container, from its start to its exit. */
 export interface ContainerMemory {
   waiting?: { readonly reason: string; readonly message?: string } | undefined;
   /** The latest failed pull. The next attempt waits for its back-off, however often the pod is reconciled. */
@@ -81,7 +85,7 @@ export interface ContainerMemory {
   probeTicksMs?: ProberDependencies['ticksMs'];
   /** The resources that the container runs with (KEP-1287). */
   actuated?: Pick<ResourceRequirements, 'limits' | 'requests'>;
-  /** The same for the pod's own resources (KEP-5419). */
+  /** The pod-level resources that are in effect for the container (KEP-5419). */
   actuatedOfPod?: ResourceRequirements;
   resizeError?: string | undefined;
   /** The id of the last run that failed a probe. */
@@ -100,7 +104,7 @@ export interface ContainerMemory {
 
 /**
  * Whether the pod has terminated permanently. Exception: a static pod that terminated because its node shut
- * down runs again with the next kubelet.
+ * down runs again when the kubelet restarts.
  */
 export function isTerminal({ status, metadata }: Pod, memory: PodMemory): boolean {
   const { phase, reason } = status ?? {};
@@ -108,7 +112,7 @@ export function isTerminal({ status, metadata }: Pod, memory: PodMemory): boolea
   return !(isStaticPod({ metadata }) && reason === 'Terminated' && memory.failed === undefined);
 }
 
-/** Reads the verdicts of probes from the status, so that a restart of the kubelet makes no pod unready. */
+/** Restores probe results from the pod's status, so that ready pods stay ready across a kubelet restart. */
 export function reportedContainers(pod: Pod): Map<string, ContainerMemory> {
   const { initContainerStatuses = [], containerStatuses = [], conditions = [] } = pod.status ?? {};
   // A pod whose node was lost has to pass its readiness probes again.

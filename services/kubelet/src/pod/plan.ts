@@ -4,7 +4,10 @@ import { restartsAll } from './containers/restart-all.js';
 import { isSidecar, restarts } from './containers/restart-policy.js';
 import { type ContainerView, unfinishedInitContainer } from './status/status.js';
 
-/** The number of runs kept per container: the latest, and the one before it for `kubectl logs --previous`. */
+/**
+ * The number of runs (executions) retained per container: the latest, and the one before it for `kubectl logs
+ * --previous`.
+ */
 const retainedRuns = 2;
 
 /** An action that brings a pod closer to its spec. */
@@ -27,8 +30,8 @@ export type PodAction =
 
 /**
  * Returns the next actions for the containers of a pod, in the order in which containers may start. `views`
- * is the state of all containers at one moment. When it changes, the pod gets a new plan.
- * `sandboxAttempt` is that of the pod's current sandbox.
+ * is the state of all containers at one moment. `sandboxAttempt` is the attempt number of the pod's current
+ * sandbox.
  */
 export function planPod(
   pod: Pod,
@@ -37,6 +40,7 @@ export function planPod(
 ): PodAction[] {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
   const runsOf = ({ name }: Container) => views.get(name)?.runs ?? [];
+  // Leave out the containers that have not started since the last RestartAllContainers action.
   const viewsInRound = new Map([...views].filter(([, { isOutdated }]) => !isOutdated));
   const plan = (all: readonly Container[], valid: typeof views = viewsInRound) =>
     all.flatMap((container) =>
@@ -73,7 +77,10 @@ function withoutEarlierSandboxes(
   return new Map([...views].filter(([, { runs }]) => !isEarlier(runs[0])));
 }
 
-/** Ignores the restart policy. Only the container that has restarted all others has a back-off. */
+/**
+ * Starts a container as in a new pod, regardless of its restart policy. A back-off applies only if this
+ * container triggered RestartAllContainers.
+ */
 function planFreshStart(container: Container, runs: readonly ContainerStatus[]): PodAction[] {
   const [run] = runs;
   const cause = run !== undefined && restartsAll(container, run) ? { after: run } : {};

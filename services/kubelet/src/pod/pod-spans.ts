@@ -3,7 +3,10 @@ import type { Span, Traceparent, Tracer } from '@kubelab/telemetry';
 import { redactOutput } from '@kubelab/telemetry/redaction';
 import { messageOf } from '@kubelab/world/helpers';
 
-/** While a pod is not ready, its changes are attributed to the latest write for this long. */
+/**
+ * How long the reconciliations of a pod that is not ready yet keep using the trace of the pod's latest API
+ * write.
+ */
 const traceLifetimeMs = 600_000;
 
 export interface PodTrace {
@@ -15,8 +18,8 @@ export interface PodTrace {
 }
 
 /**
- * Sets the trace of this reconciliation: that of its event, or else that of the previous
- * event while the pod is not ready.
+ * Chooses the trace for a reconciliation. Uses the trace of the triggering event if there is one. Otherwise
+ * keeps the previous trace until the pod is ready or the trace expires.
  */
 export function followTrace(memory: PodTrace, trace: Traceparent | undefined, pod: Pod, nowMs: number): void {
   if (trace !== undefined) {
@@ -28,7 +31,10 @@ export function followTrace(memory: PodTrace, trace: Traceparent | undefined, po
   if (isReady === true || nowMs >= (memory.traceUntilMs ?? 0)) memory.trace = undefined;
 }
 
-/** Starts a span whose error is redacted, because it quotes the runtime or a probe. */
+/**
+ * Starts a span for a container operation. Its error message is redacted, because output of the runtime or a
+ * probe may contain secrets.
+ */
 export function podSpan(
   tracer: Tracer | undefined,
   name: string,

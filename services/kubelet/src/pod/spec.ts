@@ -1,3 +1,5 @@
+// Helpers that derive containers, volumes, mounts and deadlines from a pod's spec.
+
 import type { Container, NodeRuntimeHandler, Pod, Volume, VolumeMount } from '@kubelab/api';
 import type { Mount } from '../runtime/cri.js';
 import { ConfigError, expandVariables, variablesIn } from './sources/env.js';
@@ -32,8 +34,8 @@ export const isWrittenByKubelet = ({ configMap, secret, downwardAPI, projected }
   (configMap ?? secret ?? downwardAPI ?? projected) !== undefined;
 
 /**
- * Returns the pod with only the volumes that the kubelet sets up: those that a container names. Images are
- * left to the runtime.
+ * Returns the pod with only the volumes that the kubelet sets up: those that a container references. Image
+ * volumes are excluded, because the runtime mounts them.
  */
 export function withUsedVolumes(pod: Pod): Pod {
   const { spec } = pod;
@@ -51,9 +53,9 @@ export function withUsedVolumes(pod: Pod): Pod {
 }
 
 /**
- * Returns the container's volume mounts. Volumes that the kubelet writes are read-only, as in Kubernetes: a
- * link that a container left there could lead the kubelet to other files of the machine. `features` are those
- * of the pod's runtime. Throws ConfigError if a subPath is not valid.
+ * Returns the container's volume mounts. Volumes that the kubelet writes are read-only, as in Kubernetes:
+ * otherwise a container could plant a symlink that redirects the kubelet's writes to host files. `features`
+ * are those of the pod's runtime. Throws ConfigError if a subPath is not valid.
  */
 export function mountsOf(
   container: Container,

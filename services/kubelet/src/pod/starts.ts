@@ -1,7 +1,8 @@
 /**
- * Tracks the sandboxes, volumes and containers that a kubelet is creating or removing. Once closed it starts
- * nothing more, and the promises of later calls never settle, as if the kubelet had been killed at this
- * point. Otherwise something could be created without being recorded, or be removed twice at the same time.
+ * Tracks the operations that create or remove sandboxes, volumes and containers, so that a stopping kubelet
+ * can wait for them. After close(), run() starts nothing and its promise never settles, as if the kubelet had
+ * been killed. Otherwise a late operation could create a resource without recording it, or race with another
+ * removal of the same resource.
  */
 export class PendingOperations {
   readonly #pending = new Set<Promise<unknown>>();

@@ -28,8 +28,8 @@ import { NodeLogs } from './volumes/node-logs.adapter.js';
  */
 const workers = 128;
 /**
- * The interval of Kubernetes' pod lifecycle event generator. Container exits that the runtime reports
- * are handled without this delay, except in a strict cluster.
+ * The interval of Kubernetes' pod lifecycle event generator. Container exits that the runtime reports are
+ * handled without this delay, except in strict mode, which imitates Kubernetes' timing.
  */
 const relistMs = 1_000;
 const unsyncedRetryMs = 100;
@@ -50,7 +50,7 @@ export interface PodSyncLoopOptions
   readonly nodeIp: string;
   readonly nodeIpv6?: string | undefined;
   readonly allocatable: Allocatable;
-  /** The folder of static pods. Undefined: there is none. */
+  /** The folder of static pods. If undefined, static pods are disabled. */
   readonly manifestDirectory: string | undefined;
   /** Whether the node rejects new pods. */
   readonly rejects?: () => boolean;
@@ -65,8 +65,8 @@ export interface PodSyncLoopOptions
 }
 
 /**
- * Passes pods to the manager when they change in the API, when their containers change, and when a delay
- * expires.
+ * The kubelet's main loop. Queues pods for reconciliation by the PodManager when they change in the API, when
+ * their containers change, and when a delay expires.
  */
 export class PodSyncLoop {
   readonly manager: PodManager;
@@ -129,7 +129,10 @@ export class PodSyncLoop {
     return this.#staticPods.get(key);
   }
 
-  /** Returns the uid under which the runtime knows a pod of the API. */
+  /**
+   * Maps a Pod's UID in the API to its UID in the runtime. They differ only for the mirror Pod of a static
+   * pod.
+   */
   runtimeUid(uid: string): string {
     return this.#staticPods.runtimeUid(uid);
   }

@@ -1,10 +1,11 @@
 import type { Probe } from '@kubelab/api';
 
-/** Changes a probe's verdict only after the threshold of equal results in a row. */
+/** Applies a probe's successThreshold and failureThreshold by counting consecutive results. */
 export class ProbeCounter {
   readonly #probe: Probe;
   #streak = 0;
   #last: boolean | undefined;
+  /** Whether the probe is passing. Undefined until a threshold is first reached. */
   verdict: boolean | undefined;
 
   constructor(probe: Probe, verdict?: boolean) {

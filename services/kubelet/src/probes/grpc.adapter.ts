@@ -4,8 +4,8 @@ import { type ProbeResult, probeTimeout } from './probe.adapter.js';
 
 const responseBytesMax = 4_096;
 /**
- * The gRPC deadline is much later than the probe's timeout, because only the latter excludes pauses of the
- * kubelet.
+ * Added to the gRPC deadline, so that probeTimeout() fires first. Unlike the deadline, probeTimeout() does
+ * not count time during which the kubelet was paused.
  */
 const callExtraMs = 3_600_000;
 

@@ -41,9 +41,9 @@ const bodyBytesMax = 10 * 1024;
 
 /**
  * Runs an HTTP probe. Status codes from 200 to 399 are healthy, as in Kubernetes. Redirects are followed
- * while they stay on the same host; one to another host is evaluated by its status code. The timeout
- * covers everything, including the first 10 KiB of the body. A header that cannot be sent (for example
- * with a line break) is a failure.
+ * while they stay on the same host; a redirect to another host is evaluated by its status code. The timeout
+ * covers everything, including the first 10 KiB of the body. A header that cannot be sent (for example with a
+ * line break) is a failure.
  */
 export async function httpProbe(target: HttpTarget, timeoutMs: number): Promise<ProbeResult> {
   const timeout = new AbortController();
@@ -129,7 +129,7 @@ function getOnce(
 
 const isRefused = (error: Error) => codeOf(error) === 'ECONNREFUSED';
 
-/** Describes a refused connection with the text that Kubernetes' users know. */
+/** Describes a refused connection with the same message as Kubernetes. */
 function dialErrorText(target: { host: string; port: number }, error: Error): string {
   if (!isRefused(error)) return error.message;
   return `dial tcp ${target.host}:${target.port}: connect: connection refused`;

@@ -27,7 +27,7 @@ const earlyReadinessDelaysMs = [relistDelayMs, 1_000];
 interface ProbeState {
   readonly counter: ProbeCounter;
   dueMs: number;
-  /** The delays between the next attempts, until the period applies. */
+  /** Delays for the first few attempts. When they are used up, periodSeconds applies. */
   readonly earlyDelaysMs?: number[];
   busy: boolean;
   /** Monotonic time at which the last successful attempt began. */
@@ -40,7 +40,10 @@ export interface ProbeRun {
   readonly counters: Map<ProbeKind, ProbeState>;
 }
 
-/** Continues the probes of a run with the verdicts that an earlier kubelet has reported. */
+/**
+ * Rebuilds a container's probe state after a kubelet restart. The probes in `passing` start out as
+ * successful.
+ */
 export function resumedRun(id: string, container: Container, passing: readonly ProbeKind[]): ProbeRun {
   const counters = new Map<ProbeKind, ProbeState>();
   for (const [kind, probe] of probesOf(container))
@@ -65,8 +68,8 @@ export interface ProberDependencies {
 }
 
 /**
- * The result of evaluating a container's probes: either one has failed and the container must be killed, or
- * the delay until the next check.
+ * The result of evaluating a container's probes: either the failed probe, for which the container must be
+ * killed, or the delay until the next check.
  */
 export type ProbeOutcome =
   | { readonly failed: ProbeKind; readonly probe: Probe }

@@ -17,14 +17,14 @@ import type { SocketSource } from './socket-sources.js';
 
 /** A local runtime, with the checks that the kubelet calls every second. */
 export type LocalRuntime = ContainerRuntime & {
-  /** Only for runtimes without a kernel that enforces memory limits. */
+  /** Kills containers that exceed their memory limit. Only needed where cgroups do not enforce the limits. */
   readonly enforceMemoryLimits?: () => Promise<void>;
   readonly ensureLogWriter?: () => Promise<void>;
 };
 
 /**
  * Runs each pod with the runtime that the handler of its RuntimeClass selects, as containerd does. A sandbox
- * stays with its runtime, also when the kubelet restarts. The handler '' is the default.
+ * keeps its runtime, even across kubelet restarts. The handler '' is the default.
  */
 export class RuntimeByHandler implements LocalRuntime {
   readonly #handlers: ReadonlyMap<string, LocalRuntime>;
@@ -51,7 +51,10 @@ export class RuntimeByHandler implements LocalRuntime {
     return router;
   }
 
-  /** Throws RuntimeError with containerd's text, which users of Kubernetes see in the pod's event. */
+  /**
+   * Throws RuntimeError for an unknown handler. The message, which appears in a pod Event, matches
+   * containerd's.
+   */
   #runtimeOfHandler(name = ''): LocalRuntime {
     const runtime = this.#handlers.get(name);
     if (runtime !== undefined) return runtime;

@@ -2,7 +2,7 @@ import type { ChildProcess } from '@kubelab/world';
 
 /**
  * Reports the exits of containers whose shim this kubelet started. The kernel signals these exits, so no
- * polling is needed. Containers of an earlier kubelet are not covered.
+ * polling is needed. Containers that were started before a kubelet restart are not tracked.
  */
 export class ContainerEvents {
   readonly #running = new Set<string>();
@@ -16,7 +16,7 @@ export class ContainerEvents {
     });
   }
 
-  /** True means that the container runs; false means unknown. */
+  /** False does not imply that the container has exited: it may be untracked. */
   runs(containerId: string): boolean {
     return this.#running.has(containerId);
   }

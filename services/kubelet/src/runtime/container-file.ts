@@ -9,10 +9,10 @@ export interface ContainerFile {
   readonly config: ContainerConfig;
   readonly podSandboxId: string;
   readonly createdAtMs: number;
-  /** 0: not started. */
+  /** 0 until the container starts. */
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
-  /** Undefined while it runs. */
+  /** Undefined until the container exits. */
   readonly exitCode: number | undefined;
   /** The shim process (shim.ts). */
   readonly process: ProcessReference | undefined;

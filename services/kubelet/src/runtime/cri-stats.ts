@@ -3,7 +3,7 @@ import type { InterfaceUse } from '../machine/interfaces.adapter.js';
 /** The statistics part of the runtime interface (cri.ts). A value that is not measured is undefined. */
 
 export interface StatsRequest {
-  /** Absent: all running containers. */
+  /** The containers to measure. Defaults to all running containers. */
   readonly ids?: readonly string[];
   /** Details take more time, so they are only measured on request. */
   readonly withDetails?: boolean;
@@ -17,14 +17,17 @@ export interface ContainerStats {
   /** CPU time since the container's start. */
   readonly cpuNanoSeconds: number;
   readonly memoryBytes: number;
-  /** 0: not measured. */
+  /** The number of processes, or 0 if it is not measured. */
   readonly processes: number;
   readonly details?: ContainerDetails;
   /** Measured separately for the container, pod and node cgroups, because stall times cannot be added up. */
   readonly pressure?: Readonly<Record<'container' | 'pod' | 'node', Pressure>>;
 }
 
-/** Averages are percentages of 10, 60 and 300 seconds. The total is in microseconds. */
+/**
+ * Pressure stall information (PSI). The averages are the percentage of time stalled in the last 10, 60 and
+ * 300 seconds. The total is in microseconds.
+ */
 export type Stalls = Readonly<Record<'total' | 'avg10' | 'avg60' | 'avg300', number>>;
 
 /** The time in which some or all tasks waited for a resource (KEP-4205). */

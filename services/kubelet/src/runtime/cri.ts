@@ -24,8 +24,8 @@ export interface ContainerRuntime {
   StopContainer(containerId: string, timeoutMs: number): Promise<void>;
   RemoveContainer(containerId: string): Promise<void>;
   /**
-   * Changes the resources of a running container. Absent in runtimes that cannot. Rejects with RuntimeError.
-   * `podResources` is as in LinuxContainerConfig.
+   * Changes the resources of a running container. Omitted by runtimes that do not support in-place resize.
+   * Rejects with RuntimeError. `podResources` is as in LinuxContainerConfig.
    */
   UpdateContainerResources?(
     containerId: string,
@@ -33,14 +33,14 @@ export interface ContainerRuntime {
     podResources?: LinuxContainerResources,
   ): Promise<void>;
   /**
-   * Returns the resources that cannot be limited for the containers of this pod together (`podResources`).
-   * Not in CRI, where the kubelet creates the pod's cgroup. Absent in simulated runtimes.
+   * Returns the resources for which this runtime cannot enforce pod-level limits (`podResources`). Not in
+   * CRI, where the kubelet creates the pod's cgroup. Absent in simulated runtimes.
    */
   UnenforcedPodLimits?(podSandboxId: string): readonly string[];
   /** Returns the capabilities that a container adds and that the node itself lacks. Not in CRI. */
   MissingCapabilities?(containerId: string): readonly string[];
   ListContainers(podSandboxId?: string): Promise<ContainerStatus[]>;
-  /** Lists running containers. Empty where nothing can be measured. */
+  /** Returns the resource usage of running containers, or an empty list if the runtime cannot measure it. */
   ListContainerStats(request?: StatsRequest): Promise<ContainerStats[]>;
   /** Absent in runtimes whose pods share one network. Rejects with RuntimeError. */
   ListPodSandboxStats?(): Promise<PodSandboxStats[]>;
@@ -53,7 +53,7 @@ export interface ContainerRuntime {
    */
   GetContainerEvents(onExit: (sandbox: PodSandbox) => void): void;
   ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult>;
-  /** Runs a command in a running container's environment. The command ends with the container. */
+  /** Runs a command in a running container's environment. The command is killed when the container exits. */
   Exec(
     containerId: string,
     command: readonly string[],
@@ -64,9 +64,9 @@ export interface ContainerRuntime {
   /** Opens a TCP connection to a port of the sandbox. */
   PortForward(podSandboxId: string, port: number): Promise<TcpStreams>;
   /**
-   * Returns the image if it is on this machine, or a stand-in for it (`isStandIn`). Rejects with RuntimeError
-   * if it is damaged. `runtimeHandler` is that of the pod (CRI's ImageSpec.runtime_handler), because runtimes
-   * of one node have different images.
+   * Returns the image if it is on this machine, or a substitute made of the machine's own programs
+   * (`isStandIn`). Rejects with RuntimeError if the image is corrupt. `runtimeHandler` is that of the pod
+   * (CRI's ImageSpec.runtime_handler), because runtimes of one node have different images.
    */
   ImageStatus(image: string, runtimeHandler?: string): Promise<Image | undefined>;
   /**
@@ -76,8 +76,8 @@ export interface ContainerRuntime {
    */
   PullImage(image: string, auth?: AuthConfig, runtimeHandler?: string, podUid?: string): Promise<Image>;
   /**
-   * Returns the progress of a download; undefined once it is complete. Not in CRI; absent in runtimes that do
-   * not know.
+   * Returns the progress of a download; undefined once it is complete. Not in CRI; omitted by runtimes that
+   * do not track progress.
    */
   PullProgress?(
     image: string,
@@ -117,7 +117,7 @@ export interface LinuxPodSandboxConfig {
   readonly hostname: string;
   /** Set if the pod has a subdomain, for example `web.default.svc.cluster.local`. */
   readonly domain?: string | undefined;
-  /** Undefined: the pod resolves names like this machine. */
+  /** If undefined, the pod uses the machine's resolver configuration. */
   readonly dnsConfig: DnsConfig | undefined;
   readonly hostAliases: readonly { readonly ip: string; readonly hostnames: readonly string[] }[];
   readonly namespaceOptions: {
@@ -152,7 +152,9 @@ export interface PodSandbox extends PodSandboxConfig {
 export const terminationPathAnnotation = 'io.kubernetes.container.terminationMessagePath';
 /** The attempt of the sandbox in which the container was created. */
 export const sandboxAttemptAnnotation = 'kubelab.dev/sandbox-attempt';
-/** The number of restarts of all containers before this one was created. Absent: 0. */
+/**
+ * How many times RestartAllContainers had restarted the pod when the container was created. Defaults to 0.
+ */
 export const roundAnnotation = 'kubelab.dev/restart-round';
 /** The restart back-off at the time when the container was started. */
 export const backoffAnnotation = 'kubelab.dev/restart-backoff-ms';
@@ -283,7 +285,7 @@ export class RuntimeError extends Error {
   }
 }
 
-/** The streams of a running command. If the reader is slow, the command waits. */
+/** The streams of a running command. A slow reader applies backpressure to the command. */
 export interface CommandStreams {
   /** Each stream can be read once. */
   readonly stdout: AsyncIterable<Uint8Array>;

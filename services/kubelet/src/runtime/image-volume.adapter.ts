@@ -8,7 +8,10 @@ import type { Image, ImageCatalogue } from './process/images.js';
 const failure = (reference: string, why: string) =>
   new RuntimeError(`failed to mount image volume "${reference}": ${why}`, { reason: 'CreateContainerError' });
 
-/** Returns the folder of an image volume. No link leads out of the image. Rejects with RuntimeError. */
+/**
+ * Returns the folder of an image volume. Symlinks in the subPath cannot escape the image. Rejects with
+ * RuntimeError.
+ */
 export async function imageVolumeFolder(
   { reference, subPath }: NonNullable<Mount['image']>,
   image: Image | undefined,
@@ -22,7 +25,10 @@ export async function imageVolumeFolder(
   return found.toString();
 }
 
-/** Copies image volumes to a container's folder, because nothing stops a process from changing them. */
+/**
+ * Copies image volumes to a container's folder, because the process runtime cannot mount them read-only, and
+ * a pod must not modify the shared image.
+ */
 export function copyImageVolumes(
   mounts: readonly Mount[],
   catalogue: ImageCatalogue,

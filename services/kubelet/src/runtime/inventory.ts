@@ -12,7 +12,7 @@ import { PodAddresses } from './pod-addresses.js';
 import { readRecord, writeRecord } from './process/files.js';
 import { hasUserNamespace, readSandbox, writeSandbox } from './sandbox-record.js';
 
-/** The parts that the runtimes of one node share, if it has several. */
+/** State that is shared when a node has several container runtimes. */
 export interface SharedNode {
   readonly addresses: PodAddresses;
   readonly logs: LogWriterProcess;
@@ -30,7 +30,7 @@ export interface InventoryOptions {
   /** An absolute path. */
   readonly dataDirectory: string;
   readonly podCidr: string;
-  /** Absent: the node has one runtime, to which all sandboxes belong. */
+  /** Omitted if the node has a single runtime, to which all sandboxes belong. */
   readonly shared?: SharedNode | undefined;
 }
 
@@ -74,7 +74,7 @@ export class Inventory<Sandbox extends KnownSandbox> {
       const sandbox = await readSandbox<Sandbox>(world, `${this.pods}/${uid}`);
       if (sandbox === undefined || shared?.owns(sandbox) === false) continue;
       this.#sandboxes.set(uid, sandbox);
-      if (hasUserNamespace(sandbox)) await writeSandbox(world, sandbox); // 0.4.0 used another file name.
+      if (hasUserNamespace(sandbox)) await writeSandbox(world, sandbox); // Migrates the file name of kubelab 0.4.0.
       await callbacks.sandbox?.(sandbox);
       const folder = `${sandbox.directory}/containers`;
       for (const name of (await world.disk.exists(folder)) ? await world.disk.list(folder) : []) {
@@ -131,7 +131,10 @@ export class Inventory<Sandbox extends KnownSandbox> {
     return this.#sandboxes.get(this.#containers.get(containerId)?.podSandboxId ?? '');
   }
 
-  /** Returns an address that no sandbox has. It stays free until hold() assigns it. Throws RuntimeError. */
+  /**
+   * Returns an unused pod IP without reserving it. The IP is taken once a sandbox with it is added. Throws
+   * RuntimeError if no IP is free.
+   */
   freeAddress(): string {
     return this.#addresses.free();
   }
@@ -141,7 +144,9 @@ export class Inventory<Sandbox extends KnownSandbox> {
     this.#sandboxes.set(sandbox.id, sandbox);
   }
 
-  /** Returns the sandbox as it is stored: with a new pause process it has the next attempt. */
+  /**
+   * Saves the sandbox and returns the saved record. Increments `attempt` if the pause process has changed.
+   */
   async saveSandbox(changed: Sandbox): Promise<Sandbox> {
     const before = this.#sandboxes.get(changed.id);
     const isNew = changed.pause !== undefined && changed.pause.startToken !== before?.pause?.startToken;

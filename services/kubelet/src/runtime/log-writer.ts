@@ -7,7 +7,7 @@ import { readRecord, writeRecord } from './process/files.js';
 const writerScript = fileURLToPath(new URL('../log-writer-main.js', import.meta.url));
 const searchPath = '/usr/local/bin:/usr/bin:/bin';
 const toolTimeoutMs = 10_000;
-/** A small young generation is enough, because the process keeps no data. */
+/** Shrinks V8's young generation to save memory. The log writer only passes data through. */
 const nodeFlags = ['--max-semi-space-size=1'];
 const startWaitMs = 2_000;
 const startPollMs = 10;
@@ -18,7 +18,8 @@ const controlPathOf = (dataDirectory: string) => `${dataDirectory}/logs/control`
 const recordPathOf = (dataDirectory: string) => `${dataDirectory}/logs/writer.json`;
 
 /**
- * Starts and monitors the node's log writer (writer.adapter.ts), which keeps running when the kubelet exits.
+ * Starts and monitors the node's log writer (writer.adapter.ts), a separate process that copies container
+ * output to log files and keeps running when the kubelet exits.
  */
 export class LogWriterProcess {
   readonly #world: World;
@@ -102,8 +103,8 @@ export async function waitForLogStart({ disk, clock, timers }: World, logPath: s
 }
 
 /**
- * Waits until the log of an exited container is complete, which is when its pipes are gone. A process that
- * still holds them open delays this only for a short time.
+ * Waits until the log of an exited container is complete, which is when its pipes are gone. Gives up after
+ * `drainedWaitMs`, because a leftover process may hold the pipes open.
  */
 export async function waitForLogDrain({ disk, clock, timers }: World, directory: string): Promise<void> {
   const untilMs = clock.monotonicMs() + drainedWaitMs;

@@ -19,8 +19,8 @@ interface MemoryUsage {
 
 /**
  * Kills the containers whose processes together have more private memory than the container's limit, as the
- * kernel's OOM killer does with `memory.oom.group`. A pod above its shared limit loses its largest container.
- * For machines without cgroups.
+ * kernel's OOM killer does with `memory.oom.group`. If a pod exceeds its pod-level limit, the container that
+ * uses the most memory is killed. Used on machines without cgroups.
  */
 export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
   inventory: Inventory<Sandbox>,
@@ -33,6 +33,7 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
   const enforce = async (group: readonly MemoryUsage[], limitBytes: number) => {
     const [largest] = group.toSorted((a, b) => b.bytes - a.bytes);
     if (largest === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes) return false;
+    // The sum counts shared pages once per process, so confirm it with the proportional set size.
     if ((await proportionalAnonymousBytes(group.flatMap(({ pids }) => pids))) <= limitBytes) return false;
     const current = inventory.findContainer(largest.id);
     if (current === undefined || current.exitCode !== undefined) return true;

@@ -41,11 +41,14 @@ export interface RuntimeOptions {
   /** Only for the namespace runtime, like `registries`. Default: `images` in the data directory. */
   readonly imageStore?: string | undefined;
   readonly registries?: RegistrySettings | undefined;
-  /** The name of the node, if the others that use its image store do not see its data directory. */
+  /** Set to the node's name if it shares the image store with nodes that cannot see its data directory. */
   readonly separateNode?: string | undefined;
   /** The parent of the pods' cgroups, relative to the cgroup mount point. Default: the root. */
   readonly cgroupRoot?: string | undefined;
-  /** For runtime `namespace`: the program that runs containers. Default: the best that is installed. */
+  /**
+   * For runtime `namespace`: the program that runs containers. Defaults to the first available of crun, runc
+   * and the built-in runtime.
+   */
   readonly ociRuntime?: OciRuntimeName | undefined;
   /** For runtime `process`. */
   readonly dns?: DnsServers | undefined;
@@ -154,8 +157,9 @@ function openProcessRuntime(
 }
 
 /**
- * Opens both runtimes on one data directory. Pods run in namespaces unless their RuntimeClass has the handler
- * `process`. The addresses of those pods are set on the node's own interface, and disappear with it.
+ * Opens the namespace runtime and the process runtime on one data directory. Pods run in namespaces unless
+ * their RuntimeClass has the handler `process`. The IPs of process pods are set on the node's own interface,
+ * and disappear with it.
  */
 async function openBothRuntimes(
   options: RuntimeOptions,

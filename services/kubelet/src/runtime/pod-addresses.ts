@@ -1,7 +1,7 @@
 import { RuntimeError } from './cri.js';
 import { addressAt, nextAddress } from './process/network.js';
 
-/** Assigns the addresses of a node's range. Runtimes of one node share it. */
+/** Picks pod IPs from a node's pod CIDR. All runtimes of the node share one instance. */
 export class PodAddresses {
   readonly #podCidr: string;
   readonly #inUseSources: (() => readonly string[])[] = [];
@@ -16,7 +16,10 @@ export class PodAddresses {
     this.#inUseSources.push(inUse);
   }
 
-  /** Returns an address that no sandbox has. It stays free until a sandbox has it. Throws RuntimeError. */
+  /**
+   * Returns the next unused IP without reserving it: the caller must add a sandbox with that IP. Throws
+   * RuntimeError if the range is exhausted.
+   */
   free(): string {
     const used = new Set(this.#inUseSources.flatMap((inUse) => inUse()));
     const index = nextAddress(this.#podCidr, used, this.#lastIndex);

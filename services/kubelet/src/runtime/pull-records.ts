@@ -5,12 +5,15 @@ import type { AuthConfig } from './cri.js';
 import type { Image } from './process/images.js';
 
 /**
- * Records the credentials with which pods have pulled an image (KEP-2535), next to its unpacked root.
- * So all nodes of the store see them, and they are removed with the image.
+ * Records the credentials with which pods have pulled an image (KEP-2535), next to its unpacked root. That
+ * way, all nodes that share the image store see the records, and the records are removed with the image.
  */
 
 const anonymous = 'anonymous';
-/** Further credentials are not recorded, so their pods contact the registry at each start. */
+/**
+ * The maximum number of credentials recorded per image. Pods with unrecorded credentials contact the registry
+ * at each start.
+ */
 const recordsMax = 100;
 
 const hashOf = (text: string) => createHash('sha256').update(text).digest('hex');
@@ -28,7 +31,7 @@ export async function recordPull(world: World, image: Image, auth: AuthConfig | 
   const name = auth === undefined ? anonymous : credentialsHash(auth);
   const known = await recordsOf(world, image);
   if (known.includes(name) || known.length >= recordsMax) return;
-  // A folder, because several nodes can create it concurrently.
+  // Each record is an empty folder, because creating a folder is safe when several nodes do it concurrently.
   await world.disk.makeDirectory(`${folderOf(image)}/${name}`);
 }
 

@@ -2,10 +2,10 @@ import type { ProcessReference, World } from '@kubelab/world';
 import { readText } from './process/files.js';
 
 /**
- * Returns the process that a record describes, or undefined if there is none or it has exited. Shims,
- * monitors and pause processes write such records: /proc/PID/stat, and then the machine's boot id. The start
- * time (field 22 of proc(5), counted from the boot) and the boot id distinguish a process from later ones
- * with the same pid.
+ * Reads a PID file and returns its process, or undefined if the file is missing or the process has exited.
+ * Shims, monitors and pause processes write these files, which contain a copy of /proc/PID/stat followed by
+ * the machine's boot id. The start time (field 22 of proc(5), counted from the boot) and the boot id
+ * distinguish a process from later ones with the same pid.
  */
 export async function recordedProcess(world: World, path: string): Promise<ProcessReference | undefined> {
   const text = (await readText(world, path)) ?? '';

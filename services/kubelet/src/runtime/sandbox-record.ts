@@ -1,11 +1,14 @@
+// Reads and writes the file that stores a pod sandbox across kubelet restarts.
+
 import type { World } from '@kubelab/world';
 import type { PodSandbox } from './cri.js';
 import { readRecord, writeRecord } from './process/files.js';
 
 const defaultFile = 'sandbox.json';
 /**
- * The record of a pod with `hostUsers: false`. Version 0.3.0 cannot make user namespaces: with the usual name
- * it would restart the pod's containers as root of the machine. Without sandbox.json it refuses the pod.
+ * Pods with `hostUsers: false` use a different file name, to make downgrades safe. kubelab 0.3.0 has no user
+ * namespaces, and if it found sandbox.json, it would restart the pod's containers as host root. Without that
+ * file, it rejects the pod.
  */
 const userNamespaceFile = 'sandbox-own-users.json';
 
@@ -14,8 +17,8 @@ export async function readSandbox<Sandbox extends PodSandbox>(
   world: World,
   directory: string,
 ): Promise<Sandbox | undefined> {
-  // If both files exist, version 0.4.0 ran the pod in the meantime, perhaps with another address. It writes
-  // only sandbox.json, which is therefore read first.
+  // If both files exist, the node was temporarily downgraded to kubelab 0.4.0, which writes only
+  // sandbox.json. That file is then the newer one, so it is read first.
   const found =
     (await readRecord<Sandbox>(world, `${directory}/${defaultFile}`)) ??
     (await readRecord<Sandbox>(world, `${directory}/${userNamespaceFile}`));

@@ -9,8 +9,8 @@ export interface NodeIpv6Config {
 }
 
 /**
- * Returns the IPv6 address of a pod. It has the same offset in its range as the IPv4 address, so it needs
- * no record of its own: 10.64.1.7 in 10.64.1.0/24 is fd00:1::7 in fd00:1::/64.
+ * Returns the IPv6 address of a pod. It has the same offset in its range as the IPv4 address, so it needs no
+ * separate allocation: 10.64.1.7 in 10.64.1.0/24 is fd00:1::7 in fd00:1::/64.
  */
 export function podIpv6Address(ip: string, podCidr: string, ipv6: NodeIpv6Config): string | undefined {
   const [range, address] = [parseCidr(podCidr), parseIp(ip)];

@@ -3,8 +3,9 @@ import { fileURLToPath } from 'node:url';
 const script = fileURLToPath(new URL('../../../assets/shim.sh', import.meta.url));
 
 /**
- * Returns the command that runs a container's `command` under a shim (assets/shim.sh). The shim writes `exit`
- * in the container's folder. `input` is a named pipe or '', and `logWriter` is LogWriterProcess.control.
+ * Returns the command that runs a container's `command` under a shim (assets/shim.sh). The shim is a parent
+ * process that outlives the kubelet and writes the container's exit code to the file `exit` in `directory`.
+ * `input` is the named pipe for stdin, or '' for none. `logWriter` is the log writer's control pipe.
  */
 export function shimCommand(
   files: { readonly directory: string; readonly input: string; readonly logWriter: string },

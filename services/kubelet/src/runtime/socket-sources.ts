@@ -10,11 +10,17 @@ interface SocketSourceBase {
   };
 }
 
-/** A pod in the node's network. Its sockets are those of its processes. */
+/**
+ * A pod that shares the node's network namespace. Its sockets are found through the open files of its
+ * processes.
+ */
 export interface SharedNetworkPod extends SocketSourceBase {
   /** Returns the processes from which all processes of the pod descend. */
   readonly leaders: () => Promise<readonly number[]>;
 }
 
-/** Where the sockets of a pod are. `namespacePath` is the file of its own network namespace. */
+/**
+ * Describes where SocketSampler, which observes traffic between pods, finds a pod's sockets. For a pod with
+ * its own network namespace, `namespacePath` is a path such as /proc/PID/ns/net.
+ */
 export type SocketSource = SharedNetworkPod | (SocketSourceBase & { readonly namespacePath: string });

@@ -17,7 +17,7 @@ export interface CadvisorContainer extends ContainerDetails {
   readonly diskBytes: number | undefined;
 }
 
-/** The network of a pod, or of the node if the names are empty. */
+/** The network of a pod, or of the node if `namespace` and `pod` are empty. */
 export interface CadvisorNetwork {
   readonly id: string;
   readonly namespace: string;
@@ -43,7 +43,10 @@ const ifLimited =
   (container) =>
     container.cpuQuota ? container[name] : undefined;
 
-/** The names after `container_`. Counters end with `_total`, except for `memory_failcnt`. */
+/**
+ * The per-container metrics, named without their `container_` prefix. Counters end with `_total`, except for
+ * `memory_failcnt`.
+ */
 const containerSeries: readonly (readonly [
   name: string,
   help: string,

@@ -16,7 +16,10 @@ export interface CadvisorDependencies extends NetworkDependencies {
   readonly dataDirectory: string;
 }
 
-/** Measures for `/metrics/cadvisor` only when the page is read, so it costs nothing if nobody scrapes it. */
+/**
+ * Collects the container metrics for `/metrics/cadvisor`. They are measured on each scrape, so an unused
+ * endpoint costs nothing.
+ */
 export class Cadvisor {
   readonly #dependencies: CadvisorDependencies;
   readonly #podNetworks;

@@ -31,6 +31,7 @@ export interface StatsDependencies {
 /** Measures resource use every 10 s, which is needed for CPU rates, and serves the latest measurement. */
 export class StatsCollector {
   readonly #dependencies: StatsDependencies;
+  /** The previous CPU reading by container id. The key '' is the kubelet's own process. */
   readonly #cpuSamples = new Map<string, CpuSample>();
   readonly #startedAtMs: number;
   #latest: StatsSnapshot | undefined;
@@ -43,7 +44,10 @@ export class StatsCollector {
     this.#startedAtMs = dependencies.world.clock.nowMs();
   }
 
-  /** `nowMs` is the time without clock faults, and `onMeasured` gets each periodic measurement. */
+  /**
+   * `nowMs` must be a clock that injected clock skew does not affect, and `onMeasured` gets each periodic
+   * measurement.
+   */
   start(nowMs: () => number, onMeasured: (timeMs: number, snapshot: StatsSnapshot) => Promise<void>): void {
     const { world, log } = this.#dependencies;
     this.#timer = atSampleTimes({ nowMs, timers: world.timers }, (timeMs) => {

@@ -3,7 +3,10 @@ export interface Sample {
   readonly value: number;
 }
 
-/** Formats a metric in Prometheus' text format, which has only three escapes. */
+/**
+ * Formats a metric in Prometheus' text format. In label values, only backslashes, double quotes and newlines
+ * are escaped.
+ */
 export function family(
   name: string,
   type: 'counter' | 'gauge',

@@ -6,7 +6,7 @@ import type { PodSandboxStats } from '../runtime/cri-stats.js';
 export interface NetworkDependencies {
   readonly log: Logger;
   readonly runtime: ContainerRuntime;
-  /** Measures the interface of a node that has one of its own. */
+  /** Reads the counters of the node's network interface. Omitted if the node shares the machine's network. */
   readonly nodeInterface?: (() => InterfaceUse | undefined) | undefined;
 }
 

@@ -12,8 +12,9 @@ import { type SamplerDependencies, UsageSampler } from './usage-sampler.js';
 export interface NodeStats {
   /** Returns the latest of the periodic measurements. */
   snapshot(): Promise<StatsSnapshot>;
+  /** Returns the body of `/metrics/cadvisor`. */
   cadvisorPage(): Promise<string>;
-  /** To be called when these containers have started. */
+  /** Measures newly started containers at once, so that even short-lived containers get a sample. */
   started(ids: readonly string[]): void;
   start(): void;
   stop(): void;

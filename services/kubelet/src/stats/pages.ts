@@ -122,7 +122,7 @@ export function kubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): stri
   ].join('\n');
 }
 
-/** Returns a page with Prometheus' content type. */
+/** Returns an HTTP response with Prometheus' content type. */
 export function prometheusResponse(text: string) {
   return { status: 200, contentType: 'text/plain; version=0.0.4; charset=utf-8', text };
 }

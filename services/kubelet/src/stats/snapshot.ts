@@ -42,7 +42,10 @@ export interface Usage {
   readonly memoryBytes: number;
 }
 
-/** Nodes share machines, so a node's use is the sum of its pods and its kubelet. */
+/**
+ * Sums the usage of a node's pods and its kubelet. Machine-wide figures would be wrong, because several nodes
+ * can share a machine.
+ */
 export function nodeUsage({ pods, kubelet }: StatsSnapshot): Usage {
   return totalUsage([kubelet, ...pods.flatMap(({ containers }) => containers)]);
 }
@@ -57,7 +60,7 @@ export function totalUsage(uses: readonly Usage[]): Usage {
 
 /**
  * The response of `kubelet.stats`, from which apiservers serve metrics.k8s.io. It may cover several nodes,
- * because one kubelet may serve many.
+ * because a hollow kubelet simulates many nodes.
  */
 export interface UsageReport {
   readonly timeMs: number;

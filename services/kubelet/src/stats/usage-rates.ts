@@ -1,3 +1,5 @@
+// Computes CPU, memory, network and restart metrics from two consecutive readings of a node's counters.
+
 import { type Pod, podResources, quantityValue } from '@kubelab/api';
 import type { Measurement, MetricName, UsageValues } from '@kubelab/history/usage';
 import type { InterfaceUse } from '../machine/interfaces.adapter.js';
@@ -11,7 +13,7 @@ export interface Counters {
   readonly atMs: number;
   readonly snapshot: StatsSnapshot;
   readonly containers: readonly ContainerStatus[];
-  /** Undefined: the runtime failed to measure them. */
+  /** The pods' network counters, or undefined if the runtime failed to report them. */
   readonly networks: readonly PodSandboxStats[] | undefined;
   readonly nodeInterface: InterfaceUse | undefined;
 }
@@ -166,7 +168,8 @@ function trafficOf(
 }
 
 /**
- * Counts by the runtime's attempts, because the pods' statuses are not updated while the node is partitioned.
+ * Counts each pod's container restarts between the readings. Uses the runtime's attempt numbers, because the
+ * pods' statuses are not updated while the node is partitioned.
  */
 function restartsOf(before: Counters | undefined, now: Counters): Map<string, number> {
   const attemptsOf = (containers: readonly ContainerStatus[]) => {

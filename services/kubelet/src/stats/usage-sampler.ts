@@ -16,7 +16,10 @@ export interface SamplerDependencies extends NetworkDependencies {
   readonly allocatable: Readonly<Record<string, string>>;
 }
 
-/** Adds the usage of a node and its pods to the kubelet's journal. */
+/**
+ * Records the resource usage of a node and its pods in the kubelet's telemetry journal, for the dashboard's
+ * charts.
+ */
 export class UsageSampler {
   readonly #dependencies: SamplerDependencies;
   readonly #podNetworks;

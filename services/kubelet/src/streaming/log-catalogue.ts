@@ -20,7 +20,10 @@ export interface LogCatalogueOptions {
   readonly podOf: (key: string) => Pod | undefined;
 }
 
-/** The logs that a node has for history-0. Nothing here waits for history-0. */
+/**
+ * Tracks the container logs that this node sends to history-0, and retains the logs of removed containers
+ * until history-0 has stored them. Pod operations never wait for history-0.
+ */
 export class LogCatalogue {
   /**
    * The wrapped runtime that the pod manager must use. It lets the catalogue see listed containers, and save
@@ -32,7 +35,10 @@ export class LogCatalogue {
   readonly #logsByContainerId = new Map<string, ContainerLog>();
   readonly #removed: RemovedLogs;
   readonly #listeners = new Set<(log: ContainerLog) => void>();
-  /** `#changes` serializes changes of the catalogue, and `#trimming` the enforcement of its limits. */
+  /**
+   * `#changes` serializes changes of the catalogue, and `#trimming` serializes the deletion of retained logs
+   * that exceed the limits.
+   */
   #changes: Promise<void> = Promise.resolve();
   #trimming: Promise<void> = Promise.resolve();
 
@@ -74,7 +80,10 @@ export class LogCatalogue {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Returns the origin with the labels that the pod has, or had last. */
+  /**
+   * Returns the log's pod and container metadata, with the pod's current labels, or its last known labels if
+   * the pod was deleted.
+   */
   originOf(log: ContainerLog): ContainerOrigin {
     const origin = this.#withPodMetadata(log.origin);
     if (JSON.stringify(origin) === JSON.stringify(log.origin)) return origin;

@@ -1,10 +1,16 @@
 import type { Pod } from '@kubelab/api';
 import type { ContainerOrigin } from '@kubelab/history/container-logs';
 
-/** The origin is stored with every batch of lines, so labels beyond this many characters are left out. */
+/**
+ * The pod's metadata is stored with every batch of log lines, so labels beyond this many characters are left
+ * out.
+ */
 const labelsLengthMax = 4_096;
 
-/** Returns the labels and owners under which the lines of a pod are found. */
+/**
+ * Returns the pod's labels and owners, which history-0 stores with the pod's logs so that queries can filter
+ * on them.
+ */
 export function describePod({ metadata }: Pod): Pick<ContainerOrigin, 'labels' | 'owners'> {
   let length = 0;
   const labels = Object.entries(metadata.labels ?? {}).filter(([key, value]) => {

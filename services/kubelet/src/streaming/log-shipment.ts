@@ -13,11 +13,17 @@ import type { WatchOnce } from '../log/watch.adapter.js';
 import type { LogCatalogue } from './log-catalogue.js';
 import type { ContainerLog } from './removed-logs.js';
 
-/** Lines are gathered for this long. Logs that cannot be watched are read at this interval. */
+/**
+ * The pause before each round of sending, during which lines accumulate. Logs that cannot be watched are read
+ * at this interval.
+ */
 const roundMs = 200;
-/** With steps of 128 KiB, this limits a log to 5 MiB a second. A faster one must not use up the CPU. */
+/**
+ * With chunks of 128 KiB, this limits each log to 5 MiB a second, so that a very verbose container cannot use
+ * up the kubelet's CPU.
+ */
 const stepsPerRoundMax = 8;
-/** An unfinished line of a running container waits this long for its end. */
+/** How long to wait for a newline before a running container's partial line is sent. */
 const unfinishedMaxMs = 5_000;
 const retryMs = 5_000;
 
@@ -30,9 +36,9 @@ export interface ShipmentDependencies {
 
 interface Tail {
   readonly log: ContainerLog;
-  /** Undefined until history-0 has reported where to resume, and after the end. */
+  /** Undefined until history-0 has reported where to resume, and again after the whole log has been sent. */
   joiner?: LineJoiner | undefined;
-  /** The number of the last message. */
+  /** The sequence number of the last message sent for this log. */
   number: number;
   unwatch?: (() => void) | undefined;
   timer?: Timer | undefined;
@@ -47,8 +53,8 @@ export function logShipmentService(dependencies: ShipmentDependencies): WireServ
 }
 
 /**
- * Reads only logs that have changed. They are read round-robin, so a very busy log delays the others by only
- * one step.
+ * Sends logs over one connection to history-0. Changed logs are read round-robin, so a very busy log delays
+ * the others by only one chunk.
  */
 class Shipment {
   readonly #dependencies: ShipmentDependencies;

@@ -79,8 +79,8 @@ export async function selectRun(
   options: LogOptions,
 ): Promise<ContainerStatus> {
   const { uid, container, pod, previous } = options;
-  // Check this before listing the runs, which takes time. A run that starts in between ends the waiting
-  // and may be missing from the list.
+  // Read the waiting reason before listing the runs. In the opposite order, a container that starts between
+  // the two calls would have neither a listed run nor a waiting reason.
   const waiting = dependencies.waitingOf(uid, container);
   const runs = (await dependencies.runtime.ListContainers(uid))
     .filter((run) => run.name === container && run.state !== 'CONTAINER_CREATED')
@@ -101,7 +101,10 @@ export async function selectRun(
   );
 }
 
-/** Handles `kubelet.containerLogs`: first sends a head that confirms the log, then its contents. */
+/**
+ * Serves `kubectl logs` (the `kubelet.containerLogs` RPC). Sends a message with status 200, and then the
+ * log's contents.
+ */
 export function containerLogs(dependencies: LogDependencies): StreamHandler {
   const { world, runtime } = dependencies;
   return async (stream, { head }, { signal }) => {

@@ -3,8 +3,8 @@ import type { StreamHandler } from '@kubelab/wire';
 type Handlers = Readonly<Record<string, StreamHandler>>;
 
 /**
- * An apiserver names a static pod by the uid of its mirror pod, but the runtime knows only the static pod's
- * uid.
+ * Wraps stream handlers to translate the pod uid in each request. An apiserver identifies a static pod by the
+ * uid of its mirror pod, but the runtime knows only the static pod's uid.
  */
 export function withRuntimeUids(handlers: Handlers, runtimeUid: (uid: string) => string): Handlers {
   const translating =

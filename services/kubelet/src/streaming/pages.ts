@@ -22,7 +22,10 @@ const statsPages: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: s
   '/metrics/resource': (snapshot) => ({ type: prometheusTextType, text: resourceMetrics(snapshot) }),
 };
 
-/** Handles `kubelet.page`: the pages that Kubernetes' kubelets serve over HTTP, for `nodes/NAME/proxy`. */
+/**
+ * Serves the kubelet's HTTP endpoints, such as /healthz, /pods and /metrics. The apiserver forwards
+ * `nodes/NAME/proxy` requests here through the `kubelet.page` RPC.
+ */
 export function kubeletPage(
   pods: () => readonly Pod[],
   stats?: () => Promise<StatsSnapshot>,
@@ -51,7 +54,7 @@ export function kubeletPage(
   };
 }
 
-/** Like Kubernetes' kubelet by default (`enableSystemLogQuery: false`), it ignores a query. */
+/** Serves /logs/. Query parameters are ignored, as with Kubernetes' default `enableSystemLogQuery: false`. */
 async function logPage(path: string, readLog: LogReader | undefined) {
   // A simulated node has no files, and responds like a kubelet with `enableSystemLogHandler: false`.
   if (readLog === undefined) return respond(405, plainTextType, 'logs endpoint is disabled.\n');

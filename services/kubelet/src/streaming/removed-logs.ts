@@ -5,16 +5,20 @@ import { partsOf, removePart, unlessAbsent } from '../log/parts.js';
 import { removedPartsPath } from '../log/removed-parts.js';
 import { readRecord, writeRecord } from '../runtime/process/files.js';
 
-/** Beyond this size the largest log loses its oldest file, whose lines history-0 then counts as dropped. */
+/**
+ * The total size limit of retained logs. Above it, the oldest file of the largest log is deleted, and
+ * history-0 counts those lines as dropped.
+ */
 const bytesMax = 64 * 2 ** 20;
-/** Beyond this number the oldest log is deleted with a warning. */
+/** The maximum number of retained logs. Above it, the oldest log is deleted with a warning. */
 const logsMax = 1_000;
 
 /** The log of one run of a container. */
 export interface ContainerLog {
   readonly id: string;
   /**
-   * The log's folder. The origin is recorded next to it, for a later kubelet that no longer finds the pod.
+   * The log's folder. `origin` (the pod and container metadata) is saved next to the folder, because the pod
+   * may be gone after a kubelet restart.
    */
   path: string;
   origin: ContainerOrigin;
@@ -52,7 +56,7 @@ export class RemovedLogs {
     }
   }
 
-  /** Moves a log here from its container's folder, unless the container has never written. */
+  /** Moves a log here from its container's folder, unless the log is empty. */
   async add(log: ContainerLog): Promise<void> {
     const { disk } = this.#world;
     const bytes = await this.#bytesOf(log.path);

@@ -6,8 +6,8 @@ import { type ContainerRuntime, type ContainerStatus, RuntimeError } from '../ru
 import { serveSession } from './session.js';
 
 /**
- * Limits of concurrent streams per kubelet: commands are processes, forwarded connections are
- * sockets. Further ones are rejected.
+ * The maximum number of concurrent exec and attach sessions, which each need a process, and of port-forward
+ * connections, which need only a socket. Requests beyond the limit are rejected.
  */
 const sessionsMax = { command: 512, connection: 8_192 };
 
@@ -93,7 +93,7 @@ async function runningContainer(
   throw new WireError('notFound', `container not found ("${container}")`);
 }
 
-/** Forwards one TCP connection. Each side may close its half first. */
+/** Forwards one TCP connection. Supports half-closed connections. */
 function portForward(runtime: ContainerRuntime): StreamHandler {
   return async (stream, { head }) => {
     const port = Number(propertiesOf(head).port);

@@ -4,8 +4,8 @@ import type { World } from '@kubelab/world';
 import { type CommandStreams, RuntimeError } from '../runtime/cri.js';
 
 /**
- * After the command has exited, a process that it left behind may keep the output
- * open this long without writing.
+ * A background process can keep the output open after the command has exited. The session closes after this
+ * long without output.
  */
 const quietMs = 500;
 
@@ -22,9 +22,9 @@ export interface SessionOptions {
 export type SessionKind = 'command' | 'attachment';
 
 /**
- * Connects a command's streams to a wire stream. The first message confirms the session. The head of each
- * further message names its channel, and the last message is a Status on the error channel. The command's
- * streams are closed when the client disconnects.
+ * Serves an exec or attach session by connecting the command's streams to the RPC stream from the apiserver.
+ * The first message confirms the session. The head of each further message names its channel, and the last
+ * message is a Status on the error channel. The command's streams are closed when the client disconnects.
  */
 export async function serveSession(
   world: World,
@@ -54,7 +54,7 @@ export async function serveSession(
     void closeWhenQuiet(world, pumps, session);
     return code;
   });
-  exited.catch(() => undefined); // It is awaited after the outputs, and may reject before.
+  exited.catch(() => undefined); // Avoids an unhandled rejection before it is awaited.
   try {
     await Promise.all(pumps.map((pump) => pump.run()));
     const exitCode = await exited;

@@ -2,10 +2,13 @@ import { DiskError, type World } from '@kubelab/world';
 import { podLogFolders } from '../pod/volumes/node-logs.adapter.js';
 import type { LogReader } from './pages.js';
 
-/** A response is a single message of at most 8 MiB, so a longer file loses its beginning. */
+/** A response is a single message of at most 8 MiB, so only the tail of a longer file is returned. */
 const fileBytesMax = 7 * 2 ** 20;
 
-/** Reads a node's /var/log. A requested path is only looked up in `list`, and never reaches the disk. */
+/**
+ * Reads a node's /var/log for the kubelet's /logs/ endpoint. `list` maps the served paths to log files. A
+ * requested path is only used as a key in that map, which rules out path traversal.
+ */
 export function varLogReader(world: World, list: () => Promise<ReadonlyMap<string, string>>): LogReader {
   return async (path) => {
     const files = await list();

@@ -15,7 +15,10 @@ export function linesOf(payload: Uint8Array = noBytes): string[] {
   return lines.map((line) => `${line[linePrefixBytes - 1]} ${line.slice(linePrefixBytes)}`);
 }
 
-/** Stands in for history-0. Received messages are kept across connections. */
+/**
+ * A fake history-0 that collects the container logs that a kubelet sends. Received messages are kept across
+ * connections.
+ */
 export class LogCollector {
   readonly messages: (LinesMessage & { readonly lines: readonly string[] })[] = [];
 
@@ -27,7 +30,7 @@ export class LogCollector {
     return this.of(pod).flatMap(({ lines }) => lines);
   }
 
-  /** Returns the function that ends the connection. */
+  /** Connects to the kubelet's log service in memory, and returns a function that disconnects. */
   connect(dependencies: ShipmentDependencies): () => Promise<void> {
     const responses = new PassThrough({ objectMode: true });
     const respond = (head: HistoryMessage) => responses.write({ head, payload: noBytes });

@@ -1,3 +1,6 @@
+// Tests how the kubelet ships container logs to a collector. Expected lines start with their stream: `o` for
+// stdout, `e` for stderr. A capital letter marks a partial line.
+
 import { appendFileSync, readdirSync, writeFileSync } from 'node:fs';
 import type { Pod } from '@kubelab/api';
 import { createSimulation } from '@kubelab/world';
@@ -29,7 +32,7 @@ function logOf(pod: string, path = `/${pod}/log`): ContainerLog {
   return { id: pod, path, origin, state: 'running' };
 }
 
-/** A node's logs on a simulated disk, whose writes are reported like those of a real one. */
+/** Creates a node with container logs on a simulated disk. Writes to a log trigger its file watch. */
 function simulatedNode({ isWatched = true } = {}) {
   const simulation = createSimulation({ seed: 1 });
   const nodeWorld = simulation.world('node-1');
@@ -97,7 +100,7 @@ function simulatedNode({ isWatched = true } = {}) {
   };
 }
 
-t.test('a reader that resumes after any entry joins the same lines of both streams', (t) => {
+t.test('stdout and stderr lines are reassembled correctly wherever reading resumes', (t) => {
   const pieces = ['stdout a', 'stderr x', 'stdout b\nc', 'stderr y\nz', 'stdout \xff\r\n\n', 'stderr \n'];
   const data = Buffer.concat(
     pieces.map((piece) => entries(piece[3] === 'o' ? 'stdout' : 'stderr', piece.slice(7))),

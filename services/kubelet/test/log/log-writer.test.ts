@@ -1,3 +1,5 @@
+// Tests the log writer, the separate process that copies container output from named pipes to log files.
+
 import { execFileSync, spawn } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import t, { type Test } from 'tap';
@@ -10,7 +12,10 @@ import { readRecord } from '../../src/runtime/process/files.js';
 import { shimCommand } from '../../src/runtime/shim.js';
 import { freshDirectory, log, world } from '../cluster.js';
 
-/** waitForLogDrain() waits for a second at most, and the writer may be slow on a busy machine. */
+/**
+ * Waits until the log writer has drained and removed a container's pipes. Calls waitForLogDrain() repeatedly,
+ * because each call times out after one second.
+ */
 async function waitUntilDrained(directory: string): Promise<void> {
   for (let tries = 0; existsSync(`${directory}/stdout`) || existsSync(`${directory}/stderr`); tries += 1) {
     if (tries === 90) throw new Error(`the log writer has not removed the pipes in ${directory}`);
@@ -18,7 +23,7 @@ async function waitUntilDrained(directory: string): Promise<void> {
   }
 }
 
-/** Resolves when the writer has closed its pipes. On a busy machine, that is long after the signal. */
+/** Kills the log writer and waits for it to exit, which can take a while on a busy machine. */
 async function killWriter(dataDirectory: string): Promise<void> {
   const writerRecord = await readRecord<{ pid: number }>(world, `${dataDirectory}/logs/writer.json`);
   if (writerRecord === undefined) throw new Error('no log writer runs');

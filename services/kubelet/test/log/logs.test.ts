@@ -1,3 +1,5 @@
+// Tests the kubelet's handler for `kubectl logs`.
+
 import { noBytes, WireError } from '@kubelab/wire';
 import t from 'tap';
 import { encodeEntries, logTime } from '../../src/log/entry.js';
@@ -28,7 +30,7 @@ const emptyRun = {
   message: '',
 };
 
-t.test('the previous run is found, even if the next one starts meanwhile', async (t) => {
+t.test('--previous finds the exited container even if its back-off ends during the request', async (t) => {
   const logPath = `${freshDirectory()}-log`;
   t.teardown(() => world.disk.remove(logPath));
   await world.disk.makeDirectory(logPath);
@@ -92,7 +94,7 @@ async function queryLogs(
   }
 }
 
-t.test('kubectl logs and its options', async (t) => {
+t.test('the handler supports the options of kubectl logs, and explains why a log is unavailable', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
@@ -133,7 +135,7 @@ t.test('kubectl logs and its options', async (t) => {
   t.strictSame(
     previous,
     { text: 'first\n', error: undefined },
-    'during a back-off, the last run is previous',
+    'during a back-off, --previous returns the log of the latest run',
   );
   t.equal(
     (await queryLogs(dependenciesOf(kubelet), 'calm', { previous: 'true' })).error,

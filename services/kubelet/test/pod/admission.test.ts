@@ -6,7 +6,7 @@ import { Allocations } from '../../src/pod/admission/resize.js';
 import type { PodMemory } from '../../src/pod/memory.js';
 import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
 
-/** Pods that were created with a spec.nodeName, although the node cannot run them. */
+/** Tests kubelet admission, which rejects pods that are assigned to a node that cannot run them. */
 const node = { cpu: '2', memory: '1Gi', pods: '3' };
 const withRequests = (requests: object) => ({
   containers: [{ name: 'main', image: 'web', resources: { requests } }],
@@ -71,7 +71,7 @@ t.test("a pod's requests must fit into the capacity that the other pods leave fr
   );
 });
 
-t.test('terminated pods do not count', async (t) => {
+t.test('the requests of terminated pods do not use up capacity', async (t) => {
   const kubelet = virtualKubelet(node);
   t.teardown(() => kubelet.stop());
   const exitsSoon = { 'main.hollow.kubelab.dev/run-duration': '1s' };
@@ -102,7 +102,7 @@ t.test('the latest labels of the node must match the selector', async (t) => {
   t.strictSame(outcome(kubelet, 'two'), running);
   label('slow');
   await kubelet.pass(60_000);
-  t.strictSame(outcome(kubelet, 'two'), running, 'a running pod stays');
+  t.strictSame(outcome(kubelet, 'two'), running, 'a label change does not affect a running pod');
 });
 
 t.test('running pods stay on their node after a restart of the kubelet', async (t) => {

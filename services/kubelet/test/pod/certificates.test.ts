@@ -1,3 +1,5 @@
+// Tests the podCertificate and clusterTrustBundle sources of projected volumes.
+
 import { createPublicKey } from 'node:crypto';
 import { type Pod, type PodCertificateRequest, timestamp } from '@kubelab/api';
 import { Client } from '@kubelab/client';
@@ -21,7 +23,7 @@ const pod: Pod = {
 };
 const fail = (why: string) => new ConfigError(why);
 
-t.test('a request proves the possession of its key', async (t) => {
+t.test('a certificate signing request proves possession of the private key, for each key type', async (t) => {
   for (const keyType of ['ED25519', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'RSA3072']) {
     const { key, stub } = await generatePodKey(keyType);
     t.equal(await requestDefect(stub), undefined, keyType);
@@ -29,7 +31,7 @@ t.test('a request proves the possession of its key', async (t) => {
   }
 });
 
-t.test('trust bundles are selected by labels, and joined without repeats', async (t) => {
+t.test('trust bundles are selected by labels, and concatenated without duplicates', async (t) => {
   const long = pem(`${'A'.repeat(64)}\nAAAA`);
   const trustBundles = async () => [
     {

@@ -1,3 +1,5 @@
+// Tests reading environment variables from a file in a volume (`fileKeyRef`).
+
 import t from 'tap';
 import { findInEnvFile } from '../../src/pod/sources/env-file.js';
 import { readVolumeText } from '../../src/pod/volumes/volume-text.adapter.js';

@@ -2,11 +2,11 @@ import type { Container, PodSpec, Volume } from '@kubelab/api';
 import type { PodApi } from '../pod-api.js';
 
 interface FixtureOptions {
-  /** A folder that exists. */
+  /** An existing directory, used for hostPath and local volumes. */
   readonly directory: string;
-  /** The port of an HTTP server on 127.0.0.1. */
+  /** The port of an HTTP server on 127.0.0.1, used as the target of probes. */
   readonly port: number;
-  /** Whether the container `main` requests more CPU than at first. */
+  /** Raises the CPU request of the container `main`, to trigger an in-place resize. */
   readonly isResized: boolean;
 }
 
@@ -16,8 +16,9 @@ const items = () => [{ key: 'key', path: 'key' }];
 const fieldRef = () => ({ fieldPath: 'metadata.name' });
 
 /**
- * Returns pods by name that together have an object of every supported type of the schema, so that a kubelet
- * has a reason to read every field. Stores the objects that they refer to.
+ * The fixture of pod-fields.test.ts. Returns pod specs, by pod name, that together use every supported type
+ * in the PodSpec schema, so that a kubelet that runs them reads every field. Also stores the ConfigMaps,
+ * Secrets and other objects that the pods refer to in `api`.
  */
 export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<string, PodSpec> {
   putReferencedObjects(api, options);

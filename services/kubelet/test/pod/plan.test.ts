@@ -1,3 +1,6 @@
+// Tests `planPod`, which decides what the kubelet does next with each container of a pod. A run is one
+// instance of a container: each restart creates a new run.
+
 import type { Container, PodSpec } from '@kubelab/api';
 import t from 'tap';
 import { type PodAction, planPod } from '../../src/pod/plan.js';

@@ -50,7 +50,7 @@ const handledElsewhere: Readonly<Record<string, string>> = {
 /** Fields that have no effect on a Linux node of Kubernetes either. */
 const withoutEffect = [
   'ObjectFieldSelector.apiVersion',
-  // It applies only together with SELinux options.
+  // seLinuxChangePolicy applies only together with SELinux options.
   'PodSecurityContext.seLinuxChangePolicy',
   'WindowsSecurityContextOptions.gmsaCredentialSpec',
   'WindowsSecurityContextOptions.gmsaCredentialSpecName',
@@ -99,7 +99,8 @@ const unenforced: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> 
 };
 
 /**
- * Fields that are refused, including their subfields. Each has an example pod and the expected Event text.
+ * Fields that prevent a pod from starting, including their subfields. Each has an example pod and the
+ * expected Event text.
  */
 const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.os': [{ os: { name: 'windows' } }, 'PodOSNotSupported'],
@@ -112,7 +113,7 @@ const refused: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   ),
 };
 
-/** Values that are refused, of fields that otherwise work. */
+/** Unsupported values of otherwise supported fields. */
 const refusedValues: readonly (readonly [Partial<PodSpec>, string])[] = [
   [withVolume({ emptyDir: { medium: 'HugePages' } }), 'HugePages'],
 ];
@@ -129,7 +130,10 @@ const unenforcedValues: typeof refusedValues = [
   ],
 ];
 
-/** The kubelet runs ephemeral containers with the same code as ordinary containers. */
+/**
+ * Returns TYPE.FIELD. Fields that EphemeralContainer shares with Container count as Container fields, because
+ * the kubelet runs both with the same code.
+ */
 function fieldName(type: string, field: string): string {
   const short = type.slice(core.length);
   const isShared = short === 'EphemeralContainer' && objectType(`${core}Container`).has(field);
@@ -140,7 +144,7 @@ function fieldsBelow(type: FieldType, found = new Set<string>()): Set<string> {
   if (type.is === 'list' || type.is === 'map') return fieldsBelow(type.of, found);
   if (type.is === 'object')
     for (const field of objectType(type.name).values()) {
-      if (isAlphaField(type.name, field)) continue; // No version stores it.
+      if (isAlphaField(type.name, field)) continue; // Alpha fields are never stored.
       const name = fieldName(type.name, field.name);
       found.add(name);
       if (!(name in handledElsewhere) && !(name in refused) && !(name in unenforced))
@@ -177,7 +181,10 @@ function trackReads<T>(value: T, type: FieldType, reads: Set<string>): T {
   });
 }
 
-/** Starts a pod manager with the process runtime, which is given the pods themselves instead of copies. */
+/**
+ * Starts a pod manager with the process runtime. Pod specs reach the manager without being copied, so that
+ * `trackReads` sees every access.
+ */
 async function startManager(t: Test) {
   const directory = freshDirectory();
   await writeImageCatalogue(world, `${directory}/images`);

@@ -17,7 +17,7 @@ const conditionOf = (pod: Pod | undefined, type: string) =>
 const container = (more: object = {}) => ({ name: 'main', image: 'web', ...more });
 const exec = (command: string) => ({ exec: { command: [command] } });
 
-t.test('init containers run in sequence and sidecars keep running; then the others start', async (t) => {
+t.test('init containers run in sequence and sidecars keep running; then app containers start', async (t) => {
   const kubelet = virtualKubelet();
   const initContainers = [
     { name: 'one', image: 'x' },
@@ -40,6 +40,7 @@ t.test('init containers run in sequence and sidecars keep running; then the othe
     message: 'containers with incomplete status: [one side two]',
   });
   await kubelet.pass(20_000);
+  // The fake runtime records each start as `<time in ms> start <container>_<attempt>`.
   const starts = kubelet.runtime.calls.filter((line) => line.includes(' start '));
   t.strictSame(
     starts.map((line) => line.split(' ')[2]),
@@ -72,7 +73,7 @@ t.test('a failed init container restarts with back-off; with Never the pod fails
   kubelet.stop();
 });
 
-t.test('restart policies by the exit code of a container', async (t) => {
+t.test('restartPolicy and the exit code determine the pod phase and the restart count', async (t) => {
   const cases = [
     ['Always', '0', 'Running', 1],
     ['Always', '1', 'Running', 1],
@@ -118,6 +119,7 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
       Math.round((Number(ms) - fromMs) / 1000),
       Math.round(Number(grace) / 1000),
     ]);
+  // Each row has the container, the seconds since the deletion, and the remaining grace period in seconds.
   t.strictSame(stops, [
     ['main_0', 0, 10],
     ['b_0', 4, 6],
@@ -158,7 +160,7 @@ t.test('a job with a sidecar is complete when its container has exited', async (
   kubelet.stop();
 });
 
-t.test('probes: thresholds, startup before others, a grace period of their own', async (t) => {
+t.test('probes honor their thresholds and the probe-level termination grace period', async (t) => {
   const kubelet = virtualKubelet();
   let live = true;
   let ready = false;
@@ -257,7 +259,7 @@ t.test('an ephemeral container is added to a running pod, and runs once', async 
   kubelet.stop();
 });
 
-t.test('events of a container start, in order', async (t) => {
+t.test('starting a container records Pulled, Created and Started events in order', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('web', {});
   await kubelet.pass(1_000);
@@ -269,7 +271,7 @@ t.test('events of a container start, in order', async (t) => {
   kubelet.stop();
 });
 
-t.test('an evicted pod terminates immediately with the reason, and is not started again', async (t) => {
+t.test('an evicted pod fails immediately with reason Evicted, and is not started again', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('web', {}, hollowAnnotation('stop-delay', '20s'));
   await kubelet.pass(1_000);
@@ -316,7 +318,7 @@ const restartAll = (operator: string, code: number) => ({
   restartPolicyRules: [{ action: 'RestartAllContainers', exitCodes: { operator, values: [code] } }],
 });
 
-t.test('a rule restarts all containers in their order, also across a restart of the kubelet', async (t) => {
+t.test('RestartAllContainers restarts containers in order, even across a kubelet restart', async (t) => {
   const kubelet = virtualKubelet();
   const sidecar = container({ name: 'side', restartPolicy: 'Always', ...restartAll('NotIn', 7) });
   const containers = [container({ lifecycle: { preStop: exec('bye') } }), container({ name: 'short' })];

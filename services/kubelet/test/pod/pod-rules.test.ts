@@ -1,3 +1,6 @@
+// Tests pod rules: YAML entries that select simulated containers and set their behavior, such as readiness or
+// exit code, through annotations.
+
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
 import { annotationsWithRules, parsePodRules } from '../../src/hollow/pod-rules.js';
@@ -16,6 +19,7 @@ const pod: Pod = {
 };
 
 t.test('a rule applies to the containers that match all of its conditions', async (t) => {
+  // Maps the `match` of a rule to the names of the containers that it selects.
   const cases = {
     '{}': 'main proxy',
     '{ namespace: shop, name: db-*, labels: { app: db } }': 'main proxy',

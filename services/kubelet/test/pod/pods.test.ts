@@ -1,10 +1,12 @@
+// Tests a kubelet that runs pods as real processes, against an in-memory apiserver.
+
 import t from 'tap';
 import { RuntimeError } from '../../src/runtime/cri.js';
 import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet, world } from '../cluster.js';
 
 const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 
-t.test('the actions of a kubelet for a pod continue the trace of the write that caused them', async (t) => {
+t.test('status updates and events carry the trace ID of the request that created the pod', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
@@ -17,7 +19,7 @@ t.test('the actions of a kubelet for a pod continue the trace of the write that 
   t.equal(event?.request.trace?.split('-')[1], trace.split('-')[1]);
 });
 
-t.test('a restarted kubelet finds running containers, and reports how the others exited', async (t) => {
+t.test('a restarted kubelet finds running containers, and reports exits that it missed', async (t) => {
   const directory = freshDirectory();
   const api = new PodApi();
   const first = await startKubelet(directory, api);
@@ -43,7 +45,7 @@ t.test('a restarted kubelet finds running containers, and reports how the others
   t.equal(api.pod('ends')?.status?.phase, 'Failed');
   t.equal(main(api.pod('ends'))?.restartCount, 0);
   const after = await second.runtime.ListContainers('uid-lives');
-  t.strictSame(after, before, 'the same run, not started again');
+  t.strictSame(after, before, 'the container was not restarted');
   t.equal(main(api.pod('lives'))?.restartCount, 0);
   t.strictSame(main(api.pod('lives'))?.state?.running, started);
 });
@@ -84,7 +86,7 @@ t.test('a restarted kubelet keeps the back-offs of the previous process', async 
   t.teardown(() => second.destroy());
   await world.timers.sleep(1_500);
   t.match(main(api.pod('crashes')), { restartCount: 1, state: { waiting: { reason: 'CrashLoopBackOff' } } });
-  t.equal((await second.runtime.ListContainers()).length, 2, 'the first run, and the one after it');
+  t.equal((await second.runtime.ListContainers()).length, 2, 'the container restarted only once');
 });
 
 t.test('hooks, deadlines and pull policies', async (t) => {
@@ -135,7 +137,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     t.match(main(api.pod('late'))?.state, { terminated: { exitCode: 143 } });
   });
 
-  t.test('an image that must not be pulled, and a missing one', async (t) => {
+  t.test('a missing image causes ErrImageNeverPull or ImagePullBackOff, depending on the pull policy', async (t) => {
     api.putPod(shellPod('never', 'true', {}, { image: 'absent', imagePullPolicy: 'Never' }));
     api.putPod(shellPod('absent', 'true', {}, { image: 'absent' }));
     const waiting = (name: string) => () => main(api.pod(name))?.state?.waiting;
@@ -154,7 +156,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     t.equal(api.pod('absent')?.status?.phase, 'Pending');
     const writes = api.writes.length;
     await world.timers.sleep(700);
-    t.equal(api.writes.length, writes, 'nothing is written while it backs off');
+    t.equal(api.writes.length, writes, 'nothing is written during the back-off');
     const pulls = api.writes.filter(({ body }) => body.message === 'Pulling image "absent"');
     t.equal(pulls.length, 1, 'one pull until the back-off is over');
   });

@@ -4,7 +4,7 @@ import { resizeProblem, resizeStep } from '../../src/pod/admission/resize.js';
 import { linuxResources } from '../../src/pod/containers/linux-config.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
-/** Tests in-place resize (KEP-1287) in virtual time: allocated, actuated and reported amounts. */
+/** Tests in-place resize (KEP-1287) in virtual time: allocated, actuated and reported resources. */
 const withRequests = (cpu: string, memory = '64Mi', more: object = {}) => ({
   containers: [
     { name: 'main', image: 'web', resources: { requests: { cpu, memory }, limits: { memory } }, ...more },
@@ -61,7 +61,7 @@ t.test('a resize beyond the capacity of the node is Infeasible; the pod continue
   kubelet.stop();
 });
 
-t.test('resources that another pod uses make a resize Deferred until they are free', async (t) => {
+t.test('a resize is Deferred until another pod frees the required resources', async (t) => {
   const kubelet = virtualKubelet(node);
   kubelet.add('web', withRequests('500m'));
   kubelet.add('other', withRequests('1'));
@@ -80,7 +80,7 @@ t.test('resources that another pod uses make a resize Deferred until they are fr
 });
 
 t.test(
-  'RestartContainer: the container is started again with the new amounts, whatever its policy',
+  'resizePolicy RestartContainer restarts the container, with restartPolicy Always or OnFailure',
   async (t) => {
     for (const restartPolicy of ['Always', 'OnFailure']) {
       const kubelet = virtualKubelet(node);
@@ -126,7 +126,7 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
   kubelet.stop();
 });
 
-t.test('resize feasibility, cgroup values and the next step are computed from the amounts', async (t) => {
+t.test('resize feasibility, cgroup values and the next step are computed from requests and limits', async (t) => {
   const wanted = { milliCpu: 1000, memoryBytes: 100 };
   const allocatable = { cpu: '2', memory: '100' };
   t.equal(resizeProblem(wanted, { others: [], allocatable }), undefined);

@@ -4,7 +4,7 @@ import { LogWriterProcess, stopLogWriter } from '../../src/runtime/log-writer.js
 import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
 import { freshDirectory, log, world, writeImageCatalogue } from '../cluster.js';
 
-t.test('a command that exited before its process was observed counts as run', async (t) => {
+t.test('the exit code is reported even if a container exits before the runtime looks up its process', async (t) => {
   const directory = freshDirectory();
   t.teardown(async () => {
     await stopLogWriter(world, `${directory}/node`);
@@ -12,6 +12,7 @@ t.test('a command that exited before its process was observed counts as run', as
   });
   await writeImageCatalogue(world, `${directory}/images`);
   const { spawn, interactive, isAlive, signal, run } = world.processes;
+  // Forces the race: the process lookup waits until the process has exited, and then finds nothing.
   const reference = async (pid: number) => {
     const process = await world.processes.reference(pid);
     while (process !== undefined && (await isAlive(process))) await world.timers.sleep(5);

@@ -18,6 +18,7 @@ spec:
 const key = 'default/web-node-1';
 const name = 'web-node-1';
 
+/** Creates a `StaticPods` source that reads /manifests on a simulated disk, with an in-memory apiserver. */
 async function setUp() {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('node-1');
@@ -40,7 +41,7 @@ async function setUp() {
     simulation.schedule(ms, () => {});
     await simulation.run({ untilMs: simulation.nowMs + ms });
   };
-  /** Disk operations take virtual time too. */
+  /** Advances virtual time so that a simulated disk operation can complete. */
   const awaitDisk = async (work: Promise<unknown>) => {
     await advance(100);
     await work;
@@ -83,14 +84,14 @@ t.test(
     });
     const mirrorUid = api.pod(name)?.metadata.uid ?? '';
     t.not(mirrorUid, pod?.metadata.uid);
-    t.equal(statics.runtimeUid(mirrorUid), pod?.metadata.uid, 'logs and commands find the pod by its mirror');
+    t.equal(statics.runtimeUid(mirrorUid), pod?.metadata.uid, 'the mirror pod UID resolves to the static pod');
     t.equal(statics.runtimeUid('other'), 'other');
     statics.stop();
     pods.stop();
   },
 );
 
-t.test('a deleted mirror pod is created again without a restart, with the status of its pod', async (t) => {
+t.test('a deleted mirror pod is recreated without restarting the static pod', async (t) => {
   const { api, pods, statics, changes, pass: advance, write } = await setUp();
   pods.start();
   await write('web.yaml', manifest('one'));
@@ -110,7 +111,7 @@ t.test('a deleted mirror pod is created again without a restart, with the status
   pods.stop();
 });
 
-t.test('a changed manifest is a new pod; a mirror pod without a manifest is deleted, not run', async (t) => {
+t.test('editing a manifest replaces the pod; a mirror pod without a manifest is deleted, not run', async (t) => {
   const { api, pods, statics, changes, pass: advance, write, remove } = await setUp();
   pods.start();
   await write('web.yaml', manifest('one'));
@@ -127,7 +128,7 @@ t.test('a changed manifest is a new pod; a mirror pod without a manifest is dele
   t.equal(statics.get(key), undefined, 'an invalid file defines no pod');
   await write('web.yaml', manifest('two'));
   await advance(5_000);
-  t.equal(statics.get(key)?.metadata.uid, second?.metadata.uid, 'the same file is the same pod');
+  t.equal(statics.get(key)?.metadata.uid, second?.metadata.uid, 'identical contents give the same UID');
   await remove('web.yaml');
   await advance(2_000);
   t.equal(statics.get(key), undefined);

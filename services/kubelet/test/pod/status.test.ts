@@ -22,6 +22,7 @@ function pod(spec: { policy?: string; init?: readonly Container[]; names?: reado
   };
 }
 
+/** The runtime's status of one instance of a container: running, or exited if `exitCode` is given. */
 function run(name: string, attempt: number, exitCode?: number): ContainerStatus {
   return {
     id: `u_${name}_${attempt}`,
@@ -195,7 +196,7 @@ t.test('the status of exited containers depends on the restart policy', async (t
     ['Never', 0, 'Succeeded', finishedConditions('PodCompleted')],
     ['OnFailure', 0, 'Succeeded', finishedConditions('PodCompleted')],
     ['Never', 3, 'Failed', finishedConditions('PodFailed')],
-    // Killed from outside, possibly for memory. The runtime cannot know this, so the reason is not OOMKilled.
+    // Exit code 137 means SIGKILL. The runtime does not know the cause, so the reason is not OOMKilled.
     ['Never', 137, 'Failed', finishedConditions('PodFailed')],
     ['OnFailure', 3, 'Running', unreadyConditions('c')],
     ['Always', 0, 'Running', unreadyConditions('c')],
@@ -209,7 +210,7 @@ t.test('the status of exited containers depends on the restart policy', async (t
   }
 });
 
-t.test('one of two containers has exited', async (t) => {
+t.test('a pod is Running but not ready after one of its two containers exits', async (t) => {
   const both = pod({ policy: 'Never', names: ['a', 'b'] });
   const result = status(both, {
     a: { runs: [run('a', 0, 1)] },
@@ -275,7 +276,7 @@ t.test('a condition keeps its transition time while its status stays the same', 
   });
 });
 
-t.test('status changes by others are kept, and outdated ones of the kubelet are removed', async (t) => {
+t.test('a status patch preserves conditions set by other clients and removes stale kubelet entries', async (t) => {
   const gate = { type: 'example.com/gate', status: 'True' };
   const before = [
     { type: 'Ready', status: 'False', reason: 'ContainersNotReady', message: 'c' },
@@ -298,12 +299,12 @@ t.test('status changes by others are kept, and outdated ones of the kubelet are 
   );
 });
 
-t.test('durations are written in the format of Go', async (t) => {
+t.test('durations are written in Go format', async (t) => {
   const table = { 10: '10s', 80: '1m20s', 160: '2m40s', 300: '5m0s', 3601: '1h0m1s' };
   for (const [seconds, text] of Object.entries(table)) t.equal(goDuration(Number(seconds) * second), text);
 });
 
-t.test('a status and its conditions name the generation that they describe', async (t) => {
+t.test('a status and its conditions report observedGeneration', async (t) => {
   const found = status({ ...pod(), metadata: { name: 'p', generation: 3 } }, {});
   t.strictSame(
     new Set([found, ...(found.conditions ?? [])].map((part) => part.observedGeneration)),

@@ -1,3 +1,6 @@
+// Tests strict mode, in which the kubelet follows Kubernetes more closely. The third argument of
+// `virtualKubelet` enables it.
+
 import { existsSync } from 'node:fs';
 import t from 'tap';
 import { separateHostPath } from '../../src/pod/volumes/host-path.adapter.js';
@@ -39,7 +42,7 @@ t.test('a liveness probe keeps its schedule when the container restarts', async 
   t.strictSame(seconds, [0, 10, 20, 30, 40, 50]);
   const status = () => kubelet.pod('web')?.status?.containerStatuses?.[0];
   await kubelet.pass(66_000);
-  t.equal(status()?.restartCount, 4, 'a restart does not wait while the back-off is shorter than a run');
+  t.equal(status()?.restartCount, 4, 'no restart delay if the container ran longer than its back-off');
   await kubelet.pass(60_000);
   t.strictSame([status()?.restartCount, status()?.state?.waiting?.reason], [4, 'CrashLoopBackOff']);
   kubelet.stop();

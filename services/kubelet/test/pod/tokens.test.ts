@@ -1,3 +1,5 @@
+// Tests how the kubelet caches and renews the service account tokens of pods.
+
 import { ApiError, type Pod, statusErrors } from '@kubelab/api';
 import { type ApiRequest, type ApiTransport, Client } from '@kubelab/client';
 import t from 'tap';
@@ -10,7 +12,7 @@ const pod: Pod = {
   spec: { serviceAccountName: 'runner', containers: [] },
 };
 
-/** Issues tokens with the requested lifetime and counts them. */
+/** A fake TokenRequest API. The Nth request returns `token-N`, with the requested lifetime. */
 function fakeTokenApi(nowMs: () => number) {
   const requests: { path: string; body: Record<string, Record<string, unknown>> }[] = [];
   let broken = false;
@@ -49,7 +51,7 @@ async function setUp() {
   return { api, tokens, pass };
 }
 
-t.test('a token is requested once, bound to the pod, and renewed after 80% of its life', async (t) => {
+t.test('a token is requested once, bound to the pod, and renewed after 80% of its lifetime', async (t) => {
   const { api, tokens, pass: advance } = await setUp();
   const source = { audience: 'vault', expirationSeconds: 1000 };
   t.equal(tokens.refreshInMs('pod-uid'), Number.POSITIVE_INFINITY, 'no token, nothing to renew');
@@ -74,7 +76,7 @@ t.test('a token is requested once, bound to the pod, and renewed after 80% of it
   t.equal(await tokens.get(pod, source), 'token-2');
   t.equal(tokens.refreshInMs('pod-uid'), 800_000);
   tokens.forget('pod-uid');
-  t.equal(await tokens.get(pod, source), 'token-3', 'a pod that terminated is forgotten');
+  t.equal(await tokens.get(pod, source), 'token-3', 'forget() drops the cached token');
 });
 
 t.test('tokens for several audiences are separate, and the earliest expiry sets the refresh', async (t) => {

@@ -24,7 +24,7 @@ import { eventually, freshDirectory, main, PodApi, shellPod, startKubelet } from
 const world = createRealWorld({ host: 'volumes-test' });
 const bytes = (text: string) => new TextEncoder().encode(text);
 
-/** The sources of a pod's values, which the test can change. */
+/** In-memory ConfigMaps, Secrets, PVCs and PVs that tests fill in for volumes to refer to. */
 class FakeSources implements EnvSources {
   readonly objects = new Map<string, Record<string, Uint8Array>>();
   readonly claims = new Map<string, object>();
@@ -74,7 +74,7 @@ async function setUp(t: { teardown(run: () => unknown): void }) {
   return { directory, sources, sandbox, mount };
 }
 
-t.test('a ConfigMap volume has a link for each key, and is replaced as a whole', async (t) => {
+t.test('a ConfigMap volume has a symlink for each key, and is updated atomically', async (t) => {
   const { sources, mount } = await setUp(t);
   const volume = { name: 'config', configMap: { name: 'app' } };
   sources.objects.set('configmap/app', {
@@ -91,7 +91,7 @@ t.test('a ConfigMap volume has a link for each key, and is replaced as a whole',
   t.strictSame([...(await readFile(`${volumePath}/raw`))], [0, 255]);
   const first = await readlink(`${volumePath}/..data`);
   await mount(volume);
-  t.equal(await readlink(`${volumePath}/..data`), first, 'nothing changed, nothing is touched');
+  t.equal(await readlink(`${volumePath}/..data`), first, 'an unchanged volume is not rewritten');
   sources.objects.set('configmap/app', { color: bytes('blue') });
   await mount(volume);
   t.equal(await readFile(`${volumePath}/color`, 'utf8'), 'blue');
@@ -118,7 +118,7 @@ t.test('a link that a container left in a volume does not cause deletions elsewh
   t.equal(await readFile(`${directory}/elsewhere/precious`, 'utf8'), 'kept');
 });
 
-t.test('volumes can be mounted inside a ConfigMap volume, also after it has changed', async (t) => {
+t.test('volumes can be mounted inside a ConfigMap volume, even after the ConfigMap changes', async (t) => {
   const { directory, sources, sandbox } = await setUp(t);
   const volumeMount = (name: string, mountPath: string, subPath?: string) => ({
     name,
@@ -235,7 +235,7 @@ t.test('projected volumes combine sources, and follow changes of the pod', async
   t.equal(await read('labels'), 'app="other"\ntier="db"', 'sorted by key');
 });
 
-t.test('hostPath types', async (t) => {
+t.test('a hostPath is checked or created according to its type', async (t) => {
   const { directory, mount } = await setUp(t);
   await writeFile(`${directory}/file`, '');
   const mountHostPath = (path: string, type?: string) =>
@@ -267,7 +267,7 @@ t.test('hostPath types', async (t) => {
   t.ok((await stat(`${directory}/touched`)).isFile());
 });
 
-t.test('PVCs are bound to a volume of this machine, or the reason is reported', async (t) => {
+t.test('a bound PVC resolves to the host path of its PV; an unusable PVC is an error', async (t) => {
   const { directory, sources, mount } = await setUp(t);
   const volume = { name: 'data', persistentVolumeClaim: { claimName: 'disk' } };
   await t.rejects(mount(volume), { message: /persistentvolumeclaim "disk" not found/ });
@@ -313,16 +313,16 @@ t.test('PVCs of the local provisioner are accessible to pods, but not to other h
   t.strictSame(
     await Promise.all(older.map(mode)),
     [0o700, 0o777, 0o777, 0o700],
-    'the folder of an older version',
+    'the modes of a directory created by an older kubelab are updated',
   );
   await chmod(`${directory}/old/pvc-2`, 0o755);
   await claim('old/pvc-2');
-  t.equal(await mode('old/pvc-2'), 0o755, 'a mode that a pod chose stays');
+  t.equal(await mode('old/pvc-2'), 0o755, 'a mode set by a pod is preserved');
   await claim('shared/pvc-3');
   t.strictSame(
     [await mode('shared'), await mode('shared/pvc-3')],
     [0o755, 0o755],
-    'a folder with other files',
+    'a directory that also holds unrelated files keeps its mode',
   );
 });
 
@@ -346,7 +346,7 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
   t.equal(await folderOf('pvc-moved'), '/new/pvc-moved');
   t.equal(await folderOf('pvc-copied'), '/new/pvc-copied');
   t.equal(await folderOf('pvc-unused', { 'kubelab.dev/in-local-volume-dir': 'true' }), '/new/pvc-unused');
-  t.equal(await folderOf('pvc-of-class'), '/old/pvc-of-class', 'a StorageClass’s own path stays');
+  t.equal(await folderOf('pvc-of-class'), '/old/pvc-of-class', 'a path set by a StorageClass is not remapped');
 });
 
 t.test(
@@ -416,7 +416,7 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
     t.throws(() => mountsFor({ subPath }), { name: 'ConfigError' });
 });
 
-t.test('termination messages of containers', async (t) => {
+t.test('the termination message comes from terminationMessagePath, or from the log of a failed container', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());

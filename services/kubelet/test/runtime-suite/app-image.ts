@@ -1,17 +1,21 @@
 import { readFileSync } from 'node:fs';
 import { writeOciLayout } from './oci-layout.js';
 
-/** `security.capability` with cap_net_bind_service=ep: revision 2 and the effective flag, then the sets. */
+/**
+ * `security.capability` with cap_net_bind_service=ep: revision 2 and the effective flag, followed by the
+ * permitted and inheritable capability sets.
+ */
 const netBindServiceXattr = Buffer.from(Uint32Array.of(0x02000001, 1 << 10, 0, 0, 0).buffer).toString(
   'latin1',
 );
 
 /**
- * Writes an image that is shaped like public ones: it has a USER with a group, a VOLUME with a file in it, a
- * STOPSIGNAL, and links whose targets are missing.
+ * Writes the OCI test image `app`, which uses features that are common in public images: a USER with a group,
+ * a VOLUME with a file in it, a STOPSIGNAL, and dangling symlinks.
  */
 export function writeAppImage(directory: string): void {
   const programs = ['sh', 'cat', 'id', 'sleep', 'touch', 'tty'].map((name) => `/bin/${name}`);
+  // Tar entries. Type 5 is a directory, and type 2 is a symlink.
   const members = [
     { name: 'data/', type: '5', mode: 0o777 },
     { name: 'data/seed', text: 'of the image\n' },

@@ -1,20 +1,21 @@
 import type { Node, RuntimeUnderTest } from './harness.js';
 
-/** One behaviour that the suite tests, and a row of the table in docs/reference/runtime-behaviour.md. */
+/**
+ * A test case that the runtime suite runs against each container runtime. Each case is also a row of the
+ * table in docs/reference/runtime-behaviour.md.
+ */
 export interface Behaviour {
-  /** The text in docs/reference/runtime-behaviour.md. Unique. */
+  /** The unique test name, which is also the text of the table row. */
   readonly name: string;
-  /**
-   * The runtimes without this behaviour. `not` gives the reason where a runtime silently lacks it.
-   * `refused` matches the pod's event where a runtime rejects the pod.
-   */
+  /** The runtimes that accept the pod but lack this behaviour, each with the reason. */
   readonly not?: Partial<Record<RuntimeUnderTest, string>>;
+  /** The runtimes that reject the pod, each with a pattern for the expected pod event. */
   readonly refused?: Partial<Record<RuntimeUnderTest, RegExp>>;
-  /** The first version of containerd to which `refused` does not apply. */
+  /** The first containerd version that supports this behaviour instead of rejecting the pod. */
   readonly sinceContainerd?: string;
-  /** Rejects if the runtime behaves differently. */
+  /** Runs the test on a node, and throws if it fails. */
   readonly run: (node: Node) => Promise<void>;
-  /** A pod that the runtime rejects; for behaviours with `refused`. */
+  /** Creates the pod for the runtimes that are expected to reject it. */
   readonly refusedPod?: (
     node: Node,
     name: string,

@@ -16,6 +16,7 @@ const requiredPackages = {
   [busybox]: 'busybox-static',
 };
 
+/** Lists the prerequisites of the containerd tests that this machine lacks: root and Debian packages. */
 export function missingForContainerd(): string[] {
   const packages = Object.entries(requiredPackages).flatMap(([path, name]) =>
     existsSync(path) ? [] : [name],
@@ -37,7 +38,8 @@ export interface Containerd {
 }
 
 /**
- * Starts a dedicated containerd, whose pods get addresses of `podCidr`, with the images of the suite.
+ * Starts a dedicated containerd for the runtime test suite and imports the test images. Pod IPs are allocated
+ * from `podCidr`.
  */
 export async function startContainerd(directory: string, podCidr: string): Promise<Containerd> {
   const pathTo = (name: string) => join(directory, name);
@@ -45,7 +47,8 @@ export async function startContainerd(directory: string, podCidr: string): Promi
   mkdirSync(pathTo('cni'), { recursive: true });
   const ipam = { type: 'host-local', dataDir: pathTo('ipam'), ranges: [[{ subnet: podCidr }]] };
   const network = { type: 'ptp', ipam: { ...ipam, routes: [{ dst: '0.0.0.0/0' }] } };
-  // Docker makes the machine drop forwarded packets; the plugin `firewall` allows those of pods.
+  // A host with Docker drops forwarded packets by default. The `firewall` CNI plugin lets pod traffic
+  // through.
   const cniConfig = { cniVersion: '0.4.0', name: 'kubelab', plugins: [network, { type: 'firewall' }] };
   writeFileSync(pathTo('cni/10-kubelab.conflist'), JSON.stringify(cniConfig));
   const cri = 'plugins."io.containerd.grpc.v1.cri"';
@@ -53,7 +56,7 @@ export async function startContainerd(directory: string, podCidr: string): Promi
     `version = 2\nroot = "${pathTo('root')}"\nstate = "${pathTo('state')}"`,
     `[grpc]\naddress = "${socket}"`,
     `[${cri}]\nsandbox_image = "docker.io/library/pause:latest"\nrestrict_oom_score_adj = true\ndisable_apparmor = true`,
-    // The defaults of containerd 2.
+    // Make older versions match the defaults of containerd 2.
     'enable_unprivileged_ports = true\nenable_unprivileged_icmp = true',
     `[${cri}.cni]\nbin_dir = "${cniPluginDirectory}"\nconf_dir = "${pathTo('cni')}"`,
   ];

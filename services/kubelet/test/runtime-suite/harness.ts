@@ -20,7 +20,10 @@ const networkOf = (runtime: RuntimeUnderTest, octet: number) =>
   runtime === 'process'
     ? { podCidr: `127.95.${octet}.0/24`, nodeIp: '127.0.0.1' }
     : { podCidr: `10.95.${octet}.0/24`, nodeIp: `10.95.${octet}.1` };
-/** containerd needs much more CPU time for each container than the other runtimes. */
+/**
+ * How long to wait for a pod. Generous, because containerd needs much more CPU time per container than the
+ * other runtimes.
+ */
 const timeoutMs = 90_000;
 const restartBackoffMs = 600;
 
@@ -66,7 +69,7 @@ const openers: Readonly<Record<RuntimeUnderTest, Opener>> = {
 /** One containerd for all kubelets of the test. */
 let containerd: Promise<Containerd> | undefined;
 
-/** A node with one runtime, and helpers for the suite's cases. */
+/** The fixture of the runtime test suite: a kubelet with one container runtime and an in-memory apiserver. */
 export class Node {
   readonly name: RuntimeUnderTest;
   readonly directory: string;
@@ -118,7 +121,10 @@ export class Node {
     return runtime instanceof NamespaceRuntime ? runtime.ociRuntime : undefined;
   }
 
-  /** Returns the same node with a separate list of pods. */
+  /**
+   * Returns a view of this node that tracks its pods separately, so that each test case deletes only the pods
+   * that it created.
+   */
   forOneCase(): Node {
     return new Node(this, this.#octet);
   }
@@ -309,7 +315,8 @@ export function script(text: string, more: Partial<Container> = {}): Container {
 export { world };
 
 /**
- * Names a pod with memory volumes. The volumes are in the machine's /dev/shm under the pod's uid, which the
- * suite derives from the name. The suites of several runtimes run concurrently, so names must not collide.
+ * Returns a unique name for a pod with memory-backed volumes. The volumes are in the machine's /dev/shm under
+ * the pod's uid, which the suite derives from the name. The suites of several runtimes run concurrently, so
+ * names must not collide.
  */
 export const uniqueName = (name: string): string => `${name}-${world.random.int(1_000_000_000)}`;

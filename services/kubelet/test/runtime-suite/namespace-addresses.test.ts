@@ -1,3 +1,5 @@
+// Tests how the namespace runtime sets up and removes pod network addresses and firewall rules.
+
 import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import { MasqueradeReconciler } from '../../src/node/masquerade.js';
@@ -18,7 +20,7 @@ else {
   t.test('stopping an old cluster does not affect a new one with the same addresses', async (t) => {
     t.teardown(killHosts);
     const machine = await startMachine('machine');
-    // Linux adds link-local addresses a moment after the interface.
+    // Ignore link-local addresses, because Linux adds them asynchronously.
     const linkLocal = /^.*\bfe80::.*\n?/gm;
     const list = async () => (await runScript(machine.world, listNetworkScript)).replace(linkLocal, '');
     const network = { ...networkOf(1, '10.95.0.0/16'), ipv6Cidr: 'fd00:0:0:1::/64' };
@@ -58,7 +60,7 @@ else {
     t.equal(
       await runScript(machine.world, 'nft list ruleset'),
       before,
-      'the rule outlives the task that restores it',
+      'the rule remains after the reconciler stops',
     );
   });
 }

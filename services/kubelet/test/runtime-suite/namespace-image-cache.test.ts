@@ -1,3 +1,5 @@
+// Tests the cache of unpacked image layers that the namespace runtime reuses across image stores.
+
 import { execFileSync } from 'node:child_process';
 import {
   existsSync,
@@ -37,7 +39,7 @@ async function setUp(t: Test, cacheParent: string) {
   t.teardown(() => Promise.all([folder, directory].map(world.disk.remove)));
   const toolsDirectory = await copyTools(world, folder);
   const path = join(folder, 'image.tar');
-  /** Every version of the archive has the same modification time. */
+  /** Writes the image archive with a fixed modification time, so that only its contents reveal a change. */
   const build = (layers: readonly Buffer[], diffIds = layers.map(digestOf)): void => {
     const files = layers.map((layer, index) => ({ name: `${index}.tar`, text: layer.toString('latin1') }));
     const manifest = [{ Config: 'config.json', Layers: files.map(({ name }) => name) }];
@@ -48,6 +50,7 @@ async function setUp(t: Test, cacheParent: string) {
     );
     utimesSync(path, 1, 1);
   };
+  /** Loads and unpacks the archive in a new image store that uses the shared cache. */
   const run = async (afterLoad?: (store: ImageStore) => void) => {
     const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);
     const imageStore = mkdtempSync(join(folder, 'store-'));
@@ -80,7 +83,7 @@ function test(
   });
 }
 
-/** Makes it impossible to unpack the base layer. */
+/** Deletes the blob of the base layer, so that the layer can only come from the cache. */
 const removeBase = (store: ImageStore): void => rmSync(store.blobPath(digestOf(baseLayer)));
 const inspectRootfs = (root: string) => [
   readFileSync(`${root}/app`, 'utf8'),
@@ -152,7 +155,7 @@ test('stored blobs are verified, also those of earlier releases, which have no c
   );
   t.strictSame(inspectRootfs((await run(downgrade)).root), ['one', 70, false]);
   build([gzipSync(baseLayer)]);
-  await t.rejects(run(), /does not match the image configuration/, 'the digest of gzip data is no diff ID');
+  await t.rejects(run(), /does not match the image configuration/, 'the digest of gzip data is not a valid diff ID');
 });
 
 test('a container cannot write to the cache or to its hard links, even through a hostPath volume', async (t) => {

@@ -67,7 +67,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.strictSame(await nodeB.present(app), first);
   });
 
-  await t.test('all nodes know the credentials of a pull, until one succeeds without any', async (t) => {
+  await t.test('all nodes see which credentials pulled an image, until an anonymous pull succeeds', async (t) => {
     await nodeA.pull(other, { username: 'ann', password: 'p' });
     t.equal((await nodeB.present(other))?.pulledWith?.length, 1);
     t.equal((await nodeB.pull(other, undefined)).pulledWith, undefined);
@@ -93,7 +93,7 @@ t.test('all nodes of a machine share images', async (t) => {
       const poll = setInterval(() => {
         if (countUnpacked() <= before) return;
         clearInterval(poll);
-        // The lower layer belongs to no image yet, but to a pull.
+        // Garbage collection must keep the lower layer, which only the unfinished pull references.
         void nodeB.collect(diskNeverFull).then(() => response.end(upper));
       }, 20);
       return true;
@@ -123,7 +123,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.equal(countUnpacked(), 2, 'the other image and its base');
   });
 
-  await t.test('a full disk removes unused images, but not those that were loaded from files', async (t) => {
+  await t.test('on a full disk, GC removes unused images, but not those that were loaded from files', async (t) => {
     const store = new ImageStore(world, imageStore);
     const [image] = await store.list();
     t.match(image, { name: `${other}:latest` });
@@ -148,7 +148,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.ok(await nodeB.pull('mine:1', undefined), 'a loaded image needs no registry');
   });
 
-  await t.test('the catalogue stands in for an image only if its registry cannot be reached', async (t) => {
+  await t.test('a built-in stand-in image is used only if the registry is unreachable', async (t) => {
     const certs = join(directory, 'certs.d');
     const setHosts = (text: string) => writeFileSync(join(certs, 'docker.io/hosts.toml'), text);
     mkdirSync(join(certs, 'docker.io'), { recursive: true });
@@ -187,13 +187,13 @@ t.test('all nodes of a machine share images', async (t) => {
     t.match(
       await waiting.pull('busybox:1.36', undefined),
       { ...unresponsive, rootfs: String },
-      'the stored image',
+      'falls back to the stored image',
     );
     registry.instead = () => false;
     t.match(
       await waiting.pull('node:18', undefined),
       { ...unresponsive, isStandIn: true },
-      'no waiting this time',
+      'the registry is remembered as unreachable',
     );
     while ((await waiting.pull('node:18', undefined)).isStandIn === true) await world.timers.sleep(10);
     t.match(await waiting.present('node:18'), { rootfs: String }, 'the registry is back');
@@ -219,7 +219,7 @@ t.test('all nodes of a machine share images', async (t) => {
     const { manifest } = (await store.find(`${broken}:latest`)) ?? {};
     writeFileSync(store.blobPath(manifest?.digest ?? ''), '');
     const partialUnpack = join(imageStore, 'unpacked', `${'f'.repeat(64)}.new`);
-    mkdirSync(join(partialUnpack, 'rootfs'), { recursive: true }); // As a killed kubelet leaves it.
+    mkdirSync(join(partialUnpack, 'rootfs'), { recursive: true }); // Left by a killed kubelet.
     await nodeB.collect(diskNeverFull);
     t.notOk(existsSync(rootfs));
     t.notOk(existsSync(partialUnpack));

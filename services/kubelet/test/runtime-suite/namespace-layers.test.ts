@@ -1,3 +1,6 @@
+// Tests how the namespace runtime unpacks image layers. Tar entry types: 1 hard link, 2 symlink, 3 and 4
+// devices, 5 directory, 6 FIFO.
+
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -30,7 +33,7 @@ import { type TarMember, tarArchive } from './tar-archive.js';
 const missing = await missingForNamespaces(world);
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-layers-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
-/** Represents the machine's own files. */
+/** A host directory that unpacking an image must never modify. */
 const outside = join(directory, 'outside');
 let imageCount = 0;
 
@@ -96,7 +99,7 @@ testWithNamespaces('an image writes nothing outside of itself, whatever its link
   await t.rejects(
     unpack([[{ name: 'stolen', type: '1', target: join(outside, 'file') }]]),
     /No such file/,
-    'a hard link to a file of the machine',
+    'a hard link to a host file is rejected',
   );
   await t.rejects(unpack([[{ name: '../escaped', text: 'x' }]]), /points outside the layer/);
   await t.rejects(unpack([[{ name: '.kubelab/bin/tar', text: 'x' }]]), /reserved/);
@@ -130,9 +133,10 @@ testWithNamespaces(
     ]);
     t.strictSame(readdirSync(root).sort(), ['again', 'marked', 'pipe', 'server']);
     t.ok(lstatSync(join(root, 'pipe')).isFIFO());
-    t.strictSame([text('server'), text('again')], ['newer', 'program'], 'the other name keeps the old file');
+    t.strictSame([text('server'), text('again')], ['newer', 'program'], 'the hard link keeps the old content');
     t.equal(lstatSync(join(root, 'again')).mode & 0o7777, 0o4755);
-    // Node.js reads no extended attributes; tar writes their names into its archive.
+    // Node.js cannot read extended attributes, so archive the files with tar and search the archive for
+    // attribute names.
     const options = ['--create', '--xattrs', '--xattrs-include=*', '--format=posix', `--directory=${root}`];
     const archive = execFileSync('tar', [...options, 'again', 'marked'], { encoding: 'latin1' });
     t.strictSame(archive.match(/(?<=SCHILY\.xattr\.)[\w.]+/g), ['security.capability']);
@@ -247,7 +251,7 @@ t.test('paths inside an image are resolved as in the container', async (t) => {
   t.equal(await resolveInImage('../../a'), '/a');
   t.equal(await resolveInImage('loop/x'), undefined);
   t.equal(await textWithin(root, '/a/etc/file'), 'text\n');
-  t.equal(await textWithin(root, '/etc/passwd'), '', 'a device of the machine is not read');
+  t.equal(await textWithin(root, '/etc/passwd'), '', 'a host device is not read');
   t.equal(await textWithin(root, '/etc/group'), '', 'a pipe does not block the read');
   await t.rejects(assertMountPoints(root), /image's \/proc must be an ordinary directory/);
 });

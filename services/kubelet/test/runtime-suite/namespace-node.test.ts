@@ -32,7 +32,7 @@ import { skipCgroupTests } from './without-cgroups.js';
 const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
 
-/** Lists what a node has created on this machine, as the machine reports it. */
+/** Lists the processes, network interfaces, mounts and cgroups that a node has created on the host. */
 function hostResourcesOf(directory: string) {
   const { bridge, cgroup } = nodeNames(`${directory}/node`);
   const commandOf = (pid: string) => {
@@ -58,7 +58,7 @@ function hostResourcesOf(directory: string) {
   };
 }
 
-/** Returns the pid of a process with a network namespace of its own. */
+/** Starts a process in a new network namespace and returns its PID. */
 async function createNetworkNamespace(t: Test): Promise<number> {
   const child = spawn('unshare', ['--net', 'sh', '-c', 'echo; exec sleep 60']);
   t.teardown(() => child.kill());
@@ -69,7 +69,7 @@ async function createNetworkNamespace(t: Test): Promise<number> {
 
 const noResources = { processes: [], links: [], mounts: [], groups: [] };
 
-t.test('a node of the namespace runtime', async (t) => {
+t.test('the namespace runtime: images, networking, mount safety, restarts and cleanup', async (t) => {
   const missing = await missingForNamespaces(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const node = await Node.start('namespace', 'built-in');
@@ -120,7 +120,8 @@ t.test('a node of the namespace runtime', async (t) => {
   });
 
   await t.test('pods reach other networks, but pods of a node that is down are unreachable', async (t) => {
-    // The machine, its neighbour and the pod are network namespaces, so nothing here concerns this machine.
+    // The node, an external peer and the pod each get a network namespace, so the test does not touch the
+    // real host network.
     const [machine, neighbour, pod] = [
       await createNetworkNamespace(t),
       await createNetworkNamespace(t),
@@ -173,7 +174,7 @@ t.test('a node of the namespace runtime', async (t) => {
   });
 
   await t.test(
-    'a folder that becomes a link while a container starts does not lead out of the volume',
+    'a subPath that is replaced with a symlink during container start cannot escape the volume',
     async (t) => {
       const outside = `${node.directory}/outside`;
       mkdirSync(outside);
@@ -242,7 +243,8 @@ t.test('a node of the namespace runtime', async (t) => {
   await t.test('a link in a volume cannot make a starting container create files on the host', async (t) => {
     const outside = `${node.directory}/untouched`;
     mkdirSync(outside);
-    // These are the descriptors and the working directory of the process that makes the mounts.
+    // The symlinks go through /proc to the file descriptors and working directory of the process that sets up
+    // the mounts.
     const targets = [
       'cwd/../../..',
       '1/root',
@@ -268,7 +270,7 @@ t.test('a node of the namespace runtime', async (t) => {
   });
 
   await t.test(
-    'process 1 of a shared pid namespace has no privileges and no files of the machine',
+    'PID 1 of a shared PID namespace has no capabilities and no access to host files',
     async (t) => {
       const inspection =
         'ls -A /proc/1/root /proc/1/root/.. /proc/1/fd | grep -c "^[^/]"; readlink /proc/1/exe; grep CapPrm /proc/1/status';
@@ -284,7 +286,7 @@ t.test('a node of the namespace runtime', async (t) => {
   );
 
   await t.test(
-    'a restarted kubelet finds running containers, and reports how the others exited',
+    'a restarted kubelet finds running containers, and reports exits that it missed',
     async (t) => {
       const runningPod = create(node, 'lives', { containers: [script('echo up; exec sleep 300')] });
       const exitingPod = create(node, 'ends', {
@@ -306,7 +308,7 @@ t.test('a node of the namespace runtime', async (t) => {
         await world.timers.sleep(25);
       await node.restart();
       t.equal((await exitingPod.terminated()).exitCode, 3);
-      t.strictSame(await node.kubelet.runtime.ListContainers('uid-lives'), before, 'the same run');
+      t.strictSame(await node.kubelet.runtime.ListContainers('uid-lives'), before, 'the container was not restarted');
       t.equal(runningPod.status()?.restartCount, 0);
       t.equal(runningPod.status()?.state?.running?.startedAt, startedAt);
       t.equal(await runningPod.exec('echo', 'reachable'), 'reachable\n');
@@ -328,7 +330,8 @@ t.test('a node of the namespace runtime', async (t) => {
     await node.restart();
     for (let n = 0; n < 1_000 && (await world.processes.isAlive(init)); n += 1) await world.timers.sleep(25);
     t.notOk(await world.processes.isAlive(init));
-    // The killed process stays a zombie until it is reaped, so look for one with another start time.
+    // The killed process stays a zombie until it is reaped, so look for a process with a different start
+    // time.
     const findNewProcess = async () => {
       const recorded = await recordedProcess(world, `${folder}/init`);
       return recorded?.startToken === init.startToken ? undefined : recorded;
@@ -388,7 +391,7 @@ t.test('a node of the namespace runtime', async (t) => {
     },
   );
 
-  await t.test('a container stays with the runtime that started it', async (t) => {
+  await t.test('a container keeps running when the kubelet restarts with another OCI runtime', async (t) => {
     const pod = create(node, 'stays', { containers: [script('exec sleep 300')] });
     await pod.ready();
     await node.restart((await findOciRuntimes(world))[0]?.name);
@@ -396,7 +399,7 @@ t.test('a node of the namespace runtime', async (t) => {
     t.equal(pod.status()?.restartCount, 0);
   });
 
-  await t.test('a running pod from a version without OCI bundles is restarted immediately', async (t) => {
+  await t.test('a pod started by an older kubelab without OCI bundles is restarted immediately', async (t) => {
     const pod = create(node, 'earlier', { containers: [script('exec sleep 300')] });
     await pod.ready();
     const folder = `${node.directory}/node/pods/uid-earlier`;

@@ -1,3 +1,6 @@
+// Tests NetworkPolicy enforcement with real packets. Pods a, b and c run in each of the namespaces x, y and
+// z, and every connection is compared with the verdict of `allowed`.
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,7 +23,10 @@ import { testPodFaults } from './pod-faults.js';
 import type { Probe } from './prober.js';
 import { runScript } from './run-script.js';
 
-/** Two nodes share this machine, as in a cluster of processes. */
+/**
+ * The third octet of the first node's pod CIDR. Both nodes run on this host, and a random value avoids
+ * collisions with other test runs.
+ */
 const octet = 1 + world.random.int(249);
 const nodes = [octet, octet + 1].map((number) => {
   const podCidr = `10.94.${number}.0/24`;
@@ -83,7 +89,7 @@ const policy = (spec: NetworkPolicySpec, namespace = 'x', name = 'policy'): Netw
 const denyIngress = policy({ ...allPods, policyTypes: ['Ingress'] }, 'x', 'deny-ingress');
 const denyEgress = policy({ ...allPods, policyTypes: ['Egress'] }, 'y', 'deny-egress');
 
-/** Each set replaces the one before, as when users edit their policies. */
+/** The test cases, applied in order. Each replaces the previous policies, which also tests rule updates. */
 const policySets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
   'nothing enters x': [denyIngress],
   'nothing enters x or leaves y': [denyIngress, denyEgress],
@@ -145,7 +151,7 @@ const policySets: Readonly<Record<string, readonly NetworkPolicy[]>> = {
   ],
 };
 
-/** A network namespace like that of a pod, with a prober in it. */
+/** Simulates a pod by starting prober.ts in a new network namespace. */
 async function startPod(address: string, connectPod: (pid: number) => Promise<void>): Promise<ChildProcess> {
   const child = spawn(
     'unshare',
@@ -170,7 +176,7 @@ async function probe(child: ChildProcess, probes: readonly Probe[]): Promise<rea
 
 const nft = (commands: string) => runScript(world, 'printf "%s\\n" "$1" | nft -f -', [commands]);
 
-t.test('packets between pods', async (t) => {
+t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
   const problem = (await missingForNamespaces(world)).at(0) ?? (await packetFilterProblem(world));
   if (problem !== undefined)
     return void t.pass(t.name, { skip: `needs namespaces and nftables: ${problem}` });
@@ -198,7 +204,7 @@ t.test('packets between pods', async (t) => {
   };
 
   for (const [title, policies] of Object.entries(policySets))
-    await t.test(`pass exactly if the model allows them: ${title}`, async (t) => {
+    await t.test(`connectivity matches the policies: ${title}`, async (t) => {
       const index = new PolicyIndex({ policies, pods, namespaces });
       await apply(index);
       const mismatches = await Promise.all(
@@ -236,7 +242,7 @@ t.test('packets between pods', async (t) => {
     socket.destroy();
   });
 
-  await t.test('a new pod has no connections until its policies are known', async (t) => {
+  await t.test('traffic to a new pod is blocked until its policies are known', async (t) => {
     const [first, second] = [pods[3], pods[6]];
     const child = children[3];
     assert.ok(first && second && child);
@@ -249,7 +255,7 @@ t.test('packets between pods', async (t) => {
     t.strictSame(await request(allowedTimeoutMs), [true]);
   });
 
-  await t.test('faults between pods', async (t) => {
+  await t.test('injected delays and partitions affect traffic between pods', async (t) => {
     await apply(new PolicyIndex({ policies: [], pods, namespaces }));
     await testPodFaults(t, {
       pods,

@@ -1,3 +1,6 @@
+// Tests kube-proxy's nftables rules for Services with real packets. Each pod responds with `<its IPv4
+// address> <client address>`, which shows both the chosen endpoint and any source NAT.
+
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
 import { TableWatch } from '@kubelab/component';
 import { filterTable, NodeServices, tableChange } from '@kubelab/kube-proxy';
@@ -31,7 +34,10 @@ const telemetry = silentTelemetry(world, 'kube-proxy', 'test');
 const serviceCidr = '10.95.0.0/16';
 const udp: Partial<ProbeRequest> = { protocol: 'UDP' };
 
-/** Repeats the request until all these responses have arrived. Returns any other response. */
+/**
+ * Repeats a request until each of `responses` has been seen, then returns 'all'. Otherwise returns the first
+ * unexpected response, or lists the missing ones.
+ */
 async function untilResponds(
   { from, to }: { readonly from: Host; readonly to: string },
   responses: readonly string[],
@@ -46,16 +52,16 @@ async function untilResponds(
   return missing.size === 0 ? 'all' : `never ${[...missing].join(', ')}`;
 }
 
-/** The addresses of an IP family, other than those of nodes and pods. */
+/** The test addresses for one IP family. */
 interface Addresses {
   readonly family: 'IPv4' | 'IPv6';
-  /** Returns the address of the node or pod that has this IPv4 address. */
+  /** Converts the IPv4 address of a node or pod to its address in this family. */
   readonly of: (address: string) => string;
   readonly service: string;
   readonly outside: string;
   readonly external: string;
   readonly balancer: string;
-  /** Contains all pods and nodes. */
+  /** A CIDR that contains all pods and nodes. */
   readonly cluster: string;
 }
 const ipv4: Addresses = {
@@ -79,7 +85,10 @@ const ipv6: Addresses = {
 const hostPort = (address: string, port: number) =>
   address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 
-/** Node 1 has the pods a and b, node 2 has c. `outside` is another machine. */
+/**
+ * Starts two nodes on one machine, with pods a and b on node 1 and pod c on node 2. `outside` is an external
+ * client.
+ */
 async function startSharedMachine(t: Test) {
   const machine = await startMachine('machine');
   const networks = [networkOf(1, serviceCidr), networkOf(2, serviceCidr)] as const;
@@ -115,7 +124,7 @@ async function startSharedMachine(t: Test) {
         nodeIpv6: `fd00:0:0:${index + 1}::1`,
       }),
   );
-  /** Endpoints are pods, by their IPv4 addresses. */
+  /** Applies the Services on both nodes. `endpoints` maps each Service name to pod IPv4 addresses. */
   const apply = async (
     services: readonly Service[],
     endpoints: Readonly<Record<string, readonly string[]>>,
@@ -137,7 +146,7 @@ async function startSharedMachine(t: Test) {
 
 type Lab = Awaited<ReturnType<typeof startSharedMachine>>;
 
-/** The names and IPv4 addresses of the pods. */
+/** The IPv4 addresses of pods a, b and c. */
 const [ipA, ipB, ipC] = ['10.94.1.11', '10.94.1.12', '10.94.2.13'];
 const nodePorts = [
   { name: 'tcp', port: 80, nodePort: 30_080 },
@@ -228,7 +237,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     t.equal(await b.request(serviceAddress), `${other} ${of(ipB)}`);
   });
 
-  await t.test('a UDP client that keeps its port leaves a removed endpoint', async (t) => {
+  await t.test('a UDP client with a fixed source port is rerouted when its endpoint is removed', async (t) => {
     const skip = missingPrograms('conntrack');
     if (skip !== undefined) return void t.pass(t.name, { skip });
     const fixedPort = { ...udp, localPort: 4_444 };
@@ -292,7 +301,10 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
   });
 }
 
-/** `outside` is in the network of both machines, and has no routes to pods. */
+/**
+ * Tests two nodes on separate machines. The external client `outside` is connected to the first machine and
+ * has no routes to pods.
+ */
 async function testTwoMachines(t: Test): Promise<void> {
   const [nodeA, nodeB, outside] = await Promise.all([
     startMachine('one'),
@@ -341,7 +353,10 @@ async function testTwoMachines(t: Test): Promise<void> {
   await testConnectionsFromNode(t, nodeA);
 }
 
-/** A node always reaches its own pods. `c`, which is on another node, is isolated here. */
+/**
+ * Tests that NetworkPolicies apply to connections from a node to a pod on another node. Only a node's local
+ * pods are always reachable from it.
+ */
 async function testConnectionsFromNode(t: Test, host: Host): Promise<void> {
   await runScript(host.world, 'ip addr add 10.95.0.1/32 dev lo'); // As kube-proxy does (addresses.ts).
   const c: Pod = {

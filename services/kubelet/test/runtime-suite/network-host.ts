@@ -2,8 +2,9 @@ import { createSocket } from 'node:dgram';
 import { connect, createServer } from 'node:net';
 
 /**
- * Runs in a network namespace of its own, as a pod or a machine under test. Clients of its port 8080 learn
- * the host's name and their own source address. Requests come from the test over the IPC channel.
+ * A test program that network-lab.ts starts in a separate network namespace to act as a pod or machine. It
+ * responds on port 8080 with `<its name> <client address>`, and sends the probes that the test requests over
+ * IPC.
  */
 export interface ProbeRequest {
   readonly address: string;
@@ -11,7 +12,7 @@ export interface ProbeRequest {
   readonly protocol: 'TCP' | 'UDP';
   /** The timeout for the response. */
   readonly waitMs: number;
-  /** The client's own port. Default: any. */
+  /** The UDP source port. Default: any. */
   readonly localPort?: number;
 }
 
@@ -36,7 +37,7 @@ if (process.send !== undefined) {
   server.listen(servedPort, () => udpServer.bind(servedPort, () => process.send?.('listening')));
 }
 
-/** Resolves with the first data, the code of an error, or `no answer`. */
+/** Resolves with the first data received, an error code, or `no answer` on timeout. */
 function probeTcp({ address: host, port, waitMs }: ProbeRequest): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
@@ -66,7 +67,7 @@ function probeUdp({ address, port, waitMs, localPort = 0 }: ProbeRequest): Promi
     socket.on('message', (data) => finish(String(data)));
     socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => finish(code));
     socket.bind(localPort, () =>
-      // Only a connected socket learns that a datagram was refused.
+      // Connect first, because only a connected UDP socket reports ECONNREFUSED.
       socket.connect(port, address, () => {
         resendTimer = setInterval(send, repeatMs); // UDP has no retransmission of its own.
         send();

@@ -9,13 +9,16 @@ import { world } from '../cluster.js';
 import { type ProbeRequest, servedPort } from './network-host.js';
 import { runScript } from './run-script.js';
 
-/** Machines and pods in network namespaces, without a cluster. */
+/**
+ * Test fixtures that simulate machines and pods with network namespaces, to test networking without a
+ * cluster.
+ */
 
 const program = fileURLToPath(new URL('./network-host.js', import.meta.url));
 /** A generous timeout for responses, so that a busy machine does not fail the test. */
 export const responseTimeoutMs = 20_000;
 
-/** A process in a network namespace of its own: a pod, or a machine. */
+/** A simulated pod or machine: network-host.ts running in a separate network namespace. */
 export interface Host {
   readonly child: ChildProcess;
   readonly pid: number;
@@ -61,7 +64,10 @@ export async function startHost(name: string): Promise<Host> {
   return { child, pid, world: { ...world, processes }, request };
 }
 
-/** Connects two hosts with a veth pair. The addresses are those of its ends. */
+/**
+ * Connects two hosts with a veth pair. Each argument is a host followed by the addresses for its end of the
+ * pair.
+ */
 export async function connectHosts(
   [host, ...hostAddresses]: readonly [Host, ...string[]],
   [other, ...otherAddresses]: readonly [Host, ...string[]],
@@ -105,7 +111,10 @@ export function ipv6Of(address: string): string {
   return `fd00:0:0:${number}::${lastOctet}`;
 }
 
-/** Lets a network namespace forward packets. In a container, only a new /proc can be written. */
+/**
+ * A script that enables IP forwarding in a network namespace. It mounts a new procfs, because /proc/sys is
+ * read-only in a container.
+ */
 export const forwardPackets = `unshare --mount sh -ec 'mount -t proc proc /mnt
   echo 1 >/mnt/sys/net/ipv4/ip_forward
   [ ! -e /mnt/sys/net/ipv6 ] || echo 1 >/mnt/sys/net/ipv6/conf/all/forwarding'`;
@@ -116,7 +125,7 @@ export async function startMachine(name: string): Promise<Host> {
   return machine;
 }
 
-/** The pod's name is its address. */
+/** Starts a pod on `network`. The pod identifies itself in responses by its IPv4 address. */
 export async function startPod(machine: Host, network: PodNetwork, lastOctet: number): Promise<Host> {
   const address = network.podCidr.replace(/0\/24$/, String(lastOctet));
   const pod = await startHost(address);

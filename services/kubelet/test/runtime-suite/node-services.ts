@@ -6,7 +6,10 @@ import { script, TestPod, uniqueName, world } from './harness.js';
 const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
 
-/** Tests of what the node provides to a pod: memory volumes, names, logs, other containers' processes. */
+/**
+ * Tests of what the node provides to a pod: memory-backed volumes, hostnames, pod logs under /var/log, and a
+ * view of another container's processes.
+ */
 export const nodeFacilities: readonly Behaviour[] = [
   {
     name: 'a Memory emptyDir has the size of its sizeLimit, or of the pod’s memory limit',

@@ -19,9 +19,9 @@ interface Layer {
   /** Maps paths in the layer to text. A name that begins with `.wh.` is a whiteout. */
   readonly files?: Readonly<Record<string, string>>;
   readonly links?: Readonly<Record<string, string>>;
-  /** Programs of this machine, which are included with their libraries. */
+  /** Host executables to copy into the layer, along with their shared libraries. */
   readonly programs?: readonly string[];
-  /** The exact entries of the archive, instead of all the above. */
+  /** Raw tar entries. If set, the other fields are ignored. */
   readonly members?: readonly TarMember[];
 }
 

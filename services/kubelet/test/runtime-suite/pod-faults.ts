@@ -11,8 +11,9 @@ import { runScript } from './run-script.js';
 const allowedTimeoutMs = 30_000;
 const blockedTimeoutMs = 200;
 
+/** The running pods and nodes that namespace-policies.test.ts provides to `testPodFaults`. */
 export interface PodNetworks {
-  /** Begins with x/a, x/b, x/c and y/a, which alternate between two nodes. */
+  /** The first four pods must be x/a, x/b, x/c and y/a (namespace/name), placed alternately on two nodes. */
   readonly pods: readonly Pod[];
   readonly nodes: readonly { readonly name: string; readonly podCidr: string }[];
   probe(from: Pod, probes: readonly Probe[]): Promise<readonly boolean[]>;
@@ -44,7 +45,10 @@ function createPodFaults({ name, podCidr }: PodNetworks['nodes'][number], pods: 
   });
 }
 
-/** Tests kube-proxy's faults with real packets. */
+/**
+ * Tests the delays and partitions that kube-proxy injects between pods, with real packets. Probes with
+ * `isKept` reuse an established TCP connection.
+ */
 export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks): Promise<void> {
   const [a, b, c, other] = pods;
   assert.ok(a && b && c && other);
@@ -91,7 +95,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
   }
 
   await setFaults({ id: 'f2', fault: { kind: 'podPartition', ...between } });
-  t.strictSame(await request(a, [other], {}), [true], 'a partition spares other pods');
+  t.strictSame(await request(a, [other], {}), [true], 'a partition does not affect other pods');
   t.strictSame(await request(b, [c], {}), [true], 'pods on the same side still connect');
   t.strictSame(await request(b, [a], { protocol: 'UDP', waitMs: blockedTimeoutMs }), [false]);
   t.strictSame(
@@ -107,7 +111,7 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
   );
 
   await setFaults({ id: 'f3', fault: { kind: 'podPartition', ...between, oneWay: true } });
-  t.strictSame(await request(b, [a], { isKept: true }), [true], 'one way: the other side connects');
+  t.strictSame(await request(b, [a], { isKept: true }), [true], 'a one-way partition allows the reverse direction');
   t.strictSame(await request(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
 
   await setFaults();

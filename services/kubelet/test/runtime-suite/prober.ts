@@ -2,8 +2,8 @@ import { createSocket } from 'node:dgram';
 import { connect, createServer, type Socket } from 'node:net';
 
 /**
- * Runs in the network namespace of a pod under test. It serves some ports, and tries connections on request.
- * Messages come from the test over the process's IPC channel.
+ * A test program that runs in the network namespace of a pod. It serves TCP and UDP echo ports. When the test
+ * sends probes over IPC, it reports which of the targets are reachable.
  */
 export interface Probe {
   readonly address: string;
@@ -77,8 +77,8 @@ function probeTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
 }
 
 /**
- * Each UDP client has a port of its own. With a reused port, the packet filter would assign the
- * datagrams to the earlier connection, which stays open when policies change.
+ * The next UDP source port. Each probe uses a new port. With a reused port, the packet filter would assign
+ * the datagrams to the earlier connection, which stays open when policies change.
  */
 let udpClientPort = 10_000;
 

@@ -1,4 +1,4 @@
 import t from 'tap';
 import { runSuite } from './suite.js';
 
-t.test('the process runtime', (t) => runSuite(t, 'process'));
+t.test('the runtime suite passes with the process runtime', (t) => runSuite(t, 'process'));

@@ -21,6 +21,9 @@ import { Node, type RuntimeUnderTest, world } from './harness.js';
 import { nodeFacilities } from './node-services.js';
 import { skipCgroupTests } from './without-cgroups.js';
 
+/**
+ * All test cases of the runtime suite, which checks that pods behave the same with every container runtime.
+ */
 export const behaviours: readonly Behaviour[] = [
   ...lifecycleBehaviours,
   ...files,
@@ -70,6 +73,10 @@ export async function runSuite(
   await Promise.all(Array.from({ length: concurrency }, runWorker));
 }
 
+/**
+ * Runs the suite with the namespace runtime on the given OCI runtime, or skips it if prerequisites are
+ * missing.
+ */
 export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise<void> {
   const isInstalled = (await findOciRuntimes(world)).some(({ name }) => name === ociRuntime);
   const missing = [...(await missingForNamespaces(world)), ...(isInstalled ? [] : [ociRuntime])];

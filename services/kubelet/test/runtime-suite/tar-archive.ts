@@ -1,7 +1,8 @@
 export interface TarMember {
   readonly name: string;
   /**
-   * The type in tar's format: `0` file, `1` hard link, `2` link, `3` and `4` devices, `5` folder, `6` pipe.
+   * The type in tar's format: `0` file, `1` hard link, `2` symlink, `3` and `4` devices, `5` folder, `6`
+   * pipe.
    */
   readonly type?: string;
   readonly text?: string;
@@ -9,13 +10,13 @@ export interface TarMember {
   readonly mode?: number;
   /** Records of a pax header before the entry. */
   readonly pax?: Readonly<Record<string, string>>;
-  /** Replaces the real length of the text. */
+  /** Overrides the size in the header, to build malformed archives. */
   readonly size?: number;
 }
 
 /**
- * Creates an archive with exactly these members, some of which `tar` itself would
- * reject. Strings are bytes (Latin-1).
+ * Builds a tar archive for tests without validating its members, so it can contain entries that `tar` would
+ * reject. Strings are encoded as Latin-1, one byte per character.
  */
 export function tarArchive(members: readonly TarMember[]): Buffer {
   const blocks = members.flatMap((member) => [
@@ -31,6 +32,7 @@ function encodeMember({ name, type = '0', text = '', target = '', mode = 0o755, 
   const data = Buffer.from(text, 'latin1');
   const header = Buffer.alloc(512);
   const octal = (value: number, digits: number) => `${value.toString(8).padStart(digits, '0')}\0`;
+  // The fields of a ustar header, by byte offset. The checksum at offset 148 is filled in below.
   const fields: [number, string][] = [
     [0, name],
     [100, octal(mode, 7)],

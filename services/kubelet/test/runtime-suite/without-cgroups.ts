@@ -1,8 +1,9 @@
 import type { Test } from 'tap';
 
 /**
- * Skips the tests of limits. The container of .ci/test-namespaces has read-only cgroups on purpose, as
- * the nodes of docker compose do. There the runtime must name that as its `reason`.
+ * Skips the resource limit tests when cgroups are unavailable. The CI job .ci/test-namespaces deliberately
+ * has read-only cgroups, like Docker Compose nodes. In that job, this function instead asserts that the
+ * runtime's `reason` mentions EROFS.
  */
 export function skipCgroupTests(t: Test, reason: string): void {
   if (process.env.KUBELAB_READ_ONLY_CGROUPS === '1')

@@ -7,7 +7,7 @@ type ResponseOf<Name extends keyof Calls> = Parameters<Calls[Name]['response']['
 type Handlers = { readonly [Name in keyof Calls]?: (request: RequestOf<Name>) => ResponseOf<Name> };
 
 /**
- * Serves the Container Runtime Interface at a Unix socket. It has one sandbox after RunPodSandbox, and no
+ * Starts a fake CRI server on a Unix socket. The server reports one sandbox after RunPodSandbox, and no
  * containers. `handlers` overrides the default handlers; an error that a handler throws goes to the client.
  * Returns a function that stops the server.
  */

@@ -1,3 +1,6 @@
+// Tests `readTar`, the streaming parser that validates image layer archives. Tar entry types: 1 hard link, 2
+// symlink, 5 directory.
+
 import { readTar, type TarEntry, TarError } from '@kubelab/registry';
 import t from 'tap';
 import { type TarMember, tarArchive } from '../runtime-suite/tar-archive.js';
@@ -16,7 +19,7 @@ async function entriesOf(archive: Buffer, chunkBytes = 1000) {
   return { entries, passed: Buffer.concat([...entries.flatMap(({ header }) => [header]), ...data]) };
 }
 
-t.test('entries of an archive are found, however the stream is split', async (t) => {
+t.test('entries are parsed correctly for any chunk size', async (t) => {
   const long = `${'d'.repeat(120)}/file`;
   const archive = tarArchive([
     { name: './', type: '5' },
@@ -39,7 +42,7 @@ t.test('entries of an archive are found, however the stream is split', async (t)
         ['run', 'symlink', 0],
       ],
     );
-    t.equal(passed.length, archive.length - 1024, 'all but the end marker is passed on');
+    t.equal(passed.length, archive.length - 1024, 'all bytes except the end marker are emitted');
   }
 });
 
@@ -54,7 +57,7 @@ t.test('an archive may end right after the data of its last file', async (t) => 
   await t.rejects(entriesOf(archive.subarray(0, 514)), /ends in the middle/);
 });
 
-t.test('endless bytes after the end of an archive are refused', async (t) => {
+t.test('more than 16 MiB of trailing data is rejected', async (t) => {
   async function* endless() {
     yield tarArchive([{ name: 'a' }]);
     for (let count = 0; count < 1000; count += 1) yield Buffer.alloc(1024 * 1024);

@@ -8,7 +8,10 @@ import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
 const image = (name: string, more: object = {}) => ({ containers: [{ name: 'main', image: name, ...more }] });
 const waitingState = (kubelet: VirtualKubelet, name: string) => main(kubelet.pod(name))?.state?.waiting;
 
-/** A kubelet whose runtime has no image before `pull` has succeeded. */
+/**
+ * Creates a virtual kubelet without images. Each image pull calls `pull` and records the username of its
+ * credentials.
+ */
 function setUp(pull: (image: string, auth: AuthConfig | undefined) => Promise<void>) {
   const kubelet = virtualKubelet();
   const { runtime } = kubelet;
@@ -161,7 +164,7 @@ t.test('an invalid image name or a corrupt image is reported without a pull', as
   kubelet.stop();
 });
 
-t.test('durations have the format of Go', async (t) => {
+t.test('durations are printed in Go format', async (t) => {
   t.strictSame([532.4, 2_100, 45_000, 62_500].map(duration), ['532ms', '2.1s', '45s', '1m2.5s']);
 });
 

@@ -1,3 +1,5 @@
+// Tests the usage records that protect an unpacked image from garbage collection while a container uses it.
+
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { ImageStore } from '@kubelab/registry';
 import t from 'tap';
@@ -8,7 +10,7 @@ const directory = freshDirectory();
 mkdirSync(directory);
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
-t.test('a truncated record of a container that uses an image is written again', async (t) => {
+t.test('a truncated usage record is rewritten', async (t) => {
   const store = new ImageStore(world, `${directory}/store`);
   const unpacked = new UnpackedImages(world, { store, toolsDirectory: directory });
   const folder = `${directory}/store/unpacked/1`;
@@ -20,7 +22,7 @@ t.test('a truncated record of a container that uses an image is written again', 
   t.equal(readFileSync(`${folder}/users/${name}`, 'utf8'), directory);
 });
 
-t.test("a node keeps the files of another node's container, whose folder it does not see", async (t) => {
+t.test("garbage collection keeps an image that a container on another node has marked as in use", async (t) => {
   const store = new ImageStore(world, `${directory}/shared`);
   const imagesOf = (separateNode: string) =>
     new UnpackedImages(world, { store, toolsDirectory: directory, separateNode });

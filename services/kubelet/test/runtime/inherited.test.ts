@@ -3,7 +3,10 @@ import t from 'tap';
 
 const main = new URL('../../src/main.js', import.meta.url).href;
 
-/** Starts the kubelet's program from a shell, and returns what a child of it prints for `command`. */
+/**
+ * Runs `setUp` in a shell, starts the kubelet from that shell, and runs `command` as a child process of the
+ * kubelet. Returns the command's output.
+ */
 function inChildOfKubelet(setUp: string, command: string): string {
   const program = `process.argv.push('kubelet', '--help');
     const write = process.stdout.write;
@@ -15,10 +18,10 @@ function inChildOfKubelet(setUp: string, command: string): string {
   return execFileSync('bash', args, { encoding: 'utf8' });
 }
 
-t.test('descriptors of the program that started the kubelet do not reach its children', async (t) => {
+t.test('the kubelet does not leak inherited file descriptors to its child processes', async (t) => {
   t.equal(inChildOfKubelet('exec 7</dev/null 77</dev/null', 'ls /proc/$$/fd; :'), '0\n1\n2\n');
 });
 
-t.test('the umask of the program that started the kubelet does not reach its children', async (t) => {
+t.test('child processes of the kubelet get umask 022, regardless of the inherited umask', async (t) => {
   t.equal(inChildOfKubelet('umask 077', 'umask'), '0022\n');
 });

@@ -1,3 +1,6 @@
+// Tests name resolution in pods: /etc/hosts, resolv.conf, and the preload script that gives Node.js programs
+// the DNS settings in KUBELAB_DNS.
+
 import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { readFileSync } from 'node:fs';
@@ -147,7 +150,7 @@ t.test('names with many dots are tried as they are first, then with the search l
   ]);
 });
 
-t.test('without a response, Node.js programs get the error of getaddrinfo', async (t) => {
+t.test('Node.js programs get EAI_AGAIN if the DNS server is unreachable', async (t) => {
   const preload = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   // Nothing listens on port 1.
   const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: ['127.0.0.1:1'] }) };

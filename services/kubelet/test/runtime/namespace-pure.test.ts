@@ -1,3 +1,5 @@
+// Unit tests for helpers of the namespace runtime that need no running container.
+
 import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import type { Pod } from '@kubelab/api';
@@ -42,7 +44,7 @@ t.test("a pod's cgroup gets the sum of the CPU requests, and no container's limi
   });
 });
 
-t.test('the privileges of a container have precedence over those of the pod', async (t) => {
+t.test('the securityContext of a container overrides that of the pod', async (t) => {
   const pod = shellPod('p', 'true', { securityContext: { runAsUser: 1, runAsNonRoot: true, fsGroup: 9 } });
   const { securityContext } = linuxContainer(pod, { ...container, securityContext: { runAsUser: 2 } });
   t.match(securityContext, { runAsUser: 2, runAsNonRoot: true, supplementalGroups: [9], noNewPrivs: false });
@@ -60,7 +62,7 @@ t.test('references select a manifest of an OCI layout', async (t) => {
   const digestOf = (manifests: ReturnType<typeof manifest>[], reference: string) =>
     chooseManifest({ manifests }, reference, 'amd64')?.digest;
   t.equal(digestOf([manifest('a', '1'), manifest('b', '2')], 'tool:2'), 'b');
-  t.equal(digestOf([manifest('a', 'docker.io/library/tool:2')], 'tool:2'), 'a', 'the whole name');
+  t.equal(digestOf([manifest('a', 'docker.io/library/tool:2')], 'tool:2'), 'a', 'the annotation can be a fully qualified name');
   t.equal(digestOf([manifest('a', '1')], 'tool:2'), undefined);
   t.equal(digestOf([manifest('a')], 'tool:2'), 'a', 'a layout of one image without a name');
   t.equal(digestOf([manifest('a', '1'), manifest('sha256:b', '2')], 'tool@sha256:b'), 'sha256:b');
@@ -68,7 +70,7 @@ t.test('references select a manifest of an OCI layout', async (t) => {
   t.equal(
     digestOf([manifest('sha256:a')], 'tool@sha256:b'),
     undefined,
-    'the digest counts, also without tags',
+    'a digest must match even in an untagged layout',
   );
   t.equal(digestOf([manifest('sha256:a', '1')], 'tool:1@sha256:b'), undefined);
   t.strictSame(['a/b:1', 'host:5000/a', 'a', 'a:1@sha256:00'].map(imageTag), ['1', 'latest', 'latest', '1']);

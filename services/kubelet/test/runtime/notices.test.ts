@@ -1,3 +1,6 @@
+// Tests `Notices`, which collects the progress messages that a starting process writes to file descriptor 3,
+// one per line.
+
 import assert from 'node:assert/strict';
 import t from 'tap';
 import { Notices } from '../../src/runtime/namespace/notices.js';
@@ -12,7 +15,7 @@ const shell = (script: string, notices: Notices) =>
     notice: notices.take,
   });
 
-t.test('notices of a starting process arrive in order, and the last one closes the pipe', async () => {
+t.test('messages arrive in order, and the pipe is closed after the final message', async () => {
   const notices = new Notices(world, 'ready');
   const script = 'echo first >&3; sleep 0.05; echo ready >&3; sleep 0.2; echo late >&3 || exit 7';
   const child = await shell(`trap '' PIPE; ${script}`, notices);
@@ -22,7 +25,7 @@ t.test('notices of a starting process arrive in order, and the last one closes t
   assert.equal((await child.exited).exitCode, 7, 'a write to the closed pipe fails');
 });
 
-t.test('waiting for a notice ends when the process exits', async () => {
+t.test('next() resolves if the process exits without sending the message', async () => {
   const notices = new Notices(world, 'ready');
   const child = await shell('exit 3', notices);
   await notices.next('ready', child);

@@ -1,3 +1,5 @@
+// Tests the OCI runtime spec (config.json) that the namespace runtime generates for a container.
+
 import { mkdirSync, rmSync } from 'node:fs';
 import type { Container } from '@kubelab/api';
 import { capabilityNames } from '@kubelab/launcher';
@@ -73,7 +75,7 @@ t.test('the process has the image’s settings unless the pod replaces them', as
   t.throws(() => specOf({ image: { entrypoint: [], env: {}, workingDir: '' } }), /no command specified/);
 });
 
-t.test('a container joins the namespaces that its pod has', async (t) => {
+t.test('a container joins the Linux namespaces of its pod', async (t) => {
   const namespacesFor = (spec: object, more: Partial<SpecInput> = {}) =>
     specOf({ sandbox: sandboxOf(spec), ...more })
       .linux.namespaces.map(({ type, path }) => path ?? type)
@@ -89,7 +91,7 @@ t.test('a container joins the namespaces that its pod has', async (t) => {
   t.equal(namespacesFor({ hostUsers: false }), `mount cgroup pid ${podNamespaces} /proc/7/fd/10`);
 });
 
-t.test('with a single id, a user namespace maps it to the user of the container', async (t) => {
+t.test('if only one host UID is available, it is mapped to the container user', async (t) => {
   const specForUid = (uid: number) =>
     specOf({ hasSingleId: true, identity: { uid, gid: uid, groups: [uid, 7], home: '/' } });
   t.strictSame(specForUid(999).linux.uidMappings, [{ containerID: 999, hostID: 0, size: 1 }]);
@@ -97,7 +99,7 @@ t.test('with a single id, a user namespace maps it to the user of the container'
   t.equal(specForUid(0).linux.uidMappings, undefined);
 });
 
-t.test('terminals belong to the group tty, unless its id is too high for devpts', async (t) => {
+t.test('terminals belong to the group tty, unless the mapped GID is too high for devpts', async (t) => {
   const devptsGidOptions = (ip: string) =>
     specOf({ sandbox: { ...sandboxOf({ hostUsers: false }), ip } })
       .mounts.find(({ type }) => type === 'devpts')
@@ -106,7 +108,7 @@ t.test('terminals belong to the group tty, unless its id is too high for devpts'
   t.strictSame(devptsGidOptions('10.64.128.2'), []);
 });
 
-t.test('an id that the pod’s user namespace lacks is refused with the range', async (t) => {
+t.test('an ID outside the pod’s user namespace is rejected, and the error gives the valid range', async (t) => {
   const identity = { uid: 1, gid: 1, groups: [1, 100_001], home: '/' };
   t.throws(
     () => assertIdsExist(identity, sandboxOf({ hostUsers: false })),
@@ -128,7 +130,7 @@ t.test('default capabilities, and the effect of add and drop', async (t) => {
   t.strictSame(capabilitiesFor([], ['ALL'], true), available);
 });
 
-t.test('volumes are mounted in order of depth, at the targets of the image’s links', async (t) => {
+t.test('volumes are mounted in order of depth, following symlinks in the image', async (t) => {
   const mountsFor = (paths: readonly string[], more: Partial<VolumeMountsOptions> = {}) =>
     volumeMounts({
       directory: '/c',
@@ -158,7 +160,7 @@ t.test('volumes are mounted in order of depth, at the targets of the image’s l
   ]);
 });
 
-t.test('sysctls of the machine’s namespaces are refused, and a pod’s own replace the defaults', async (t) => {
+t.test('sysctls that affect the host are rejected, and pod sysctls override the defaults', async (t) => {
   const sandboxWithSysctl = (name: string, more: object = {}) =>
     sandboxOf({ securityContext: { sysctls: [{ name, value: '5' }] }, ...more });
   const portStartSysctl = 'net.ipv4.ip_unprivileged_port_start';
@@ -176,7 +178,7 @@ t.test('sysctls of the machine’s namespaces are refused, and a pod’s own rep
   t.strictSame(sysctlsOf(sandboxOf({ hostNetwork: true }), 1), []);
 });
 
-t.test('the built-in runtime refuses features of crun and runc, and says how to install them', async (t) => {
+t.test('the built-in runtime rejects features that need crun or runc, with an installation hint', async (t) => {
   const directory = freshDirectory();
   mkdirSync(directory);
   t.teardown(() => rmSync(directory, { recursive: true }));
@@ -200,7 +202,7 @@ t.test('the built-in runtime refuses features of crun and runc, and says how to 
   await t.rejects(Launcher.install(world, { architecture: 's390x', directory }), /x86-64 or ARM64/);
 });
 
-t.test('the errors of all runtimes read like those of runc with containerd', async (t) => {
+t.test('errors of every OCI runtime are normalized to the wording of containerd with runc', async (t) => {
   const line = (level: string, msg: string) => `${JSON.stringify({ level, msg })}\n`;
   const expected = 'exec: "x": executable file not found in $PATH: unknown';
   const runcError =
@@ -224,7 +226,7 @@ t.test('a privileged container gets a writable sysfs only where the node can mou
   t.strictSame([accessOf(true), accessOf(false)], ['rw', 'ro']);
 });
 
-t.test('only real capabilities that a container adds by name count as missing', async (t) => {
+t.test('missingCapabilities ignores ALL, unknown names and dropped capabilities', async (t) => {
   const missing = (add: string[], drop: string[] = []) =>
     missingCapabilities(contextOf({ capabilities: { add, drop } }).securityContext, ['CAP_CHOWN']);
   t.strictSame(missing(['ipc_lock', 'CHOWN', 'NO_SUCH_THING'], ['ALL']), ['IPC_LOCK']);

@@ -1,3 +1,6 @@
+// Tests bind-pod-address.cjs, which the process runtime preloads into Node.js programs so that their sockets
+// use the pod IP.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -13,7 +16,7 @@ for (const [host, port, localAddress] of process.argv.slice(1).map((one) => one.
   connect({ host, port: Number(port), localAddress }).on('data', (data) => console.log(host, String(data)));`;
 
 t.test(
-  'connections of Node.js programs to pods and Services come from the address of their pod',
+  'connections to pods and Services use the pod IP as their source address',
   async (t) => {
     const server = createServer((socket) => socket.end(socket.remoteAddress ?? ''));
     server.listen(0, '0.0.0.0');
@@ -41,7 +44,7 @@ t.test(
   },
 );
 
-t.test('servers without a host listen at the address of their pod', async (t) => {
+t.test('servers that listen on all addresses are bound to the pod IP', async (t) => {
   const server = `
     const { createServer } = require('node:net');
     const hosts = [{}, { host: null }, { host: '::' }, { host: '127.0.0.1' }];

@@ -1,3 +1,5 @@
+// Tests `RemoteRuntime`, the kubelet's CRI client, against a fake CRI server.
+
 import { execFile } from 'node:child_process';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -34,7 +36,10 @@ const run = promisify(execFile);
 const inNamespaces = (program: string, ...args: readonly string[]) =>
   run('unshare', ['--user', '--map-root-user', '--mount', '--', program, ...args]);
 
-/** Runs a module in a process that may mount, with the functions that it needs. Returns what it prints. */
+/**
+ * Runs JavaScript in new user and mount namespaces, where it is allowed to mount. Returns its stderr, which
+ * is empty on success.
+ */
 const runInMountNamespace = async (text: string) => {
   const source = (path: string) => JSON.stringify(new URL(path, import.meta.url));
   const imports = `
@@ -298,7 +303,7 @@ t.test('on a full disk, unused images are removed, the least recently used first
         image('d'),
       ],
     }),
-    // A container of another client of the runtime names its image by a tag.
+    // The second container belongs to another CRI client and refers to its image by tag.
     listContainers: () => ({ containers: [{ imageRef: used }, { image: { image: 'd:1' } }] }),
     removeImage: ({ image: spec }) => {
       removed.push(spec?.image ?? '');
@@ -317,7 +322,7 @@ t.test('on a full disk, unused images are removed, the least recently used first
   t.strictSame(removed, [], 'all images are too new');
   nowMs = 300_000;
   await runtime.CollectImages(async () => false);
-  t.strictSame(removed, [], 'there is room');
+  t.strictSame(removed, [], 'the disk is not full');
   used = 'sha256:none';
   nowMs = 500_000;
   await t.rejects(

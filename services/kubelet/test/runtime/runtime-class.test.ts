@@ -22,7 +22,10 @@ import {
 const machine = { ...readMachine(), kernelVersion: '5.12.0' };
 const octet = 1 + world.random.int(250);
 
-/** Opens the runtimes of a node like the kubelet. */
+/**
+ * Returns a function that opens a node's runtime as the kubelet does, and records its RuntimeClass handlers
+ * in `handlers` and `recursiveHandlers`.
+ */
 const open = (runtime: RuntimeName) => async (directory: string) => {
   const network = runtime === 'process' ? '127.94' : '10.94';
   const node = { dataDirectory: `${directory}/node`, imageDirectory: `${directory}/images` };
@@ -44,9 +47,10 @@ const open = (runtime: RuntimeName) => async (directory: string) => {
   return opened.runtime;
 };
 let handlers: readonly string[] = [];
+/** The handlers that support recursive read-only mounts. */
 let recursiveHandlers: readonly string[] = [];
 
-/** An API with RuntimeClasses of these names, whose handlers have the same names. */
+/** Creates a fake apiserver with one RuntimeClass per name. Each handler is named after its class. */
 function apiWith(...names: readonly string[]): PodApi {
   const api = new PodApi();
   for (const name of names)
@@ -84,7 +88,7 @@ t.test(
   },
 );
 
-/** Probes reset their connections, which must not crash the server. */
+/** The test server's connection handler. It ignores errors, because TCP probes reset their connections. */
 const handler = '(s) => s.on("error", () => {}).end("hello")';
 const server = `require("net").createServer(${handler}).listen(8080, process.env.POD_IP)`;
 
@@ -105,7 +109,7 @@ async function checkPodAccess(t: Test, runtime: ContainerRuntime): Promise<void>
   }
 }
 
-t.test('a node runs containers, and processes for pods with the handler `process`', async (t) => {
+t.test('a node with the namespace runtime runs pods with the handler `process` as host processes', async (t) => {
   const missing = await missingForNamespaces(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const directory = freshDirectory();
@@ -127,7 +131,7 @@ t.test('a node runs containers, and processes for pods with the handler `process
   for (const name of names) await eventually(`${name} is ready`, () => main(api.pod(name))?.ready);
 
   await checkPodAccess(t, kubelet.runtime);
-  t.equal(new Set(names.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each has its own address');
+  t.equal(new Set(names.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each pod has a distinct IP');
 
   await kubelet.stop();
   kubelet = await startKubeletOn(open('namespace'), directory, api);
@@ -135,7 +139,7 @@ t.test('a node runs containers, and processes for pods with the handler `process
   api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
   await eventually('a later pod runs', isRunning(api, 'later'));
   const addresses = [...names, 'later'].map((name) => api.pod(name)?.status?.podIP);
-  t.equal(new Set(addresses).size, 4, 'addresses of both runtimes are taken');
+  t.equal(new Set(addresses).size, 4, 'a new pod reuses no IP of either runtime');
   t.strictSame(
     names.map((name) => main(api.pod(name))?.restartCount),
     [0, 0, 0],

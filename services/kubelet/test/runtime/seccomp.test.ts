@@ -1,3 +1,5 @@
+// Tests the compiler from seccomp profiles to classic BPF.
+
 import assert from 'node:assert/strict';
 import { architectures, compileProfile, type SyscallTable } from '@kubelab/launcher';
 import t from 'tap';
@@ -5,9 +7,10 @@ import { defaultProfile, parseProfile } from '../../src/runtime/namespace/seccom
 
 const syscallTables = architectures.amd64;
 const [x64, x86] = syscallTables as [SyscallTable, SyscallTable];
+// SECCOMP_RET_ALLOW and SECCOMP_RET_ERRNO. `errno + 1` is EPERM, and `errno + 38` is ENOSYS.
 const [allow, errno] = [0x7fff0000, 0x00050000];
 
-/** Runs a filter as the kernel does, with arguments of 64 bits. */
+/** Interprets a BPF filter for a system call, given by name or number, and returns the seccomp action. */
 function runFilter(
   program: Uint8Array,
   name: string,
@@ -26,6 +29,7 @@ function runFilter(
     const jump = (holds: boolean) => {
       pc += code.getUint8(8 * pc + (holds ? 2 : 3));
     };
+    // The opcodes below are, in order: LD, AND, JA, JEQ, JGT, JGE and RET.
     const operation = code.getUint16(8 * pc, true);
     if (operation === 0x20) accumulator = data.getUint32(operand, true);
     else if (operation === 0x54) accumulator = (accumulator & operand) >>> 0;

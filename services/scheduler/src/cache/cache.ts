@@ -10,21 +10,20 @@ interface CachedPod {
   readonly nodeName: string;
   /** The pod was assigned by this scheduler but has not appeared as bound yet. */
   readonly assumed: boolean;
-  /** Undefined while the binding is in progress. */
+  /** When the assumption expires. Undefined while the binding is in progress. */
   readonly deadlineMs?: number;
 }
 
 /**
- * Nodes and their pods, as reported by informers and as decided by this scheduler. The states of a pod:
- * - assumed (assume), then bound (finishBinding), then seen in the watch
- *   (putPod) or removed (forget, expire);
- * - seen immediately, if another client bound it.
- * The watch overrides assumptions. `takeChanged` returns the nodes that changed since its last call.
+ * The scheduler's view of the nodes and their pods. When the scheduler picks a node, it assumes the pod there
+ * (`assume`), so that the pod's resources count before the binding completes. The assumption ends when the
+ * watch reports the bound pod (`putPod`), the binding fails (`forget`), or the watch event does not arrive in
+ * time (`expire`). `takeChanged` returns the nodes that changed since its last call.
  */
 export class SchedulerCache {
   readonly #nodes = new Map<string, NodeInfo>();
   readonly #pods = new Map<string, CachedPod>();
-  /** Contains nodes that do not exist too. Their pods count as soon as the node appears. */
+  /** Pod keys by node name. Includes unknown nodes, so that their pods count as soon as the node is added. */
   readonly #podsByNode = new Map<string, Set<string>>();
   readonly #changed = new Set<string>();
   #generation = 0;
@@ -104,8 +103,8 @@ export class SchedulerCache {
   }
 
   /**
-   * Returns the entry only if it is the same pod by uid. The next pod of a StatefulSet has the same key, and
-   * may be assumed while the binding of the previous one is still failing.
+   * Returns the assumed pod with this key only if its UID matches too. The next pod of a StatefulSet has the
+   * same key, and may be assumed while the binding of the previous one is still failing.
    */
   #findAssumed({ key, uid }: PodInfo): CachedPod | undefined {
     const known = this.#pods.get(key);

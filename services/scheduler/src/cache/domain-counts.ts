@@ -3,12 +3,12 @@ import type { NodeInfo } from '../framework/node-info.js';
 
 /**
  * Defines which pods on which nodes are counted, grouped by the value of a label.
- * Equal keys mean equal queries.
+ * `key` identifies the query for caching, so different queries must have different keys.
  */
 export interface DomainQuery {
   readonly key: string;
   readonly topologyKey: string;
-  /** Whether the node counts at all. */
+  /** Whether the node is included in the counts. */
   includes(node: NodeInfo): boolean;
   /** The number of matching pods on the node. */
   count(node: NodeInfo): number;
@@ -20,15 +20,17 @@ interface Domain {
 }
 
 /**
- * The number of matching pods per topology domain (value of the topology key). It is updated only for nodes
- * that changed, because the next pod of the same template repeats the query. The previous count of each node
- * is stored, so that it can be subtracted after any change.
+ * The number of matching pods per topology domain (value of the topology key). Topology spread and inter-pod
+ * affinity use these counts. Pods of the same template repeat the same query, so the counts are cached and
+ * updated only for nodes that changed. The previous count of each node is stored, so that it can be
+ * subtracted after any change.
  */
 export class DomainCounts {
   readonly #query: DomainQuery;
   readonly #countsByNode = new Map<string, { readonly value: string; readonly pods: number }>();
   readonly #domains = new Map<string, Domain>();
   #pods = 0;
+  /** Caches the domain with the fewest pods, its count, and the second-lowest count. */
   #minima: { readonly value: string; readonly lowest: number; readonly next: number } | undefined;
 
   constructor(query: DomainQuery) {
@@ -74,8 +76,8 @@ export class DomainCounts {
   }
 
   /**
-   * Returns the lowest number of pods in any domain, assuming that the domain `value` has `pods`.
-   * Returns 0 if there are no domains.
+   * Returns the lowest pod count of any domain. If arguments are given, `pods` is used in place of the actual
+   * count of the domain `value`. Returns 0 if there are no domains.
    */
   lowest(value?: string, pods?: number): number {
     this.#minima ??= this.#findMinima();

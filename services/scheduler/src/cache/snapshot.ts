@@ -4,14 +4,17 @@ import type { SchedulerCache } from './cache.js';
 import { DomainCounts, type DomainQuery } from './domain-counts.js';
 import { TermIndex } from './term-index.js';
 
-/** Limit of stored changes, by which existing counts are updated. Older counts are computed again. */
+/**
+ * The maximum length of the node change log, which is replayed to update cached `DomainCounts`. When the log
+ * overflows, it is cleared, and counts that are behind are recomputed from scratch.
+ */
 const changesMax = 20_000;
-/** Limit of counts that are kept between cycles. The least recently used one is dropped. */
+/** The maximum number of `DomainCounts` cached between cycles. The least recently used entry is evicted. */
 const countsMax = 256;
 
 interface CachedCounts {
   readonly counts: DomainCounts;
-  /** The number of changes that the counts include. */
+  /** The position in the change log up to which `counts` is current. */
   position: number;
 }
 
@@ -26,12 +29,12 @@ export class Snapshot {
   readonly #countsByQuery = new Map<string, CachedCounts>();
   readonly #imageNodes = new Map<string, number>();
   #nodes: NodeInfo[] = [];
-  /** The names of changed nodes. The first one is change number `#changesStart`. */
+  /** The names of changed nodes, oldest first. The first entry has the position `#changesStart`. */
   #changes: string[] = [];
   #changesStart = 0;
   readonly terms = new TermIndex();
 
-  /** In the order in which they are tried. */
+  /** The nodes in the order in which the scheduler evaluates them. */
   get nodes(): readonly NodeInfo[] {
     return this.#nodes;
   }

@@ -14,11 +14,12 @@ type TermKind = keyof PodAffinities;
 const termKinds: readonly TermKind[] = ['required', 'requiredAnti', 'preferred', 'preferredAnti'];
 
 /**
- * The affinity terms of all existing pods. Ten thousand pods of one template form a single entry, which a
- * cycle has to match only once. Updated only for nodes that changed.
+ * An index of the affinity terms of all scheduled pods, used by the InterPodAffinity plugin. Identical terms
+ * share one entry, so a scheduling cycle evaluates each distinct term once, however many pods have it. The
+ * index is updated only for nodes that changed.
  */
 export class TermIndex {
-  /** The terms of existing pods, by kind and then by text. */
+  /** The terms of existing pods, by kind and then by the term's canonical text. */
   readonly held: Readonly<Record<TermKind, TermsByText>> = {
     required: new Map(),
     requiredAnti: new Map(),

@@ -51,7 +51,9 @@ export const defaultConfiguration: Configuration = {
   ],
 };
 
-/** Throws UserFileError for wrong YAML, and ConfigError with the field for a wrong configuration. */
+/**
+ * Throws UserFileError for invalid YAML, and a ConfigError that names the field for an invalid configuration.
+ */
 export function parseConfiguration(text: string): Configuration {
   const root = new ConfigReader(parseFirstDocument(text), 'config', yamlNodes(text, { firstOnly: true })[0]);
   if (root.field('apiVersion').string() !== apiVersion)
@@ -82,7 +84,7 @@ export function parseConfiguration(text: string): Configuration {
   return { backoffInitialMs, backoffMaxMs, profiles: profiles.length === 0 ? defaults : profiles };
 }
 
-/** 0 counts as unset. Without any percentage, Kubernetes' formula applies. */
+/** Reads percentageOfNodesToScore. 0 means unset, in which case the default depends on the cluster size. */
 function parsePercentage(reader: ConfigReader): number | undefined {
   const value = reader.field('percentageOfNodesToScore').optional((field) => field.int(0, 100));
   return value === 0 ? undefined : value;
@@ -183,7 +185,10 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
   return { schedulerName, percentageOfNodesToScore, plugins, weights };
 }
 
-/** Keeps the default order. A plugin that is enabled again keeps its position, with the new weight. */
+/**
+ * Applies the multiPoint settings to the default plugin list and to `weights`. A default plugin that is also
+ * listed in `enabled` keeps its position and gets the configured weight.
+ */
 function resolveMultiPoint({ enabled, disabled }: PluginSet, weights: Map<string, number>): string[] {
   const retained = allPlugins
     .map(({ name }) => name)
@@ -192,7 +197,9 @@ function resolveMultiPoint({ enabled, disabled }: PluginSet, weights: Map<string
   return [...new Set([...retained, ...enabled.map(({ name }) => name)])];
 }
 
-/** A plugin implements filter through preFilter, and score through preScore. */
+/**
+ * Plugins have no filter or score methods: `preFilter` returns the filter, and `preScore` returns the scorer.
+ */
 function implementsPoint(plugin: Plugin, point: ExtensionPoint): boolean {
   switch (point) {
     case 'queueSort':

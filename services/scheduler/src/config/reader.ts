@@ -10,11 +10,14 @@ export class ConfigError extends UserFileError {
   }
 }
 
-/** Reads fields of an unknown value, and keeps their path and line for error messages. */
+/**
+ * Reads and validates one value of the parsed scheduler configuration. Tracks the value's field path and line
+ * number for error messages.
+ */
 export class ConfigReader {
   readonly value: unknown;
   readonly path: string;
-  /** The value's place in the file. For an absent value, the place of its nearest parent. */
+  /** The YAML node that provides the line number. An absent value uses the node of its nearest ancestor. */
   readonly #node: YamlNode | undefined;
 
   constructor(value: unknown, path: string, node?: YamlNode) {

@@ -7,7 +7,11 @@ import {
 import { appliesTo } from './requests.js';
 import type { DeviceChoice } from './search.js';
 
-/** Returns a claim's `status.allocation` from the devices that were chosen for its pod. Pure. */
+/**
+ * Builds the `status.allocation` of a ResourceClaim (Dynamic Resource Allocation). `podChoices` holds the
+ * devices chosen for all claims of the pod, each with the request or subrequest (`alternative`) that it
+ * satisfies.
+ */
 export function allocationOf(claim: ResourceClaim, podChoices: readonly DeviceChoice[]): AllocationResult {
   const choices = podChoices.filter(({ alternative }) => alternative.claim === claim);
   const results = choices.map(
@@ -36,7 +40,7 @@ export function allocationOf(claim: ResourceClaim, podChoices: readonly DeviceCh
   return { devices: { results, config }, ...(nodeSelector && { nodeSelector }) };
 }
 
-/** Returns undefined if all nodes can access the devices. */
+/** Returns a selector for the nodes that can access all chosen devices, or undefined if every node can. */
 function nodeSelectorFor(choices: readonly DeviceChoice[]): NodeSelector | undefined {
   const slices = choices.map(({ offered }) => offered.slice);
   const nodeName = slices.find((slice) => slice.nodeName)?.nodeName;

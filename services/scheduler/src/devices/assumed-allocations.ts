@@ -5,13 +5,13 @@ import type { Listers } from '../framework/contract.js';
 interface AssumedAllocation {
   readonly key: string;
   readonly allocation: AllocationResult;
-  /** The resourceVersion that has the allocation. Infinite until it is written. */
+  /** The claim's resourceVersion after the allocation was written. Infinity until the write succeeds. */
   version: number;
 }
 
 /**
- * Allocations that were chosen but have not reached the informer yet. No other pod gets their devices
- * meanwhile.
+ * Tracks device allocations that the scheduler has made for ResourceClaims but that the informer has not
+ * reported yet, so that the same devices are not allocated twice.
  */
 export class AssumedAllocations {
   readonly #claims: Listers['resourceClaims'];
@@ -25,6 +25,7 @@ export class AssumedAllocations {
     this.#byUid.set(claim.metadata.uid, { key: keyOf(claim), allocation, version: Number.POSITIVE_INFINITY });
   }
 
+  /** Records the resourceVersion of the claim after its allocation was written to the apiserver. */
   confirm({ metadata }: ResourceClaim): void {
     const assumed = this.#byUid.get(metadata.uid);
     if (assumed !== undefined) assumed.version = Number(metadata.resourceVersion);

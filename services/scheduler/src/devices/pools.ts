@@ -1,3 +1,5 @@
+// Groups the devices that Dynamic Resource Allocation drivers publish in ResourceSlices into pools.
+
 import {
   compileNodeTerms,
   type Device,
@@ -14,7 +16,7 @@ export interface OfferedDevice {
   readonly id: string;
   readonly device: Device;
   readonly slice: ResourceSlice['spec'];
-  /** Its own taints, and those of DeviceTaintRules. */
+  /** The taints on the device itself, plus the taints from matching DeviceTaintRules. */
   readonly taints: readonly DeviceTaint[];
 }
 

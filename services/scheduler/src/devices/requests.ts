@@ -1,3 +1,6 @@
+// Resolves the device requests of ResourceClaims (Dynamic Resource Allocation) and matches them against
+// devices.
+
 import {
   type Device,
   type DeviceClass,
@@ -18,7 +21,9 @@ import { keyOf } from '@kubelab/client';
 import type { Listers } from '../framework/contract.js';
 import type { OfferedDevice } from './pools.js';
 
-/** A claim, class or pool is faulty. The attempt to schedule the pod ends with this message. */
+/**
+ * Thrown for an invalid ResourceClaim, DeviceClass or pool. The scheduling attempt fails with this message.
+ */
 export class AllocationError extends Error {
   override readonly name = 'AllocationError';
 }
@@ -39,7 +44,7 @@ export interface Alternative {
 /** The alternatives of a request, the preferred one first. */
 export type RequestAlternatives = readonly Alternative[];
 
-/** Returns the requests of all claims, or the reason why they must wait. */
+/** Returns the requests of all claims, or an error message if a DeviceClass does not exist. */
 export function requestsOf(
   claims: readonly ResourceClaim[],
   classes: Listers['deviceClasses'],
@@ -103,7 +108,7 @@ export function matchesDevice(
   );
 }
 
-/** Unknown effects count as None. */
+/** Whether the request tolerates the device's NoSchedule and NoExecute taints. Other effects are ignored. */
 export function toleratesDevice({ tolerations = [] }: Alternative, { taints }: OfferedDevice): boolean {
   return taints
     .filter(({ effect }) => effect === 'NoSchedule' || effect === 'NoExecute')
@@ -129,7 +134,10 @@ function allSelectorsMatch(
   });
 }
 
-/** Informers never change their objects, so a result holds as long as its selector and device exist. */
+/**
+ * Caches each selector's compiled CEL program and its result per device. Informer objects are immutable, so
+ * object identity is a safe cache key.
+ */
 const compiled = new WeakMap<DeviceSelector, { program: CelProgram; results: WeakMap<Device, boolean> }>();
 
 function selectorMatches(selector: DeviceSelector, { device, slice }: OfferedDevice): boolean {

@@ -10,7 +10,7 @@ import {
   toleratesDevice,
 } from './requests.js';
 
-/** Kubernetes' limit for one claim. */
+/** The maximum number of devices per ResourceClaim, as in Kubernetes. */
 const claimDevicesMax = 32;
 /** The search is exponential, and blocks the scheduler. It gives up on a node after this many steps. */
 const stepsMax = 20_000;
@@ -22,7 +22,9 @@ export interface DeviceChoice {
   readonly offered: OfferedDevice;
 }
 
-/** Finds devices for all requests of a pod on one node. It takes the first that fit, and backtracks. */
+/**
+ * Finds devices on one node for all ResourceClaim requests of a pod, by depth-first search with backtracking.
+ */
 export class DeviceSearch {
   readonly #requests: readonly RequestAlternatives[];
   readonly #pools: readonly Pool[];
@@ -37,7 +39,10 @@ export class DeviceSearch {
     this.#inUse = inUse;
   }
 
-  /** Throws AllocationError. */
+  /**
+   * Returns the first solution, or 'abandoned' if a search limit is reached. Throws AllocationError for an
+   * invalid claim or pool.
+   */
   run(): readonly DeviceChoice[] | 'impossible' | 'abandoned' {
     this.#checkSizes();
     if (this.#fulfilFrom(0)) return this.#choices;
@@ -123,7 +128,10 @@ export class DeviceSearch {
     return candidates;
   }
 
-  /** A request for all devices also needs those that are in use. */
+  /**
+   * Returns the pool's matching devices. With allocationMode All, unavailable devices are included, so that
+   * the request fails instead of getting a subset.
+   */
   #candidatesIn({ id, devices, duplicate, isComplete }: Pool, alternative: Alternative): OfferedDevice[] {
     const wantsAll = alternative.count === 'all';
     if (wantsAll && (!isComplete || duplicate !== undefined)) {

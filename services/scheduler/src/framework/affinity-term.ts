@@ -5,13 +5,14 @@ import { compileSelector, type Labels, type Selector, selectorWithKeys } from '.
  * A compiled PodAffinityTerm. Equal terms of different pods have the same `text` and are counted together.
  */
 export interface AffinityTerm {
+  /** A canonical string form of the term, used as a map key. */
   readonly text: string;
   readonly topologyKey: string;
   readonly selector: Selector;
   readonly namespaces: ReadonlySet<string>;
-  /** Undefined if the term has none. Only `namespaces` applies then. */
+  /** Selects namespaces in addition to `namespaces`. */
   readonly namespaceSelector: Selector | undefined;
-  /** 1 for required terms. */
+  /** The weight of a preferred term. Always 1 for a required term. */
   readonly weight: number;
 }
 

@@ -1,6 +1,9 @@
 import { type Container, type Node, type Pod, parseQuantity } from '@kubelab/api';
 
-/** Whole numbers: milli-CPUs, bytes, and units of other resources (`nvidia.com/gpu`, hugepages). */
+/**
+ * The resource requests of a pod or the capacity of a node, as integers: milli-CPUs, bytes, and units of
+ * other resources (`nvidia.com/gpu`, hugepages).
+ */
 export interface Amounts {
   readonly milliCpu: number;
   readonly memoryBytes: number;
@@ -9,7 +12,10 @@ export interface Amounts {
   readonly scalars: ReadonlyMap<string, number> | undefined;
 }
 
-/** The requests that scores assume for containers without requests (kube-scheduler util/pod_resources.go). */
+/**
+ * The default requests that score plugins use for containers without requests (kube-scheduler
+ * util/pod_resources.go).
+ */
 const defaultMilliCpu = 100;
 const defaultMemoryBytes = 200 * 1024 * 1024;
 
@@ -66,7 +72,7 @@ function toAmounts(sum: ReadonlyMap<string, number>): Amounts {
   };
 }
 
-/** The resize is infeasible on this node, so the pod keeps its allocated resources (KEP-1287). */
+/** Whether the pod has an infeasible in-place resize. Such a pod keeps its allocated resources (KEP-1287). */
 function isInfeasible({ status }: Pod): boolean {
   return (status?.conditions ?? []).some(
     ({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible',

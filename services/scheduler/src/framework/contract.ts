@@ -31,10 +31,10 @@ import type { RejectedNode, Status } from './status.js';
 /**
  * A plugin of the scheduling framework
  * (https://kubernetes.io/docs/concepts/scheduling-eviction/scheduling-framework/). preEnqueue and
- * queueSort determine which pods wait, and in which order. preFilter to permit form one scheduling cycle,
- * which is synchronous, so nothing changes while a plugin runs. preBind, bind and postBind run
- * concurrently with the next cycles. The object that preFilter or preScore returns holds the data that a
- * plugin computes once per cycle.
+ * queueSort determine which pods wait, and in which order. The extension points from preFilter through permit
+ * form one scheduling cycle, which is synchronous, so nothing changes while a plugin runs. preBind, bind and
+ * postBind run concurrently with the next cycles. The object that preFilter or preScore returns holds the
+ * data that a plugin computes once per cycle.
  */
 export interface Plugin {
   readonly name: string;
@@ -48,11 +48,11 @@ export interface Plugin {
    * plugin of a profile implements it.
    */
   compare?(a: QueuedPod, b: QueuedPod): number;
-  /** Undefined: the plugin's filter is not needed for this pod. */
+  /** Prepares the plugin's filter for this pod. Returns undefined to skip the filter. */
   preFilter?(pod: PodInfo, snapshot: Snapshot): PreFilterResult | undefined;
   /** Called if no node fits. The first plugin that nominates a node ends this phase. */
   postFilter?(failed: FailedCycle): PostFilterResult;
-  /** Undefined: all nodes are equal, so the plugin's score is not needed. */
+  /** Prepares the plugin's scorer for this pod. Returns undefined to skip scoring. */
   preScore?(pod: PodInfo, nodes: readonly NodeInfo[], snapshot: Snapshot): NodeScorer | undefined;
   /**
    * Called after the pod was assumed on the node. If it returns a status, unreserve of
@@ -62,10 +62,13 @@ export interface Plugin {
   unreserve?(pod: PodInfo, nodeName: string): void;
   /** A status rejects the pod. `wait` delays the binding until the promise settles or the timeout expires. */
   permit?(pod: PodInfo, nodeName: string): Status | PermitWait | undefined;
-  /** Whether preBind has work for the pod. Its node is then announced as `nominatedNodeName` (KEP-5278). */
+  /**
+   * Whether preBind has work for the pod. If so, the scheduler first publishes the chosen node as
+   * `nominatedNodeName` (KEP-5278).
+   */
   needsPreBind?(pod: PodInfo): boolean;
   preBind?(pod: PodInfo, nodeName: string): Promise<Status | undefined>;
-  /** `skip`: another plugin has to bind the pod. */
+  /** Returns 'skip' to leave the pod to the next bind plugin. */
   bind?(pod: PodInfo, nodeName: string): Promise<Status | 'bound' | 'skip'>;
   postBind?(pod: PodInfo, nodeName: string): void;
   /** The cluster events that may make a pod schedulable after this plugin rejected it (KEP-4247). */
@@ -93,8 +96,8 @@ export interface NodeFilter {
    */
   addPod?(added: PodInfo, node: NodeInfo): void;
   /**
-   * Simulates that a pod is removed from the node. It must exactly undo addPod
-   * of the same pod, and vice versa.
+   * Simulates that a pod is removed from the node. This method must exactly undo addPod of the same pod, and
+   * vice versa.
    */
   removePod?(removed: PodInfo, node: NodeInfo): void;
 }
@@ -102,7 +105,7 @@ export interface NodeFilter {
 export interface NodeScorer {
   /** Returns any number, which normalize() converts to 0..100. Without normalize it must be in 0..100. */
   score(node: NodeInfo): number;
-  /** Changes the scores in place. They have the order of preScore's nodes. */
+  /** Changes the scores in place. The scores are in the same order as the nodes passed to preScore. */
   normalize?(scores: number[]): void;
 }
 
@@ -112,12 +115,15 @@ export interface PermitWait {
   readonly timeoutMs: number;
 }
 
+/** The input of postFilter: the state of a scheduling cycle in which no node fit. */
 export interface FailedCycle {
   readonly pod: PodInfo;
   readonly snapshot: Snapshot;
   /** Set if a preFilter rejected the pod for all nodes. */
   readonly refused: Status | undefined;
-  /** If the status is `unschedulable`, removing pods from the node may help. */
+  /**
+   * The nodes that the filters rejected. Preemption can only help on nodes with the status `unschedulable`.
+   */
   readonly refusals: readonly RejectedNode[];
   /** Runs all filters of the cycle, taking nominated pods into account. */
   filter(node: NodeInfo): Status | undefined;
@@ -126,19 +132,19 @@ export interface FailedCycle {
 }
 
 export interface PostFilterResult {
-  /**
-   * A name: the pod is nominated to this node. '': the previous nomination is removed. undefined: no change.
-   */
+  /** The node to nominate. An empty string clears the pod's nomination, and undefined leaves it unchanged. */
   readonly nominatedNode: string | undefined;
   /** Appended to the message of the filters. */
   readonly message: string;
-  /** No further plugin is called. */
+  /** If true, the remaining postFilter plugins are skipped. */
   readonly isFinal?: boolean;
 }
 
 export interface QueueingHint {
   readonly on: readonly EventKind[];
-  /** Returns whether the event may make the pod schedulable. Absent: always true. */
+  /**
+   * Returns whether the event may make the pod schedulable. If omitted, every listed event requeues the pod.
+   */
   helps?(pod: PodInfo, event: ClusterEvent): boolean;
 }
 
@@ -213,11 +219,13 @@ export interface Handle extends Versioned {
   readonly nominations: Nominations;
   readonly actions: SchedulerActions;
   readonly random: { int(maxExclusive: number): number };
-  /** For use in preBind. Other pods can be bound in the meantime. */
+  /** Waits during preBind without blocking the binding of other pods. */
   readonly sleep: (delayMs: number) => Promise<void>;
-  /** Lets the pod be tried again immediately, because the event that it was waiting for will not happen. */
+  /**
+   * Requeues the pod immediately. For use when the cluster event that the pod is waiting for will not happen.
+   */
   activate(pod: PodInfo): void;
-  /** Lets the pod be tried again after its backoff, because an action for it has failed. */
+  /** Requeues the pod after its backoff. For use when an API call made for the pod has failed. */
   retry(pod: PodInfo): void;
   now(): number;
 }

@@ -4,8 +4,11 @@ import { countStatuses, type RejectedNode, type Status } from './status.js';
 const messageMax = 1_024;
 const ellipsis = ' ...';
 
+/** Why no node fits a pod. This is the input for the message of the FailedScheduling Event. */
 export interface Diagnosis {
+  /** The total number of nodes in the cluster. */
   readonly nodes: number;
+  /** The nodes that a filter plugin rejected. */
   readonly refusals: readonly RejectedNode[];
   /** The status of nodes that were excluded from the search. */
   readonly absent: Status | undefined;

@@ -4,8 +4,8 @@ import type { PodInfo } from './pod-info.js';
 import type { Labels } from './selector.js';
 
 /**
- * A node with its bound and assumed pods, and their total requests. It is changed only in the
- * cache; snapshots are read-only.
+ * A node with its bound and assumed pods, and their total requests. The scheduler cache updates its instances
+ * in place; the copies in a snapshot are read-only.
  */
 export class NodeInfo {
   node: Node;
@@ -26,6 +26,9 @@ export class NodeInfo {
   /** Taints with PreferNoSchedule. */
   softTaints: readonly Taint[] | undefined;
   readonly pods: PodInfo[];
+  /**
+   * The total CPU requested by the node's pods. The next three fields are the totals of the other resources.
+   */
   milliCpu = 0;
   memoryBytes = 0;
   ephemeralBytes = 0;
@@ -36,14 +39,17 @@ export class NodeInfo {
   /** The number of pods with any affinity or anti-affinity to other pods. */
   podsWithAffinity = 0;
   hostPorts: HostPort[] = [];
-  /** Sizes in bytes, by each name of the image. */
+  /** The size in bytes of each image on the node, keyed by every name of the image. */
   images: ReadonlyMap<string, number>;
   /** The number of the node's pods that use each PVC. */
   claims: Map<string, number> | undefined;
-  /** Increases with every change of any node. A copy is up to date if its number is equal. */
+  /**
+   * Set from a cache-wide counter whenever this node changes. A snapshot's copy is up to date if it has the
+   * same generation.
+   */
   generation = 0;
 
-  /** `original` is a NodeInfo of the same node, from which a copy takes the parsed values. */
+  /** `clone` passes `original`, so that the copy reuses its values instead of parsing the Node again. */
   constructor(node: Node, original?: NodeInfo) {
     this.node = node;
     this.name = node.metadata.name;

@@ -14,20 +14,22 @@ export interface PodAffinities {
 /** A pod with precomputed data for scheduling cycles. Immutable: a changed pod gets a new PodInfo. */
 export interface PodInfo {
   readonly pod: Pod;
-  /** `default/web` */
+  /** The namespace and name, such as `default/web`. */
   readonly key: string;
   readonly uid: string;
   readonly namespace: string;
   readonly labels: Labels;
   readonly priority: number;
   readonly requests: Amounts;
-  /** The requests including the defaults that scores assume for containers without requests. */
+  /** The requests used for scoring, which include defaults for containers without requests. */
   readonly scoredRequests: Amounts;
   readonly hostPorts: readonly HostPort[];
   readonly affinities: PodAffinities;
-  /** Undefined: any node is allowed. */
+  /**
+   * Tests a node against the pod's nodeSelector and required node affinity. Undefined if the pod has neither.
+   */
   readonly requiredNodes: NodeMatcher | undefined;
-  /** The PVCs of its volumes, as `default/data`, including those of ephemeral volumes. */
+  /** The keys of the pod's PVCs, such as `default/data`, including the PVCs of ephemeral volumes. */
   readonly claims: readonly string[];
   readonly terminating: boolean;
   /** Milliseconds since the epoch, or Infinity if the pod has not started. */
@@ -65,8 +67,7 @@ interface ClaimName {
 }
 
 /**
- * Returns the names of the claims behind the pod's volumes. The claim of an ephemeral volume is
- * named after the pod and the volume.
+ * Returns the names of the pod's PVCs. The PVC of an ephemeral volume is named after the pod and the volume.
  */
 export function claimNames(pod: Pod): ClaimName[] {
   return (pod.spec?.volumes ?? []).flatMap((volume): ClaimName[] => {

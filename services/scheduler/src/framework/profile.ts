@@ -19,9 +19,9 @@ export type ExtensionPoint = (typeof extensionPoints)[number];
 /** The plugins for one schedulerName, in the order in which they run at each extension point. */
 export interface Profile {
   readonly schedulerName: string;
-  /** In percent. Undefined: use Kubernetes' formula. */
+  /** If undefined, the percentage depends on the cluster size, as in kube-scheduler. */
   readonly percentageOfNodesToScore: number | undefined;
   readonly plugins: Readonly<Record<ExtensionPoint, readonly Plugin[]>>;
-  /** The factor by which a plugin's score is multiplied. */
+  /** The score multiplier of each plugin, by plugin name. */
   readonly weights: ReadonlyMap<string, number>;
 }

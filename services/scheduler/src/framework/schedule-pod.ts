@@ -7,7 +7,10 @@ import type { Profile } from './profile.js';
 import { type NodeScores, scoreNodes } from './score-nodes.js';
 import { countStatuses, type RejectedNode, type Status, unresolvable } from './status.js';
 
-/** In clusters with fewer nodes, all nodes are checked (minFeasibleNodesToFind of kube-scheduler). */
+/**
+ * The search does not stop early before it has found this many feasible nodes (minFeasibleNodesToFind of
+ * kube-scheduler).
+ */
 const feasibleMin = 100;
 const percentageMin = 5;
 
@@ -24,7 +27,7 @@ export type Decision =
       readonly kind: 'unfit';
       readonly message: string;
       readonly diagnosis: Diagnosis;
-      /** The plugins that rejected the pod. Their hints determine when it is tried again. */
+      /** The plugins that rejected the pod. Their hints determine when the pod is retried. */
       readonly plugins: ReadonlySet<string>;
       readonly nominatedNode: string | undefined;
     }
@@ -36,8 +39,8 @@ export interface CycleContext {
   readonly nominations: Nominations;
   readonly random: { int(maxExclusive: number): number };
   /**
-   * The position at which the search starts. The next pod continues after the
-   * last node that this one checked.
+   * The node index at which the search starts. Each cycle advances the index, so that the next cycle
+   * continues where the search stopped.
    */
   readonly start: { index: number };
   /** Only computes the decision, without preemption. */
@@ -57,8 +60,8 @@ export function feasibleNodesWanted(nodes: number, percentage: number | undefine
 }
 
 /**
- * Runs the scheduling cycle: filter, score, choose. It is synchronous, and changes only `start` and, through
- * postFilter, what preemption changes.
+ * Runs the scheduling cycle: filter, score, choose. The cycle is synchronous. Its only side effects are
+ * advancing `context.start` and those of postFilter plugins, such as preemption.
  */
 export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   const { profile, snapshot } = context;
@@ -126,7 +129,10 @@ function unschedulableDecision(context: CycleContext, search: NodeSearch): Decis
   return { kind: 'unfit', message, diagnosis, plugins, nominatedNode: postFilterResult?.nominatedNode };
 }
 
-/** Returns the result of the plugin that ends the phase, or else the reasons of all. */
+/**
+ * Runs the postFilter plugins until one nominates a node or returns a final result. If no plugin does, joins
+ * all their messages.
+ */
 function postFilter(profile: Profile, failed: FailedCycle): PostFilterResult {
   const messages: string[] = [];
   let nominatedNode: string | undefined;
@@ -150,15 +156,15 @@ class NodeSearch {
   readonly #context: CycleContext;
   readonly #pod: PodInfo;
   readonly #filters: RunningFilter[] = [];
-  /** The nodes to which preFilter plugins limit the search. Undefined: all. */
+  /** The nodes to which preFilter plugins limit the search. Undefined if there is no restriction. */
   #allowedNodes: ReadonlySet<string> | undefined;
   /** The nodes that a filter rejected. */
   readonly refusals: RejectedNode[] = [];
   /** The reason why nodes outside `#allowedNodes` were not checked. */
   absent: Status | undefined;
-  /** A preFilter plugin rejected the pod on every node. */
+  /** Set if a preFilter plugin rejected the pod for every node. */
   refused: Status | undefined;
-  /** A plugin failed, which ends the search. */
+  /** Set if a plugin returned an error, which aborts the search. */
   broken: Status | undefined;
 
   constructor(context: CycleContext, pod: PodInfo) {

@@ -3,7 +3,7 @@ import type { NodeInfo } from './node-info.js';
 import type { PodInfo } from './pod-info.js';
 import type { Profile } from './profile.js';
 
-/** The scores of each plugin. All lists have the order of the nodes. */
+/** The scores of each plugin. Each list of scores is in the same order as the scored nodes. */
 export interface NodeScores {
   readonly plugins: readonly {
     readonly name: string;
@@ -37,7 +37,10 @@ export function scoreNodes(
   return { plugins, totals };
 }
 
-/** Scales the scores so that the highest becomes 100. `reverse`: the lowest score is the best. */
+/**
+ * Scales the scores so that the highest becomes 100. With `reverse`, the scale is inverted, so that the
+ * highest becomes 0.
+ */
 export function normalizeToMax(scores: number[], reverse = false): void {
   let max = 0;
   for (const score of scores) if (score > max) max = score;

@@ -18,7 +18,7 @@ function requirementText({ key, operator, values }: Requirement): string {
 
 const matchNothing: Selector = { text: '<nothing>', isEmpty: true, matches: () => false };
 
-/** Undefined matches nothing, `{}` matches everything. */
+/** A missing selector matches nothing, and an empty selector (`{}`) matches everything. */
 export function compileSelector(selector: SelectorLike | undefined | null): Selector {
   const requirements = requirementsOf(selector);
   return requirements === undefined ? matchNothing : selectorOf(requirements);
@@ -28,7 +28,7 @@ export function selectorOf(requirements: readonly Requirement[]): Selector {
   const [only] = requirements;
   const text = requirements.map(requirementText).sort().join(' & ');
   const isEmpty = requirements.length === 0;
-  // Most selectors have a single label, which needs neither a loop nor a closure.
+  // Fast path for the most common selector, a single `key=value` label.
   if (only !== undefined && requirements.length === 1 && only.operator === 'In' && only.values.length === 1) {
     const { key } = only;
     const [value] = only.values;
@@ -38,8 +38,9 @@ export function selectorOf(requirements: readonly Requirement[]): Selector {
 }
 
 /**
- * Adds the pod's own values of matchLabelKeys as requirements, and excludes its values of mismatchLabelKeys
- * (KEP-3243, KEP-3633). Keys that the pod does not have are ignored.
+ * Compiles a selector with extra requirements from a pod's labels: `key In (value)` for each of
+ * matchLabelKeys, and `key NotIn (value)` for each of mismatchLabelKeys (KEP-3243, KEP-3633). Keys that the
+ * pod does not have are ignored.
  */
 export function selectorWithKeys(
   selector: SelectorLike | undefined,

@@ -1,11 +1,12 @@
 /**
- * Why a pod does not fit, with Kubernetes' texts. A plugin may give several reasons. `unschedulable`:
- * removing pods from the node may help. `unresolvable`: it cannot help. `error`: the plugin failed.
+ * A scheduler plugin's reasons for rejecting a pod, worded as in Kubernetes. The code is `unschedulable` if
+ * preemption might make the pod fit, `unresolvable` if preemption cannot help, and `error` if the plugin
+ * itself failed.
  */
 export interface Status {
   readonly code: 'unschedulable' | 'unresolvable' | 'error';
   readonly reasons: readonly string[];
-  /** Only for `kubelab why`; Events and conditions leave it out. */
+  /** Extra explanation that `kubelab why` shows. Not included in Events or pod conditions. */
   readonly detail?: string;
   /** The plugin that returned the status. */
   readonly plugin: string;
@@ -18,8 +19,8 @@ export interface RejectedNode {
 }
 
 /**
- * Counts equal statuses. Neighbouring nodes mostly have the same one, so the map is
- * accessed only when it changes.
+ * Counts the rejected nodes per status. Consecutive nodes usually share a status, so the map is updated only
+ * when the status changes.
  */
 export function countStatuses(refusals: readonly RejectedNode[]): Map<Status, number> {
   const counts = new Map<Status, number>();

@@ -1,12 +1,15 @@
 import type { NodeFilter, NodeScorer, Plugin } from './contract.js';
 import type { Profile } from './profile.js';
 
-/** The duration of each step of a cycle in milliseconds, by `Plugin/point`. */
+/**
+ * The milliseconds spent in a scheduling cycle, keyed by plugin and extension point, such as
+ * `NodePorts/filter`.
+ */
 export type PluginTimes = Map<string, number>;
 
 /**
- * Returns the same profile with time measurement of preFilter, filter, preScore and
- * score. Used for traced cycles.
+ * Wraps a profile's plugins so that the time spent in preFilter, filter, preScore and score is added to
+ * `times`. Used for scheduling cycles that are traced.
  */
 export function timedProfile(profile: Profile, now: () => number, times: PluginTimes): Profile {
   const wrappers = new Map<Plugin, Plugin>();

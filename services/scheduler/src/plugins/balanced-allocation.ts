@@ -3,7 +3,7 @@ import type { Plugin } from '../framework/contract.js';
 import { defaultResources, type ResourceWeight, resourceShares, type Share } from './resource-shares.js';
 
 /**
- * Returns 100 if all resources of the node would be used to the same degree, and less the more they differ.
+ * Returns 100 × (1 − the standard deviation of the resources' utilization), so equal utilization scores 100.
  */
 function balanceScore(all: readonly Share[]): number {
   let count = 0;
@@ -23,6 +23,10 @@ function balanceScore(all: readonly Share[]): number {
   return Math.trunc((1 - deviation) * 100 + 1e-9);
 }
 
+/**
+ * A score plugin that prefers nodes whose resources, by default CPU and memory, would be evenly utilized
+ * after placing the pod.
+ */
 export function balancedAllocation(args: { readonly resources?: readonly ResourceWeight[] } = {}): Plugin {
   const resources = args.resources ?? defaultResources;
   return {

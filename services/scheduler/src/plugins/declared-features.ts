@@ -9,7 +9,10 @@ const filter: NodeFilter = {
     node.status?.declaredFeatures?.includes(restartAllFeature) ? undefined : missingFeature,
 };
 
-/** Keeps a pod away from kubelets that would ignore a part of its spec, such as older ones (KEP-5328). */
+/**
+ * Filters out nodes whose kubelet does not declare a feature that the pod needs (KEP-5328). The only feature
+ * checked is support for the RestartAllContainers restart rule.
+ */
 export function declaredFeatures(): Plugin {
   return {
     name,

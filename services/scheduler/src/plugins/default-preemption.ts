@@ -15,7 +15,7 @@ import {
 } from './preemption-order.js';
 
 const name = 'DefaultPreemption';
-/** Limit of concurrent deletions in one preemption. */
+/** The maximum number of concurrent pod deletions in one preemption. */
 const deletionsMax = 16;
 const noVictims = unresolvable(name, 'No preemption victims found for incoming pod');
 const notHelpful = unresolvable(name, 'Preemption is not helpful for scheduling');
@@ -38,7 +38,10 @@ export interface PreemptionArgs {
  * deletions have been requested.
  */
 export function defaultPreemption(args: PreemptionArgs, handle: Handle): Plugin {
-  /** By the pod's key. `isDue`: the queue wanted to try the pod meanwhile. */
+  /**
+   * Ongoing preemptions, by the preemptor's key. `isDue` is set if the queue tried to requeue the preemptor
+   * while its victims were being deleted.
+   */
   const running = new Map<string, { isDue: boolean }>();
   return {
     name,
@@ -94,8 +97,8 @@ function isBeingPreempted({ pod, terminating }: PodInfo): boolean {
 }
 
 /**
- * Lists the reasons of the nodes that were tried, and a common one for all others.
- * Removes an earlier nomination.
+ * Builds the result when preemption helps on no node, which also clears the pod's nomination. Nodes that were
+ * not evaluated get the reason `notHelpful`.
  */
 function noCandidateResult({ snapshot }: FailedCycle, refusals: readonly RejectedNode[]): PostFilterResult {
   const nodes = snapshot.nodes.length;
@@ -138,8 +141,9 @@ function findCandidates(
 }
 
 /**
- * Removes all pods of lower priority from the node. Then adds back those that can stay, starting with pods
- * whose disruption budget would be violated, and within each group with the most important ones.
+ * Simulates removing all lower-priority pods from the node. Then adds back each pod that still leaves room
+ * for the preemptor, starting with pods whose disruption budget would be violated, and within each group with
+ * the most important ones.
  */
 function selectVictims(
   failed: FailedCycle,
@@ -175,16 +179,16 @@ function selectVictims(
     }
     return { victims: victims.sort(victimOrder), violations };
   } finally {
-    // Restore the cycle's counts.
+    // Undo the simulated removals, because the filters' state is shared with the other nodes.
     for (const victim of [...removed]) putBack(victim);
   }
 }
 
-/** Returns false if victims may remain. */
+/** Deletes the victims. Returns false if an API call failed, so that some victims may remain. */
 async function evict({ node, victims }: Candidate, preemptor: PodInfo, handle: Handle): Promise<boolean> {
   handle.preempted?.(victims.length);
   try {
-    // Pods of lower priority that were nominated to this node look for another one immediately.
+    // Clear the nominations of lower-priority pods on this node, so that they are rescheduled immediately.
     const displaced = handle.nominations
       .on(node.name)
       .filter(({ priority }) => priority < preemptor.priority);

@@ -38,16 +38,16 @@ const refusals = {
 /** The state of one attempt to schedule a pod. */
 interface Attempt {
   readonly claims: readonly ResourceClaim[];
-  /** Returns the devices for the claims that have none yet. */
+  /** Chooses devices on the node for the unallocated claims, or returns why the node does not fit. */
   choose(node: Node): readonly DeviceChoice[] | Status;
-  /** Allocated claims that kept the pod from a node. */
+  /** Already allocated claims that ruled out a node, because the node cannot access their devices. */
   readonly obstacles: Set<ResourceClaim>;
   readonly allocations: Map<ResourceClaim, AllocationResult>;
 }
 
 /**
- * Lets a pod wait for its ResourceClaims, allocates devices of ResourceSlices to them, and keeps the pod on
- * the nodes that reach its devices (KEP-4381).
+ * Implements Dynamic Resource Allocation: holds a pod until its ResourceClaims exist, allocates devices to
+ * the claims, and restricts the pod to nodes that can access those devices (KEP-4381).
  */
 export function dynamicResources(handle: Handle): Plugin {
   const { listers, actions } = handle;
@@ -186,7 +186,7 @@ function queueingHints(listers: Listers): QueueingHint[] {
       },
     },
     {
-      // A binding that failed gives its assumed devices back.
+      // A failed binding also emits this event, and releases the devices assumed for that pod.
       on: ['AssignedPod/Delete'],
       helps: (_info, event) => {
         const deletedPod = 'pod' in event ? event.pod.before : undefined;

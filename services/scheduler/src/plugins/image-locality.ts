@@ -1,6 +1,7 @@
 import type { Plugin } from '../framework/contract.js';
 
 const mebibyte = 1024 * 1024;
+/** The total image size at or below which a node scores 0. Both thresholds are those of kube-scheduler. */
 const thresholdMin = 23 * mebibyte;
 const thresholdMaxPerImage = 1_000 * mebibyte;
 
@@ -12,8 +13,9 @@ function withTag(image: string): string {
 }
 
 /**
- * Prefers nodes that already have the pod's images, in proportion to their size. The score is lower
- * while few nodes have an image.
+ * Prefers nodes that already have the pod's images, in proportion to their size. Each size is scaled by
+ * `spread`, the fraction of nodes that have the image, so that pods do not pile up on the first few nodes
+ * that pulled it.
  */
 export function imageLocality(): Plugin {
   return {

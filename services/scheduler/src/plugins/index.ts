@@ -21,7 +21,10 @@ import { volumeLimits } from './volume-limits.js';
 import { volumeRestrictions } from './volume-restrictions.js';
 import { volumeZone } from './volume-zone.js';
 
-/** Creates a plugin from its args in the configuration, which are undefined if it has none. */
+/**
+ * Creates a plugin. `args` comes from the profile's pluginConfig, and is undefined if the plugin has no entry
+ * there.
+ */
 export type PluginFactory = (args: args.Args, handle: Handle) => Plugin;
 
 /** All plugins in the order in which the default profile runs them, with Kubernetes' weights. */

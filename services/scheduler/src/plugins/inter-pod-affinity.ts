@@ -111,12 +111,15 @@ function countMatching(
   });
 }
 
-/** Pod counts in the domains of one topology key, plus simulated pods. */
+/**
+ * Pod counts in the domains of one topology key, plus the adjustments (`added`) for pods that preemption or
+ * nomination tentatively adds or removes.
+ */
 interface TopologyCounts {
   readonly topologyKey: string;
   in(value: string): number;
   readonly added: Map<string, number>;
-  /** Whether a simulated pod counts here. */
+  /** Whether tentatively adding or removing this pod changes the counts. */
   counts(other: PodInfo): boolean;
 }
 

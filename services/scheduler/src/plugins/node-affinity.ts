@@ -32,7 +32,8 @@ const preferredOf = (pod: Pod) =>
   pod.spec?.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution;
 
 /**
- * Implements nodeSelector and node affinity. The profile's `addedAffinity` applies to every pod in addition.
+ * Implements nodeSelector and node affinity. The profile's `addedAffinity` applies to every pod, on top of
+ * the pod's own rules.
  */
 export function nodeAffinity(args: { readonly addedAffinity?: NodeAffinity } = {}): Plugin {
   const required = args.addedAffinity?.requiredDuringSchedulingIgnoredDuringExecution;

@@ -4,7 +4,10 @@ import { unresolvable } from '../framework/status.js';
 const name = 'NodeName';
 const nameMismatch = unresolvable(name, "node(s) didn't match the requested node name");
 
-/** Checks spec.nodeName. Only relevant for `kubelab why -f`, because pods with a node are never queued. */
+/**
+ * Filters out every node except the one in spec.nodeName. The scheduler never queues such pods, so this
+ * plugin matters only for the dry runs of `kubelab why -f`.
+ */
 export function nodeName(): Plugin {
   return {
     name,

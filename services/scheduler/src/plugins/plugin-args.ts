@@ -1,3 +1,5 @@
+// Parses and validates the args of each plugin in a KubeSchedulerConfiguration.
+
 import type { NodeAffinity, NodeSelectorRequirement, NodeSelectorTerm } from '@kubelab/api';
 import type { ConfigReader } from '../config/reader.js';
 import type { PreemptionArgs } from './default-preemption.js';

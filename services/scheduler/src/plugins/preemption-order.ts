@@ -1,9 +1,11 @@
+// Ranks victims and candidate nodes for the DefaultPreemption plugin.
+
 import type { PodDisruptionBudget } from '@kubelab/api';
 import type { NodeInfo } from '../framework/node-info.js';
 import type { PodInfo } from '../framework/pod-info.js';
 import { compileSelector, type Selector } from '../framework/selector.js';
 
-/** The pods that would be removed, most important first. */
+/** The pods that preemption would evict from a node, most important first. */
 export interface Victims {
   readonly victims: readonly PodInfo[];
   /** The number of victims whose disruption budget is exhausted. */
@@ -40,8 +42,8 @@ export function compileBudgets(budgets: readonly PodDisruptionBudget[]): Budget[
 }
 
 /**
- * Each pod uses one disruption of every budget that selects it. Pods beyond the
- * allowed number are `violating`.
+ * Splits pods by whether evicting them violates a PodDisruptionBudget. Each pod uses one disruption of every
+ * budget that selects it. Pods beyond the allowed number are `violating`.
  */
 export function splitByBudget(
   pods: readonly PodInfo[],
@@ -69,7 +71,10 @@ export function splitByBudget(
 /** Makes all priorities non-negative, so that the sum for two pods is never lower than for one. */
 const priorityOffset = 2 ** 31;
 
-/** Kubernetes' criteria in their order. Lower values are better. */
+/**
+ * kube-scheduler's criteria for choosing among candidate nodes, most important first. Lower values are
+ * better.
+ */
 const criteria: readonly ((candidate: Candidate) => number)[] = [
   ({ violations }) => violations,
   ({ victims }) => victims[0]?.priority ?? 0,

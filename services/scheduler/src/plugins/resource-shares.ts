@@ -12,6 +12,9 @@ export const defaultResources: readonly ResourceWeight[] = [
   { name: 'memory', weight: 1 },
 ];
 
+/**
+ * The utilization of one resource on a node if the pod were placed there. Used by the resource score plugins.
+ */
 export interface Share {
   capacity: number;
   requested: number;
@@ -19,7 +22,7 @@ export interface Share {
 }
 
 /**
- * The result objects are reused by the next call, so that scoring does not allocate memory.
+ * `resourceShares` reuses these result objects on every call, so that scoring does not allocate memory.
  * Callers must use them immediately.
  */
 const pool: Share[] = [];

@@ -23,11 +23,17 @@ export interface ScoringStrategy {
 /** Pairs of utilization (0..100) and score (0..10), in ascending order. */
 export type Shape = readonly { readonly utilization: number; readonly score: number }[];
 
-/** Caches one status per combination of reasons, because a full cluster rejects thousands of times. */
+/**
+ * Caches one status per combination of reasons, because the filter can reject thousands of nodes per pod in a
+ * full cluster.
+ */
 const statuses = new Map<string, Status>();
 const statusesMax = 1_000;
 
-/** Caches the common case of a single reason, which needs no combined key. */
+/**
+ * Caches the common case of a single reason, which needs no combined key. `final` is the unresolvable variant
+ * of the status, and `open` is the unschedulable variant.
+ */
 const singleReasonStatuses = new Map<string, Readonly<Record<'final' | 'open', Status>>>();
 
 function refusal(reasons: readonly string[], isUnresolvable: boolean): Status {

@@ -20,7 +20,7 @@ export interface SpreadConstraint {
   readonly maxSkew: number;
   readonly minDomains: number;
   readonly selector: Selector;
-  /** nodeAffinityPolicy and nodeTaintsPolicy are Honor (KEP-3094). */
+  /** Whether nodeAffinityPolicy and nodeTaintsPolicy, respectively, are `Honor` (KEP-3094). */
   readonly honorAffinity: boolean;
   readonly honorTaints: boolean;
 }
@@ -54,7 +54,7 @@ export function explicitConstraints(pod: Pod, action: string): SpreadConstraint[
 }
 
 /**
- * Returns the constraints for pods without their own: they are spread together with the other pods of the
+ * Returns the default constraints for a pod that specifies none. The defaults select the other pods of the
  * same Services, ReplicaSet or StatefulSet.
  */
 export function defaultConstraints(
@@ -112,7 +112,10 @@ export function hasAllKeys(labels: Labels, constraints: readonly SpreadConstrain
   return true;
 }
 
-/** Returns whether the node's pods count for this pod. */
+/**
+ * Returns whether the node takes part in the skew calculation, according to the constraint's
+ * nodeAffinityPolicy and nodeTaintsPolicy.
+ */
 export function includesNode(constraint: SpreadConstraint, info: PodInfo, { node }: NodeInfo): boolean {
   if (constraint.honorAffinity && info.requiredNodes !== undefined && !info.requiredNodes(node)) return false;
   return (
@@ -132,8 +135,9 @@ export function countMatchingPods(node: NodeInfo, namespace: string, selector: S
 }
 
 /**
- * Returns the query for the pods that the constraint selects, by domain. All pods of
- * one template have the same key.
+ * Returns a query that counts the pods selected by the constraint in each topology domain. Only nodes that
+ * have every topology key in `required` are counted. Pods of one template produce the same query key, so they
+ * share cached counts.
  */
 export function spreadQuery(
   constraint: SpreadConstraint,

@@ -39,6 +39,10 @@ function countUntoleratedSoft(
   return count;
 }
 
+/**
+ * Filters out nodes with untolerated NoSchedule or NoExecute taints, and prefers nodes with fewer untolerated
+ * PreferNoSchedule taints.
+ */
 export function taintToleration(): Plugin {
   return {
     name,
@@ -55,7 +59,7 @@ export function taintToleration(): Plugin {
       };
     },
     preScore: ({ pod }, nodes) => {
-      // Without PreferNoSchedule taints all nodes are equal.
+      // Skip scoring if no node has a PreferNoSchedule taint.
       if (nodes.every(({ softTaints }) => softTaints === undefined)) return undefined;
       const tolerations = pod.spec?.tolerations ?? [];
       return {

@@ -30,7 +30,10 @@ export interface TopologySpreadArgs {
   readonly defaultConstraints?: readonly DefaultConstraint[];
 }
 
-/** Spreads pods evenly over topology domains. Hard constraints filter nodes, soft ones score them. */
+/**
+ * Spreads pods evenly over topology domains. DoNotSchedule (hard) constraints filter nodes, and
+ * ScheduleAnyway (soft) constraints score nodes.
+ */
 export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handle, 'listers'>): Plugin {
   const isSystem = (args.defaultingType ?? 'System') === 'System';
   const defaults = isSystem ? systemDefaults : (args.defaultConstraints ?? []);
@@ -90,7 +93,10 @@ interface HardConstraint {
   readonly counts: DomainCounts;
   /** 1 if the pod matches its own selector. */
   readonly self: number;
-  /** Simulated pods on the node that is being checked, by domain. */
+  /**
+   * Changes to the pod count of each domain, from pods that preemption or nomination tentatively adds or
+   * removes.
+   */
   readonly added: Map<string, number>;
 }
 
@@ -148,7 +154,7 @@ class SpreadFilter implements NodeFilter {
 /**
  * Scores nodes; fewer matching pods are better. The count of each domain is multiplied by log(domains + 2),
  * so that topologies with few large domains keep their influence compared with topologies with many small
- * ones. `maxSkew - 1` is added (KEP-895).
+ * ones. Adding `maxSkew - 1` makes differences matter less when a larger skew is allowed (KEP-895).
  */
 function spreadScorer(
   info: PodInfo,

@@ -34,7 +34,7 @@ const volumeGone = unresolvable(
   'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)',
 );
 const immediateUnbound = unresolvable(name, 'pod has unbound immediate PersistentVolumeClaims');
-/** The interval of checks while claims are being bound. */
+/** How often preBind checks whether the pod's PVCs are bound. */
 const pollMs = 250;
 
 export interface VolumeBindingArgs {
@@ -47,16 +47,16 @@ const defaultShape: Shape = [
   { utilization: 100, score: 0 },
 ];
 
-/** The steps for a pod's volumes before it can be bound to a node. */
+/** How a pod's unbound PVCs get volumes on a given node: by binding to an existing PV, or by provisioning. */
 interface Plan {
   readonly bind: readonly { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume }[];
   readonly provision: readonly PersistentVolumeClaim[];
 }
 
 /**
- * Ensures that the node can access the pod's volumes. For claims that wait for their first pod
- * (WaitForFirstConsumer), it chooses an available volume, or the node for which a volume is to be
- * provisioned. The volume binder completes the binding. The pod is bound when all its claims are bound.
+ * Ensures that the node can access the pod's volumes. For each WaitForFirstConsumer PVC, the plugin picks an
+ * available PV or selects the node for dynamic provisioning. The PV controller then completes the binding,
+ * and the pod is bound only after all its PVCs are.
  */
 export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
   const binder = new Binder(handle, (args.bindTimeoutSeconds ?? 600) * 1_000);

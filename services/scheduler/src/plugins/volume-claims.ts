@@ -1,3 +1,5 @@
+// PVC and PV helpers shared by the scheduler's volume plugins.
+
 import {
   compileNodeTerms,
   getField,
@@ -23,6 +25,7 @@ export function claimKey({ metadata }: PersistentVolumeClaim): string {
   return `${metadata.namespace ?? ''}/${metadata.name}`;
 }
 
+/** Requeues a pod when one of its PVCs changes. */
 export const ownClaimHint: QueueingHint = {
   on: ['PersistentVolumeClaim/Change'],
   helps: ({ claims }, event) => 'object' in event && claims.includes(claimKey(event.object)),
@@ -39,7 +42,7 @@ export function isBound(claim: PersistentVolumeClaim): boolean {
   );
 }
 
-/** Returns the claims of a pod's volumes, or the reason why they are not available, with Kubernetes' text. */
+/** Returns the pod's PVCs, or an error message, worded as in Kubernetes, if a PVC is missing or unusable. */
 export function claimsOf(pod: Pod, listers: Pick<Listers, 'claims'>): PersistentVolumeClaim[] | string {
   const found: PersistentVolumeClaim[] = [];
   for (const { name, ephemeral } of claimNames(pod)) {
@@ -105,7 +108,7 @@ export function findVolume(
         claimRef.name === claim.metadata.name &&
         claimRef.namespace === claim.metadata.namespace &&
         (claimRef.uid === undefined || claimRef.uid === '' || claimRef.uid === claim.metadata.uid);
-      // The volume binder gives the claim this volume, so no other one may stand in for it.
+      // The PVC will be bound to its pre-bound PV in any case, so no other PV is considered.
       if (isPreBound) return volumeFitsNode(volume, node) ? volume : undefined;
       continue;
     }
@@ -134,7 +137,10 @@ export function canProvision(storageClass: StorageClass | undefined, node: Node)
   );
 }
 
-/** Whether the node's storage has room for the claim. Drivers need not report that (KEP-1472). */
+/**
+ * Whether the node's storage has room for the claim. Always true if the CSI driver does not report storage
+ * capacity (KEP-1472).
+ */
 export function hasCapacity(claim: PersistentVolumeClaim, node: Node, listers: Listers): boolean {
   const driver = listers.storageClasses.get(storageClassOf(claim))?.provisioner ?? '';
   if (listers.csiDrivers.get(driver)?.spec.storageCapacity !== true) return true;

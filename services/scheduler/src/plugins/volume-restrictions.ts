@@ -12,8 +12,8 @@ const claimTaken = unschedulable(
 );
 
 /**
- * Returns the identity of a disk that only one pod of a node may write to, and
- * whether this pod only reads it.
+ * Identifies the GCE, AWS, iSCSI or RBD disk behind a volume. Pods on one node can share such a disk only if
+ * they all mount it read-only.
  */
 function diskOf(volume: Volume): { readonly id: string; readonly readOnly: boolean } | undefined {
   const { gcePersistentDisk, awsElasticBlockStore, iscsi, rbd } = volume;

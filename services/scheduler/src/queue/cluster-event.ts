@@ -1,6 +1,9 @@
 import { getField, type KubeObject, type Node, type Pod } from '@kubelab/api';
 
-/** Kinds of changes that plugins distinguish (Kubernetes' EventResource and ActionType). */
+/**
+ * Cluster changes that can requeue an unschedulable pod (Kubernetes' EventResource and ActionType). An
+ * AssignedPod is a pod that has a node; the TargetPod is the pending pod itself.
+ */
 export type PodEventKind =
   | 'AssignedPod/Add'
   | 'AssignedPod/UpdateLabel'
@@ -55,7 +58,7 @@ export function nodeEvents(before: Node, after: Node): ClusterEvent[] {
   return kinds.map((kind) => ({ kind, node: { before, after } }));
 }
 
-/** Whether the event moves a node to another domain of one of the topologies. */
+/** Whether the event changes the node's label for any of the given topology keys. */
 export function changesDomain(
   event: ClusterEvent,
   topologies: readonly { readonly topologyKey: string }[],
@@ -68,6 +71,7 @@ export function changesDomain(
   );
 }
 
+/** Returns a pair: the resources in the pod's spec, and the resources in its status. */
 const requestsOf = ({ spec, status }: Pod) => [
   [spec, ...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].map((part) => part?.resources),
   [status, ...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].map((part) => [

@@ -3,10 +3,13 @@ import type { PodInfo } from '../framework/pod-info.js';
 import type { Profile } from '../framework/profile.js';
 import type { ClusterEvent, EventKind } from './cluster-event.js';
 
-/** The events that may help pods that a plugin of one profile rejected (KEP-4247). */
+/**
+ * Indexes a profile's queueing hints by plugin and event kind (KEP-4247). The scheduling queue uses the table
+ * to decide whether a cluster event should requeue a pod that a plugin rejected.
+ */
 export class HintTable {
   readonly #hints = new Map<string, Map<EventKind, QueueingHint[]>>();
-  /** Plugins without hints, for which every event may help. */
+  /** Plugins that declare no hints. Every event requeues the pods that these plugins rejected. */
   readonly #withoutHints = new Set<string>();
 
   constructor({ plugins }: Profile) {
@@ -23,7 +26,10 @@ export class HintTable {
     }
   }
 
-  /** Returns whether the plugin handles this kind of event at all, which avoids checking each pod. */
+  /**
+   * Returns whether the plugin handles this kind of event at all. This is a cheap check before the hints are
+   * evaluated for a pod.
+   */
   listens(plugin: string, kind: EventKind): boolean {
     return this.#withoutHints.has(plugin) || this.#hints.get(plugin)?.has(kind) === true;
   }

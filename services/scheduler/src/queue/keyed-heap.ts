@@ -8,7 +8,10 @@ interface Entry<T> {
   at: number;
 }
 
-/** A heap with access by key. Equal items leave in the order in which they were added. */
+/**
+ * A priority queue whose items can also be read, replaced and removed by key. Items that compare equal are
+ * popped in insertion order.
+ */
 export class KeyedHeap<T> {
   readonly #entries = new Map<string, Entry<T>>();
   readonly #heap: Heap<Entry<T>>;

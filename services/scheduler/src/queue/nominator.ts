@@ -3,7 +3,10 @@ import type { PodInfo } from '../framework/pod-info.js';
 
 const noPods: readonly PodInfo[] = [];
 
-/** Pods that are nominated to nodes from which other pods are being removed (status.nominatedNodeName). */
+/**
+ * Tracks which pending pods are nominated to which nodes (status.nominatedNodeName), so that the scheduler
+ * keeps the room freed by preemption for the preemptor.
+ */
 export class Nominator implements Nominations {
   readonly #byPod = new Map<string, { readonly info: PodInfo; readonly nodeName: string }>();
   readonly #byNode = new Map<string, Map<string, PodInfo>>();
@@ -21,7 +24,7 @@ export class Nominator implements Nominations {
     return this.#byPod.get(key)?.nodeName;
   }
 
-  /** '' removes the nomination. */
+  /** An empty `nodeName` removes the nomination. */
   set(info: PodInfo, nodeName: string): void {
     this.remove(info.key);
     if (nodeName === '') return;

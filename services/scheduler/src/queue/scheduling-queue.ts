@@ -10,8 +10,8 @@ import { KeyedHeap } from './keyed-heap.js';
 const unschedulableMs = 5 * 60_000;
 const flushEveryMs = 30_000;
 /**
- * Limit of stored events for pods that are being scheduled. If it is exceeded, the affected
- * pods are tried again in any case.
+ * The maximum number of cluster events buffered for in-flight pods. If a pod's events were dropped, the pod
+ * is always requeued after a failed attempt.
  */
 const eventsMax = 10_000;
 
@@ -34,9 +34,9 @@ export interface QueueOptions {
 interface WaitingPod extends QueuedPod {
   /** Monotonic time of the last attempt, from which the backoff counts. */
   readonly triedMs: number;
-  /** The plugins that rejected it. */
+  /** The plugins that rejected the pod. */
   readonly plugins: ReadonlySet<string>;
-  /** preEnqueue has rejected it. */
+  /** Whether a preEnqueue plugin rejected the pod. */
   readonly isGated?: boolean;
 }
 
@@ -49,7 +49,10 @@ export interface QueueSizes {
 
 interface InFlight {
   readonly queued: QueuedPod;
-  /** The number of the first event after the pod was taken. -1 forces a retry if the attempt fails. */
+  /**
+   * The sequence number of the first cluster event after the attempt started. -1 forces a retry if the
+   * attempt fails.
+   */
   readonly from: number;
 }
 
@@ -60,7 +63,7 @@ interface InFlight {
  *   attempt ended with an error, it is tried earlier if no pod is active (KEP-5142);
  * - `unschedulable`: waits for an event that may help according to a plugin that rejected it, for at most
  *   five minutes. Pods that preEnqueue rejects are here too;
- * - in flight: from take() until done() or unschedulable(). Events during this time are
+ * - in flight: from take() until done() or markUnschedulable(). Events during this time are
  *   stored, so that none is missed.
  */
 export class SchedulingQueue {
@@ -141,7 +144,7 @@ export class SchedulingQueue {
     this.#inFlight.delete(key);
   }
 
-  /** Requeues the pods that a cluster event may help. */
+  /** Requeues the pods that a cluster event may have made schedulable. */
   event(event: ClusterEvent): void {
     if (this.#inFlight.size > 0) this.#recordEvent(event);
     const keys = new Set<string>();
@@ -169,7 +172,7 @@ export class SchedulingQueue {
     this.#enqueue(waiting);
   }
 
-  /** Requeues an unschedulable pod as after an error. */
+  /** Requeues an unschedulable pod after its full backoff, without waiting for a cluster event. */
   retry(key: string): void {
     const waiting = this.#unschedulable.get(key);
     if (waiting !== undefined) this.#requeue({ ...waiting, plugins: new Set() });
@@ -208,9 +211,9 @@ export class SchedulingQueue {
   }
 
   /**
-   * Takes back a pod that was not scheduled. It waits for the events of `plugins`, which rejected it,
-   * including events during the attempt. If `plugins` is empty, an error occurred, and the pod is tried again
-   * after its backoff.
+   * Returns a pod to the queue after a failed attempt. The pod waits for an event that matters to `plugins`,
+   * the plugins that rejected the pod. Events that arrived during the attempt count too. If `plugins` is
+   * empty, an error occurred, and the pod is tried again after its backoff.
    */
   unschedulable(queued: QueuedPod, info: PodInfo, plugins: ReadonlySet<string>): void {
     const inFlight = this.#inFlight.get(info.key);

@@ -3,7 +3,7 @@ import type { Decision } from '../framework/schedule-pod.js';
 import type { NodeScores } from '../framework/score-nodes.js';
 import type { RejectedNode, Status } from '../framework/status.js';
 
-/** Limit of stored decisions. The oldest is dropped. */
+/** The capacity of the `DecisionLog` ring buffer. */
 const decisionsMax = 1_000;
 /**
  * With up to this many nodes, the scores of all are stored. With more nodes, only the best ones are stored.
@@ -18,11 +18,11 @@ const namedMax = 100;
 const namedSampleSize = 10;
 
 /**
- * The result of one scheduling cycle. It contains only names, the plugins' texts and scores,
- * no other data of pods or nodes.
+ * The result of one scheduling cycle, as shown by `kubelab why`. The record contains only names, plugin
+ * messages and scores, not Pod or Node objects.
  */
 export interface DecisionRecord {
-  /** `default/web` */
+  /** The namespace and name, such as `default/web`. */
   readonly pod: string;
   readonly timeMs: number;
   /** The duration of this cycle. */
@@ -32,25 +32,24 @@ export interface DecisionRecord {
   readonly outcome: 'scheduled' | 'unschedulable' | 'error';
   /** The chosen node. */
   readonly node: string | undefined;
-  /** The node from which other pods are removed for this one. */
+  /** The node on which preemption is making room for the pod. */
   readonly nominatedNode: string | undefined;
   readonly message: string;
-  /**
-   * The number of nodes in the cluster. `looked` is the number of nodes that were checked, which
-   * is a sample in large clusters.
-   */
+  /** The number of nodes in the cluster. */
   readonly nodes: number;
+  /** The number of nodes that were evaluated. In large clusters, the scheduler evaluates only a sample. */
   readonly looked: number;
   readonly feasible: number;
   readonly refused: readonly Refusal[];
   readonly scores: readonly NodeScore[];
 }
 
+/** Nodes that one plugin rejected for the same reasons. */
 export interface Refusal {
   readonly plugin: string;
   readonly reasons: readonly string[];
   readonly nodes: readonly string[];
-  /** The number of further nodes with the same reasons. */
+  /** The number of rejected nodes omitted from `nodes`. */
   readonly more: number;
 }
 

@@ -1,13 +1,16 @@
 import type { Journal } from '@kubelab/telemetry';
 import type { DecisionRecord, Refusal } from './decision-record.js';
 
-/** Earlier releases stored the decision that placed a pod in this annotation. It is only read. */
+/**
+ * Earlier releases stored the decision that placed a pod in this annotation. The scheduler still reads the
+ * annotation, but no longer writes it.
+ */
 export const decisionAnnotation = 'scheduler.kubelab.dev/decision';
 
-/** Limit of stored nodes, and of names per reason. */
+/** The maximum number of node scores in a retained decision, and of node names per rejection reason. */
 const retainedNodesMax = 5;
 const retainedReasonsMax = 10;
-/** The approximate size of a kept decision in memory. */
+/** The approximate size of a retained decision in memory. */
 const retainedBytesMax = 2_000;
 /** The latest time that a Date can represent. */
 const timeMsMax = 8.64e15;
@@ -18,7 +21,10 @@ interface AnnotatedDecision extends Omit<DecisionRecord, 'pod' | 'outcome' | 'me
   readonly scores: readonly (readonly [node: string, total: number, ...points: number[]])[];
 }
 
-/** Passes the decision that placed a pod to history-0, so that it outlasts this scheduler. */
+/**
+ * Writes a shortened scheduling decision to the journal. The history service collects the journal, so
+ * `kubelab why` can explain the placement even after this scheduler exits.
+ */
 export function journalDecision(journal: Journal, uid: string, record: DecisionRecord): void {
   const chosen = record.scores.filter(({ node }) => node === record.node);
   const others = record.scores.filter(({ node }) => node !== record.node);

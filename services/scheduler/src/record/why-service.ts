@@ -4,11 +4,11 @@ import { noBytes, WireError, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { DecisionRecord } from './decision-record.js';
 
-/** The scheduler's methods for operators. */
+/** The scheduler state that `kubelab why` queries to explain where a pod was placed, or why it is pending. */
 export interface WhySource {
   /** Whether this scheduler is the leader. */
   readonly leads: boolean;
-  /** Its informers have listed the objects. */
+  /** Whether the scheduler's informer caches have synced. */
   readonly synced: boolean;
   decisions(pod: string): DecisionRecord[];
   findPod(pod: string): Pod | undefined;
@@ -18,7 +18,7 @@ export interface WhySource {
 export interface DecisionsResponse {
   /** The latest first. Decisions about deleted pods are kept for a while. */
   readonly decisions: readonly DecisionRecord[];
-  /** null: there is no such pod. `node` is '' while the pod waits. */
+  /** Null if the pod does not exist. `node` is empty while the pod is pending. */
   readonly pod: {
     readonly node: string;
     readonly scheduler: string;
@@ -27,11 +27,12 @@ export interface DecisionsResponse {
 }
 
 /**
- * Methods in addition to the debug service, only for members of kubelab:operators:
+ * The RPC methods behind `kubelab why`, only for members of kubelab:operators:
  * - `debug.decisions` { pod: 'default/web' } -> DecisionsResponse
  * - `debug.whatIf` { pod: Pod } -> DecisionRecord for the current snapshot, without binding or preemption
  *
- * A standby responds only with `allowsStandby: true`, because it lacks the active scheduler's decisions.
+ * A standby scheduler responds only if the request has `allowsStandby: true`, because it lacks the active
+ * scheduler's decisions.
  */
 export function whyService(source: WhySource): WireService {
   const toResponse = (head: unknown) => ({ head, payload: noBytes });

@@ -1,3 +1,6 @@
+// The container images that simulated pods can run. Each image is a set of files and of TypeScript programs
+// that imitate the real ones.
+
 import { type Image, imageName } from '@kubelab/kubelet/machine';
 import { kill } from '../programs/basic.js';
 import { commonPrograms } from '../programs/index.js';
@@ -36,7 +39,7 @@ interface Entry extends Partial<Pick<SimulatedImage, 'entrypoint' | 'cmd' | 'opt
   readonly memoryMi?: number;
   /** The tags that exist. Default: all that look like a version. */
   readonly tags?: RegExp;
-  /** The variable that holds the version of the tag, and the version of `latest`. */
+  /** The environment variable that is set to the tag's version, and the version to use for `latest`. */
   readonly version?: readonly [variable: string, latest: string];
 }
 
@@ -70,7 +73,10 @@ const bootcampImage: Entry = {
   tags: /^v[12]$/,
   memoryMi: 12,
 };
-/** Arguments that name no program go to curl. */
+/**
+ * The entrypoint runs its arguments as a command, or passes them to curl if the first argument is not a
+ * program.
+ */
 const curl: Entry = {
   entrypoint: ['entrypoint.sh'],
   programs: {
@@ -162,8 +168,8 @@ export function imageNames(): string[] {
 }
 
 /**
- * Tutorials deliberately break rollouts with tags such as `1.161`, `1.91` and `lates`, so those must not
- * exist.
+ * Matches one dash-separated part of a tag that exists. Tutorials deliberately break rollouts with tags such
+ * as `1.161`, `1.91` and `lates`, so those must not exist.
  */
 const tagPart =
   /^(v?\d{1,2}(\.\d{1,2}){0,2}|latest|stable|mainline|slim|perl|musl|glibc|alpine[\d.]*|uclibc|bullseye|focal|bookworm|trixie|jammy|noble)$/;

@@ -1,3 +1,5 @@
+// Minimal imitations of Redis, MySQL, PostgreSQL and their client tools, for simulated pods.
+
 import { asFailure, ConnectError, type Server } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError, textLengthMax } from '../system/errors.js';

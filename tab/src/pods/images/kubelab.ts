@@ -1,4 +1,4 @@
-// The counterparts of the scripts in images/kubelab.
+// Imitations of the servers in images/kubelab (echo, web and app), for simulated pods.
 import { nodeErrorText } from '../network/client.js';
 import { ConnectError, type HttpRequest, type HttpResponse } from '../network/contract.js';
 import { fetchUrl, parseUrl } from '../programs/http-clients.js';
@@ -21,7 +21,7 @@ const contentTypes = new Map([
 const portOf = ({ env }: Task) => Number(env.get('PORT') ?? '8080');
 const textResponse = (status: number, line: string): HttpResponse => ({ status, body: `${line}\n` });
 
-/** Returns a `node` that knows only the scripts of its image. */
+/** Returns a simulated `node` program that can run only the given scripts. */
 export function nodeWith(scripts: Readonly<Record<string, Program>>): Program {
   const known = new Map(Object.entries(scripts));
   return (task, [path = '', ...args]) => {

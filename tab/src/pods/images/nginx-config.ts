@@ -1,3 +1,5 @@
+// The default files and the configuration parser of the simulated nginx.
+
 import type { Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { readFile } from '../system/task.js';
@@ -11,7 +13,7 @@ export interface Directive {
 
 export const mainFile = '/etc/nginx/nginx.conf';
 const root = '/usr/share/nginx/html';
-/** Also stops include cycles. */
+/** The maximum number of included files. This limit also stops include cycles. */
 const filesMax = 64;
 const depthMax = 16;
 
@@ -76,7 +78,10 @@ export function readConfig(task: Task, path: string, paths: string[]): Directive
   return top;
 }
 
-/** The real image has further files to include, such as fastcgi_params. So a missing one is no error. */
+/**
+ * Returns the files that an `include` matches. A missing file is ignored, because the simulated image lacks
+ * some files of the real image, such as fastcgi_params.
+ */
 function resolveInclude(task: Task, name = ''): string[] {
   const path = name.startsWith('/') ? name : `/etc/nginx/${name}`;
   return task.system.files.exists(path) ? [path] : matchingPaths(task, path);

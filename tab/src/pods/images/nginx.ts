@@ -13,6 +13,10 @@ import { errorPage, logged } from './web-servers.js';
 const upstreamTimeoutMs = 5_000;
 const accessLogLengthMax = 65_536;
 
+/**
+ * An imitation of nginx for simulated pods. It serves files, redirects and proxies according to a subset of
+ * nginx.conf.
+ */
 export const nginx: Program = (task, args) => {
   const options = new Options(args, 'v|V t T g= c= s=');
   const container = containerOf(task);
@@ -57,7 +61,10 @@ function portsOf({ block }: Directive): number[] {
   return ports.length > 0 ? ports : [80];
 }
 
-/** An exact match wins, then the first regular expression, then the longest prefix. */
+/**
+ * Selects the `location` block for a path. An exact match wins, then the first regular expression, then the
+ * longest prefix.
+ */
 function locationOf(block: readonly Directive[], path: string): Directive | undefined {
   const all = named(block, 'location');
   const prefixOf = ({ args }: Directive) => args.at(-1) ?? '';
@@ -111,7 +118,10 @@ async function respond(
   });
 }
 
-/** The image links the log to the container's output. A volume at its folder hides that link. */
+/**
+ * Returns the access log writer. The real image symlinks the log file to stdout, so a file is written only if
+ * a volume is mounted over the log directory.
+ */
 function accessLog({ system: { files }, stdout }: Task, path = '/var/log/nginx/access.log'): Task['stdout'] {
   if (path === 'off') return () => {};
   if (!files.mounts.some((mount) => !mount.isReadOnly && path.startsWith(`${mount.path}/`))) return stdout;

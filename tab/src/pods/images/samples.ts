@@ -1,4 +1,5 @@
-// The sample applications of Kubernetes' documentation and of other tutorials.
+// For simulated pods: imitations of the sample applications of Kubernetes' documentation and of other
+// tutorials.
 import type { HttpRequest } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
@@ -46,11 +47,13 @@ export const requestEcho = (port: number): Program =>
     ].join('\n'),
   );
 
+/** Imitates registry.k8s.io/hpa-example, which uses CPU time for each request. */
 export const busyServer = httpProgram(80, (task) => {
   containerOf(task).work(calculationCpuMs);
   return 'OK!';
 });
 
+/** Imitates registry.k8s.io/liveness, which responds with status 500 after `healthyMs`. */
 export const failingServer: Program = (task) => {
   const { clock } = task.system.world;
   const failsAtMs = clock.monotonicMs() + healthyMs;
@@ -79,7 +82,10 @@ export const agnhost: Program = (task, [mode = 'pause', ...args]) => {
   throw new ProgramError('the simulated program supports only netexec, serve-hostname, liveness and pause');
 };
 
-/** Only the usual example of a Job, which prints digits of pi. It uses Machin's formula. */
+/**
+ * Supports only the Job example from the Kubernetes documentation, which prints digits of pi. The digits are
+ * computed with Machin's formula.
+ */
 export const perl: Program = (task, args) => {
   const digits = Number(/(?:print|say) (?:Math::BigFloat->)?bpi\((\d+)\)/.exec(args.join(' '))?.[1]);
   if (!(digits > 1 && digits <= digitsMax))

@@ -1,3 +1,5 @@
+// Helpers for the server programs of simulated images.
+
 import type { HttpRequest, Server } from '../network/contract.js';
 import type { Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';

@@ -4,7 +4,7 @@ import { containerOf, sleep } from '../system/task.js';
 
 const secondMs = 1_000;
 
-/** Uses CPU and memory, with the options of stress(1). */
+/** Imitates stress(1) by raising the simulated container's CPU and memory usage. */
 export const stress: Program = async (task, args) => {
   const options = new Options(args, 'c|cpu= m|vm= vm-bytes= vm-hang= vm-keep t|timeout=');
   const container = containerOf(task);

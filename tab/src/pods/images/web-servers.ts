@@ -1,3 +1,6 @@
+// Imitations of simple web servers for simulated pods: Apache, BusyBox httpd, Python's http.server and
+// http-echo.
+
 import type { HttpRequest, HttpResponse } from '../network/contract.js';
 import { formatTime } from '../programs/basic.js';
 import { statusText } from '../programs/http-clients.js';
@@ -14,6 +17,7 @@ export const errorPage = (status: number): HttpResponse => ({
   body: `<h1>${statusText(status)}</h1>\n`,
 });
 
+/** Writes an access log line and returns the response unchanged. */
 export function logged(
   task: Task,
   { client, method, path, headers }: HttpRequest,
@@ -57,7 +61,7 @@ export const apache: Program = (task) => {
 
 export const busyboxHttpd: Program = (task, args) => {
   const options = new Options(args, 'f v p= h=');
-  // Without -f, the server outlives its command, and ends with the container's first program.
+  // Without -f, the server runs in the background until the container's main process exits.
   const [{ signal } = task] = options.has('f') ? [] : task.system.tasks;
   serveFolder(
     { ...task, signal },

@@ -2,7 +2,9 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Program } from '../system/contract.js';
 import { listen, untilTerminated } from './serve.js';
 
-/** The counterpart of images/kubelab/webhook, without TLS. */
+/**
+ * A simulated admission webhook that allows every request. It imitates images/kubelab/webhook, without TLS.
+ */
 export const webhookServer: Program = (task) => {
   listen(task, 8443, {
     http: ({ body = '' }) => {

@@ -35,7 +35,10 @@ export type Lookup =
   | { readonly outcome: 'found'; readonly answers: readonly Answer[] }
   | { readonly outcome: 'NXDOMAIN' | 'SERVFAIL' | 'timeout' };
 
-/** The network as one pod or machine uses it. Its methods reject with ConnectError or the signal's reason. */
+/**
+ * The TCP, HTTP and DNS client of one simulated pod or machine. Its methods reject with ConnectError or the
+ * signal's reason.
+ */
 export class NetworkClient {
   readonly #options: ClientOptions;
 

@@ -1,12 +1,13 @@
 import type { Address } from '@kubelab/world';
 
 /**
- * The network of pods has connections but no packets: a client that has connected calls the functions of the
- * server. Addresses, routes, policies and faults decide whether it gets that far.
+ * A server in a simulated pod. The simulated network has connections but no packets: a client that has
+ * connected calls the functions of the server. Addresses, routes, policies and faults decide whether the
+ * connection succeeds.
  */
 export interface Server {
   http?(request: HttpRequest): HttpResponse | Promise<HttpResponse>;
-  /** Undefined: the query gets no response. `source` is the sender's socket. */
+  /** Resolves with undefined to drop the query. `source` is the sender's socket. */
   dns?(query: Buffer, source?: string): Promise<Buffer | undefined>;
   redis?(command: readonly string[]): string;
   /** Blocks while the server is frozen. A client awaits it before a synchronous call such as `redis`. */
@@ -71,7 +72,7 @@ export function asFailure(error: unknown): ConnectError {
   throw error;
 }
 
-/** The result of something that the network drops. Only the client's timeout ends the wait. */
+/** Simulates dropped traffic with a promise that never settles. Only the client's timeout ends the wait. */
 export const dropped = (): Promise<never> => new Promise(() => {});
 
 export const keyOf = ({ host, port, protocol = 'TCP' }: Target): string => `${host}:${port}/${protocol}`;

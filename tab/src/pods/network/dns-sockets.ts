@@ -3,10 +3,10 @@ import type { PodNetwork } from './network.js';
 
 const headerBytes = 12;
 const nxdomain = 3;
-/** A response to a recursive query, by a server that offers recursion. */
+/** The DNS header flags of a response to a recursive query, by a server that offers recursion. */
 const responseFlags = 0x8180;
 
-/** The sockets of a DNS server. Outside of the simulated cluster, no name exists. */
+/** Connects the cluster DNS server to the simulated network. Every upstream query returns NXDOMAIN. */
 export function dnsSockets(network: PodNetwork): NonNullable<DnsConfig['sockets']> {
   return {
     listen: async (world, address, handle) => {

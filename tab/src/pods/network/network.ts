@@ -10,7 +10,7 @@ interface Socket {
   readonly owner: string;
 }
 
-/** Routes the connections of pods, of probes and of the user's machine. */
+/** The simulated pod network. It routes the connections of pods, of probes and of the user's machine. */
 export class PodNetwork {
   readonly #isUp: (host: string) => boolean;
   readonly #sockets = new Map<string, Socket>();
@@ -33,7 +33,7 @@ export class PodNetwork {
     this.#nodeIps.delete(ip);
   }
 
-  /** `drops` says whether a fault of one machine drops a connection. */
+  /** Registers a machine's network faults: a connection is dropped if `drops` returns true. */
   addFilter(drops: (source: string, target: Target) => boolean): void {
     this.#filters.push(drops);
   }
@@ -75,7 +75,10 @@ export class PodNetwork {
     throw new ConnectError(hostExists ? 'refused' : 'unreachable', requested);
   }
 
-  /** On the user's machine, localhost has the NodePorts, as with a cluster of processes. */
+  /**
+   * Resolves localhost for a client. On the user's machine, localhost maps to a working node, so that
+   * NodePorts are reachable as with `kubelab up`.
+   */
   #localhostOf({ ip, nodeIp }: Source): string {
     if (nodeIp !== undefined) return ip;
     return (

@@ -12,7 +12,10 @@ import { tracedServer } from './traced-server.js';
 
 /** The host of the listeners for NodePorts. */
 const wildcardAddress = '0.0.0.0';
-/** Simulated connections have no packets, so a degraded link counts each request and response as one. */
+/**
+ * Simulated connections have no packets, so a degraded link treats each request and each response as one
+ * packet of this size.
+ */
 const messageBytes = 1_000;
 const clientPorts = { first: 32_768, count: 28_000 };
 
@@ -21,7 +24,10 @@ interface Listener {
   readonly balancer: Balancer;
 }
 
-/** Takes the place of the sockets of one kube-proxy, which supplies the rules, policies and faults. */
+/**
+ * Forwards Service connections on the simulated network, in place of kube-proxy's socket-based data plane.
+ * The real kube-proxy code supplies the rules, policies and faults.
+ */
 export class SimulatedDataPlane implements ServicePlane {
   readonly reportsShared = true;
   readonly #options: DataPlaneOptions;
@@ -65,7 +71,10 @@ export class SimulatedDataPlane implements ServicePlane {
     return [...this.#listeners.values()].some(({ rule }) => rule.host === host);
   }
 
-  /** Connects a client to an endpoint of a Service. If one refuses, the next is tried. */
+  /**
+   * Connects a client to an endpoint of a Service. If an endpoint refuses the connection, tries the next
+   * endpoint.
+   */
   async forward(
     client: string,
     target: Target,
@@ -132,7 +141,7 @@ export class SimulatedDataPlane implements ServicePlane {
     return this.#options.permits(() => connectionOf(client, target, target));
   }
 
-  /** Resolves when the faults between pods let a connection to a pod's own address pass. */
+  /** Applies injected network faults (delay, reset or partition) to a direct connection to a pod IP. */
   pass(client: string, target: Target): Promise<void> {
     return awaitLinkDelay(
       this.#options.openLink(() => connectionOf(client, target, target)),

@@ -2,10 +2,14 @@ import type { HopTrace } from '@kubelab/telemetry/connections';
 import type { Timers } from '@kubelab/world';
 import type { Server } from './contract.js';
 
-/** Counts the bytes of a connection's request and response, and then ends the connection's trace. */
+/**
+ * Wraps a simulated server, so that kube-proxy's connection trace records the request and response sizes and
+ * ends after the response.
+ */
 export function tracedServer(server: Server, trace: HopTrace, timers: Timers): Server {
   const { http, dns, redis } = server;
-  // Simulated clients do not close connections. They send their request immediately, or none.
+  // Simulated clients do not close connections. A client that sends a request does so immediately, so the
+  // trace ends if no request arrives in this tick.
   const idleTimer = timers.setTimeout(() => trace.end('ok'), 0);
   const exchange = async <T>(
     sentBytes: number,

@@ -7,6 +7,7 @@ const lineLengthMax = 2_048;
 
 type Stream = SimulatedLogLine['stream'];
 
+/** The in-memory log of a simulated container, which `kubectl logs` reads. */
 export class ContainerLog implements SimulatedLog {
   dropped = 0;
   readonly lines: SimulatedLogLine[] = [];

@@ -20,7 +20,10 @@ export interface ContainerDependencies {
 
 const hostnameOf = ({ linux, name }: PodSandbox) => linux?.hostname ?? name;
 
-/** Returns the files, the network and the programs that a container's programs see. */
+/**
+ * Builds the environment in which a simulated container's programs run: the file system, network client, user
+ * and available executables.
+ */
 export function containerSystem(
   { node, sandbox, config, image }: ContainerDependencies,
   container: ContainerControl,

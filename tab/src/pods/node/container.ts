@@ -26,14 +26,17 @@ const messageLengthMax = 4_096;
 const replayedLinesMax = 200;
 const idleCores = 0.001;
 /**
- * The CPU time of one request. A client that sends 20 a second makes the server use a fifth of a core. Probes
- * cost nothing.
+ * The CPU time of one request. A client that sends 20 requests per second makes the server use a fifth of a
+ * core. Probes cost nothing.
  */
 const requestCpuMs = 10;
-/** Further requests are reset. This also stops the loop of a server that proxies to itself. */
+/**
+ * Concurrent requests beyond this limit are reset. This also stops the loop of a server that proxies to
+ * itself.
+ */
 const openRequestsMax = 64;
 
-/** One run of a container: its first program, and the commands that run alongside it. */
+/** One run of a simulated container: its main process, and any commands started with `exec`. */
 export class Container implements ContainerControl {
   status: ContainerStatus;
   resources: LinuxContainerResources | undefined;
@@ -169,7 +172,10 @@ export class Container implements ContainerControl {
     };
   }
 
-  /** Adds the current usage, for the time since the last call, to the counter of CPU time. */
+  /**
+   * Returns a usage sample. The cumulative CPU time assumes that the current CPU rate has applied since the
+   * last call.
+   */
   measure() {
     const { id, podSandboxId, startedAtMs } = this.status;
     const { world, tasks } = this.#task.system;

@@ -2,7 +2,10 @@ import type { Clock } from '@kubelab/world';
 
 const windowMs = 10_000;
 
-/** Adds up CPU time in fixed windows. Reading changes nothing. */
+/**
+ * Sums a simulated container's CPU time in fixed windows. Reading has no side effects, so the dashboard
+ * cannot affect the simulation.
+ */
 export class CpuMeter {
   readonly #clock: Clock;
   readonly #usedMs = new Map<number, number>();

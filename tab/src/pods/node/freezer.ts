@@ -1,10 +1,13 @@
 import type { World } from '@kubelab/world';
 
-/** Freezes one simulated container. Its programs advance only through timers, so it holds these back. */
+/**
+ * Freezes one simulated container. The container's programs advance only through timers, so the freezer
+ * defers timer callbacks until the container is thawed.
+ */
 export class Freezer {
   /** The world for the container's programs. */
   readonly world: World;
-  /** Undefined while the container runs. */
+  /** The callbacks to run after thawing. Undefined unless the container is frozen. */
   #deferredCallbacks: (() => void)[] | undefined;
 
   constructor(world: World) {

@@ -75,7 +75,10 @@ export class MachineFaults implements FaultableNode {
     return podUids.flatMap((uid) => this.#machine.containersOf(uid)).filter(({ isRunning }) => isRunning);
   }
 
-  /** Each simulated exchange needs a reply, so a cut in one direction stops it too. */
+  /**
+   * Whether a fault drops this connection. Every simulated request needs a response, so a one-way partition
+   * blocks connections in both directions.
+   */
   #drops(source: string, target: Target): boolean {
     const hit = this.#faults.find(({ fault }) => {
       if (fault.action === 'freeze') return false;

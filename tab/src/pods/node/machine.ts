@@ -11,12 +11,12 @@ import type { PodNetwork } from '../network/network.js';
 import { diskPath, removeTree, type TextDisk } from '../system/files.js';
 import { type Container, killedCode } from './container.js';
 
-/** The exit code of a container that stopped with its machine. */
+/** The exit code of a container that was running when its machine lost power. */
 const unknownCode = 255;
 
 export const nodeIpOf = (index: number): string => `192.168.49.${10 + index}`;
 
-/** The state of a node that outlives its kubelet: pods, containers, images and the disk. */
+/** The state of a simulated node, which survives kubelet restarts: pods, containers, images and the disk. */
 export class Machine {
   readonly world: World;
   readonly network: PodNetwork;

@@ -16,12 +16,12 @@ import { diskPath } from '../system/files.js';
 import { Container, killedCode } from './container.js';
 import type { Machine } from './machine.js';
 
-/** Long enough to see ContainerCreating. */
+/** Simulated durations of runtime operations, long enough for users to see the ContainerCreating status. */
 const delaysMs = { sandbox: 100, firstPull: 800, laterPull: 100, start: 20 };
 
 /**
- * One kubelet's connection to the containers of its machine. Each wait ends on a timer of the kubelet, so a
- * kubelet that was killed or paused meanwhile does not continue.
+ * The container runtime (CRI) of a simulated machine, for one kubelet process. Each blocking call finishes by
+ * waiting on the kubelet's timers, so the call does not return to a kubelet that has been killed or paused.
  */
 export class MachineRuntime implements SimulatedRuntime {
   readonly #machine: Machine;
@@ -87,6 +87,7 @@ export class MachineRuntime implements SimulatedRuntime {
   async UpdateContainerResources(id: string, resources: LinuxContainerResources) {
     const container = this.#container(id);
     container.resources = resources;
+    // Checks the current memory usage against the new limit.
     container.allocate(0);
   }
 

@@ -1,3 +1,5 @@
+// Basic commands of the simulated shell, such as sh, env, date, seq and sleep.
+
 import { calculate } from '../sh/arithmetic.js';
 import { testHolds } from '../sh/conditions.js';
 import { interact } from '../sh/interactive.js';

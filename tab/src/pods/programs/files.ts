@@ -1,3 +1,5 @@
+// File commands of the simulated shell, such as cat, ls, find, cp and rm.
+
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
@@ -14,7 +16,10 @@ const cat: Program = async (task, args) => {
   return 0;
 };
 
-/** Returns a path and all below it, spelled as the user did. Throws ProgramError if it does not exist. */
+/**
+ * Lists a path recursively. Each result starts with `name` as the user typed it. Throws ProgramError if the
+ * path does not exist.
+ */
 function treeOf(task: Task, name: string): string[] {
   return task.system.files
     .walk(requirePath(task, name))
@@ -71,7 +76,10 @@ const find: Program = (task, args) => {
   return printLines(task, found);
 };
 
-/** Files have neither modes nor owners, so only their existence is checked. */
+/**
+ * Implements chmod and chown. Simulated files have neither modes nor owners, so only their existence is
+ * checked.
+ */
 const changeMode: Program = (task, args) => {
   for (const name of args.filter((word) => word !== '-R').slice(1)) requirePath(task, name);
   return 0;

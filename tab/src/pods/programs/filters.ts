@@ -1,3 +1,5 @@
+// Text filters of the simulated shell, such as tr, column, diff and envsubst.
+
 import { unifiedHunks } from '@kubelab/kubectl';
 import { md5 } from '@noble/hashes/legacy.js';
 import { sha256 } from '@noble/hashes/sha2.js';
@@ -57,7 +59,7 @@ const tr: Program = async (task, args) => {
   return 0;
 };
 
-/** Pads all cells but the last of each row. */
+/** Formats rows as lines with aligned columns. */
 export function tableLines(rows: readonly (readonly string[])[]): string[] {
   const widths: number[] = [];
   for (const row of rows)

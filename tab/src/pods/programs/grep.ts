@@ -6,6 +6,7 @@ import { compilePosix, compileRe2, literalPattern, translateRegex } from '../sys
 import { inputOf, pathOf, printLines } from '../system/task.js';
 
 const contextLinesMax = 1_000;
+/** In this notation, `|` separates aliases, and `=` marks an option that takes a value. */
 const optionSpec =
   'i|ignore-case v|invert-match c|count q|quiet n o w x l h H r|R E P F line-buffered e= m= A|after-context= B|before-context= C|context=';
 
@@ -23,7 +24,10 @@ function patternOf(options: Options) {
   return compile(options.has('x') ? `^${source}$` : source);
 }
 
-/** Returns a function that takes each line, and prints the matches with their context. */
+/**
+ * Returns a function that takes each line, and prints the matches with their context. That function returns
+ * how many lines of trailing context remain to be printed.
+ */
 function createPrinter(task: Task, options: Options, label: readonly string[]) {
   const context = (name: string) => Math.min(contextLinesMax, options.number(name, options.number('C', 0)));
   const before: string[] = [];
@@ -58,6 +62,7 @@ function filesOf(task: Task, options: Options): string[] {
     .filter((name) => files.list(pathOf(task, name)) === undefined);
 }
 
+/** The `grep` command of the simulated shell. */
 export const grep: Program = async (task, args) => {
   const options = new Options(
     args.filter((word) => !/^--colou?r/.test(word)),

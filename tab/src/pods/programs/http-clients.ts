@@ -1,3 +1,5 @@
+// The `curl` and `wget` commands of the simulated shell. They send requests over the simulated pod network.
+
 import { asFailure, ConnectError, type Failure, type HttpResponse } from '../network/contract.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
@@ -65,7 +67,7 @@ export function fetchUrl(
   return task.system.client.request(target, request, { timeoutMs, signal: task.signal }).catch(asFailure);
 }
 
-/** After too many redirects, it returns the last one. */
+/** Returns the last redirect response if the redirect limit is reached. */
 async function fetchWithRedirects(
   task: Task,
   fetch: FetchOptions,

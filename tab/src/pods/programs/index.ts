@@ -12,7 +12,7 @@ import { runners } from './runners.js';
 import { sed } from './sed/sed.js';
 import { textPrograms } from './text.js';
 
-/** The programs of the user's machine and of every image with a shell. */
+/** The simulated commands that are available both in the user's terminal and in containers. */
 export const commonPrograms: Readonly<Record<string, Program>> = {
   ...basicPrograms,
   ...filePrograms,

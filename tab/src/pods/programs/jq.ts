@@ -1,3 +1,5 @@
+// The `jq` and `yq` commands of the simulated shell. Both use the WebAssembly build of jq.
+
 import { ApiError, jsonText, parseExact, parseYaml } from '@kubelab/api';
 import { yamlOutput } from '@kubelab/kubectl';
 import { loadJq } from 'jq-wasm';
@@ -18,7 +20,7 @@ const resultsMax = 100_000;
 const passedSwitches = ['c', 's', 'n', 'e', 'S', 'R'];
 const jqOptions =
   'r|raw-output j|join-output c|compact-output s|slurp n|null-input e|exit-status S|sort-keys R|raw-input M|C';
-/** Only the code is kept. Each run has a new instance. */
+/** The cached WebAssembly module. Each invocation creates a new instance, so no state is shared. */
 let compiled: object | undefined;
 
 /** Runs the real jq. It is compiled synchronously, so that no virtual time passes. */
@@ -29,7 +31,8 @@ async function evaluate(task: Task, filter: string, { input, flags }: { input: s
       done(new WebAssembly.Instance(compiled, imports), compiled);
     },
   });
-  // The clock, the time zone and the environment must be those of the run, and not the browser's.
+  // The clock, the time zone and the environment must come from the simulation, not from the browser, to keep
+  // runs deterministic.
   const prelude = [
     `def now: ${task.system.world.clock.nowMs() / 1000}; def localtime: gmtime; def strflocaltime(f): strftime(f);`,
     `def env: ${JSON.stringify(Object.fromEntries(task.env))};`,
@@ -60,7 +63,7 @@ export async function jq(task: Task, args: readonly string[]): Promise<number> {
   flags.push(...passedSwitches.filter((name) => options.has(name)).map((name) => `-${name}`));
   const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(inputOf(task, names));
   const { lines, exitCode } = await evaluate(task, filter, { input, flags });
-  // Texts are unquoted here, because the library trims the output.
+  // Raw output (-r) is implemented here, because the library would trim whitespace from unquoted strings.
   const isRaw = options.has('r') || options.has('j');
   const shown = lines.map((line) => (isRaw && line.startsWith('"') ? JSON.parse(line) : line));
   task.stdout(shown.map((text) => (options.has('j') ? text : `${text}\n`)).join(''));

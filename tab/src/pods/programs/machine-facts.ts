@@ -1,4 +1,4 @@
-// Programs that describe the container or the machine on which they run.
+// Simulated commands, such as id, ps and df, that describe the container or the machine on which they run.
 
 import type { Program, Task } from '../system/contract.js';
 import { nodeSize } from '../system/contract.js';
@@ -9,7 +9,7 @@ import { tableLines } from './filters.js';
 
 const userOf = ({ system }: Task) => system.user ?? { uid: 0, gid: 0, groups: [] };
 const nameOf = (id: number) => (id === 0 ? 'root' : String(id));
-/** Packages whose programs have other names. */
+/** Packages that count as installed although no program has the package's name. */
 const toolPackages =
   /^((bind9?-)?(dnsutils|tools|utils)|procps|net-tools|iproute2|iputils(-ping)?|netcat.*|gawk|coreutils)$/;
 
@@ -31,7 +31,7 @@ const uname: Program = (task, args) => {
   return printLines(task, [chosen.map(([, text]) => text).join(' ') || 'Linux']);
 };
 
-/** Like that of BusyBox, it has one format for all options. */
+/** Ignores its options and always prints the same columns, like BusyBox's ps. */
 const ps: Program = (task) => {
   const rows = [...task.system.tasks].map(({ title = 'sh' }, at) => [
     `${at + 1}`,
@@ -48,7 +48,7 @@ const top: Program = (task) => {
   return ps(task, []);
 };
 
-/** The total is the node's. Only this container counts as used. */
+/** Reports the node's memory as the total, and this container's memory as used. */
 const free: Program = (task, args) => {
   const options = new Options(args, 'm h');
   const [total, used] = [nodeSize.memoryBytes, containerOf(task).usage().memoryBytes];
@@ -112,7 +112,10 @@ const netstat: Program = (task, args) => {
   );
 };
 
-/** Tutorials install tools before they use them. That succeeds for those that every image has. */
+/**
+ * Imitates apt and apk, because tutorials install tools before using them. Installation succeeds only for
+ * tools that the image already has.
+ */
 const packageManager: Program = (task, args) => {
   const [verb = '', ...names] = args.filter((word) => !word.startsWith('-'));
   if (verb === 'update') return printLines(task, ['A simulated image has no package lists to update.']);

@@ -1,3 +1,5 @@
+// Network diagnostic commands of the simulated shell, such as nslookup, dig, ping and nc.
+
 import { isIP } from '@kubelab/api';
 import type { Answer } from 'dns-packet';
 import { asFailure, ConnectError } from '../network/contract.js';
@@ -105,7 +107,10 @@ async function addressesOf(task: Task, name = ''): Promise<{ name: string; data:
   return found;
 }
 
-/** There is no ICMP, so it dials a closed port and counts a refusal as a reply. Services do not reply. */
+/**
+ * The simulated network has no ICMP, so ping connects to a closed port and counts a refusal as a reply.
+ * Services do not reply.
+ */
 const ping: Program = async (task, args) => {
   const options = new Options(args, 'c= W=');
   const { client, world } = task.system;
@@ -131,7 +136,7 @@ const ping: Program = async (task, args) => {
   return received > 0 ? 0 : 1;
 };
 
-/** Connections carry no bytes, so it only tests the port, also without `-z`. */
+/** Simulated connections are not byte streams, so nc only tests the port, even without `-z`. */
 const nc: Program = async (task, args) => {
   const options = new Options(args, 'z v n w=');
   const [host, port] = options.words;

@@ -1,3 +1,5 @@
+// The `echo` and `printf` commands of the simulated shell.
+
 import { parseInteger } from '../sh/arithmetic.js';
 import type { Program } from '../system/contract.js';
 import { ProgramError, UnsupportedError } from '../system/errors.js';
@@ -27,7 +29,10 @@ export const printf: Program = (task, args) => {
   }
 };
 
-/** Removes the values that it uses. A missing value counts as empty, or as 0. */
+/**
+ * Supplies the arguments for a format's conversions by removing them from the front of `values`. A missing
+ * value counts as empty, or as 0.
+ */
 function formatArguments(values: string[]): FormatArguments {
   return {
     literal: (text) => unescaped(text),

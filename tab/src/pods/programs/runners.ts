@@ -1,4 +1,4 @@
-// Programs that run other programs.
+// Commands of the simulated shell that run other commands, such as watch, xargs and time.
 import type { Program } from '../system/contract.js';
 import { checkLength, ProgramError } from '../system/errors.js';
 import { unescaped } from '../system/escapes.js';
@@ -36,7 +36,7 @@ const clear: Program = ({ stdin }) => {
   return 0;
 };
 
-/** Returns the arguments of each run. */
+/** Splits the input of xargs into one argument list per invocation. */
 function batchesOf(input: string, options: Options): string[][] {
   const wordsOf = (text: string) =>
     (text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>

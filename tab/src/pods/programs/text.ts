@@ -1,3 +1,5 @@
+// Text commands of the simulated shell, such as head, tail, wc, sort and cut.
+
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options, parseNumber } from '../system/options.js';

@@ -88,7 +88,10 @@ function sequence(parts: Word): Word[] | undefined {
   });
 }
 
-/** bash expands braces before it parses variables, so it reads `$a{1,2}` as `$a1 $a2`. */
+/**
+ * Joins the parts of an expanded word. Rejects words such as `$a{1,2}`: bash reads that as `$a1 $a2`, but
+ * this shell has already parsed the variable name.
+ */
 function finish(parts: Word): Word {
   const word = joinTexts(parts);
   for (const [index, part] of word.entries()) {

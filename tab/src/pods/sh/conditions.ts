@@ -19,7 +19,9 @@ const integerComparisons = new Map(
 );
 const binaryOperator = /^([=!]?=|[<>]|-([ao]|eq|ne|l[te]|g[te]|[no]t|ef))$/;
 
-/** Evaluates the arguments of `test`. As in POSIX, their number decides which of them are operators. */
+/**
+ * Evaluates the arguments of `test`. As in POSIX, the argument count determines which of them are operators.
+ */
 export function testHolds(task: Task, args: readonly string[]): boolean {
   const [first = '', second = '', third = ''] = args;
   if (args.length < 2) return first !== '';

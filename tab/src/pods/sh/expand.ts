@@ -12,7 +12,7 @@ import { expandTilde } from './tilde.js';
 export interface Expansions {
   /** `$1`, `$2`, ... */
   readonly args: readonly string[];
-  /** `set -u` */
+  /** Whether an unset variable is an error (`set -u`). */
   readonly requiresVariables: boolean;
   /** Returns undefined if the variable is not set. */
   readonly get: (name: string) => string | undefined;
@@ -70,7 +70,10 @@ export async function expandFields(words: readonly Word[], shell: Expansions): P
   return fields;
 }
 
-/** bash does not split the word `$a$`, but POSIX shells do. */
+/**
+ * Rejects words such as `$a$` if they would be split, because bash and POSIX shells disagree about the
+ * result.
+ */
 function refuseSplitBeforeDollar(pieces: readonly Piece[], separators: string): void {
   let isSplit = false;
   for (const { kind, text } of pieces) {

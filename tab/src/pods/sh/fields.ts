@@ -21,14 +21,14 @@ export interface Field {
 
 export const joinPieces = (pieces: readonly Piece[]): string => pieces.map(({ text }) => text).join('');
 
-/** Returns a pattern in which only unquoted wildcards count. */
+/** Returns a pattern in which quoted wildcards are escaped. */
 export function piecesToPattern(pieces: readonly Piece[]): string {
   return pieces.map(({ kind, text }) => (kind === 'quoted' ? escapeWildcards(text) : text)).join('');
 }
 
 /**
- * Splits at the characters of IFS. White space around another separator belongs to it: with `IFS=', '`, the
- * text `a , b,,c` has the fields `a`, `b`, an empty one, and `c`.
+ * Splits at the characters of IFS. White space next to a non-space separator is part of that separator: with
+ * `IFS=', '`, the text `a , b,,c` has the fields `a`, `b`, an empty one, and `c`.
  */
 export function splitFields(pieces: readonly Piece[], separators: string): Field[] {
   const fields: Field[] = [];

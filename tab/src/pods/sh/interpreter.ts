@@ -44,12 +44,15 @@ const iterationMinMs = 50;
 const brokenPipeCode = 141;
 /** Limits the recursion of functions, `eval` and `source`. */
 const callsMax = 64;
-/** The files of `<(...)` are reused in turn. */
+/** The number of temporary files for `<(...)`. They are reused round-robin. */
 const outputFilesMax = 8;
 /** The commands whose failure `set -e` acts on. A compound command fails only through one of these. */
 const checkedKinds: readonly Command['kind'][] = ['simple', 'pipeline', 'subshell', 'test', 'calculation'];
 
-/** One shell. Its variables are the environment of the task that it is given. */
+/**
+ * Executes scripts in the simulated shell, a subset of bash. Shell variables are stored in the environment of
+ * the `Task` that runs the script.
+ */
 export class Interpreter implements RunningShell {
   readonly state: ShellState;
   hasExited = false;
@@ -411,7 +414,7 @@ export class Interpreter implements RunningShell {
   }
 }
 
-/** The values of `export A=$B` and `local A=$B` are not split. */
+/** Expands a command's name and arguments. The values of `export A=$B` and `local A=$B` are not split. */
 async function expandCommand(words: readonly Word[], expansions: Expansions): Promise<string[]> {
   const name = plainText(words[0]?.[0]);
   if (name !== 'export' && name !== 'local') return expandFields(words, expansions);
@@ -431,7 +434,7 @@ function exitCodeAfter(error: unknown): number {
   throw error;
 }
 
-/** Prints a ProgramError as the shell's own, and returns its exit code. Rethrows any other error. */
+/** Prints a ProgramError with the prefix `sh:`, and returns its exit code. Rethrows any other error. */
 function report(task: Task, error: unknown): number {
   if (!(error instanceof ProgramError)) throw error;
   task.stderr(`sh: ${error.message}\n`);

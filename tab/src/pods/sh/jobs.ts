@@ -17,13 +17,16 @@ export interface ShellJob {
 /** The background jobs of one shell. */
 export class Jobs {
   running: readonly ShellJob[] = [];
-  /** `$!` */
+  /** The PID of the most recent background job (`$!`). */
   lastPid: number | undefined;
   /** The latest jobs, also those that have exited, so that `wait` can report their exit codes. */
   #recent: readonly ShellJob[] = [];
   readonly #lifetime: AbortSignal | undefined;
 
-  /** Jobs end with `lifetime`, or else with the task that starts them. */
+  /**
+   * Jobs are killed when `lifetime` aborts. Without `lifetime`, a job is killed together with the task that
+   * started it.
+   */
   constructor(lifetime?: AbortSignal) {
     this.#lifetime = lifetime;
   }
@@ -56,7 +59,7 @@ export class Jobs {
     return job;
   }
 
-  /** Waits for a job. Returns undefined if it is unknown. */
+  /** Waits for a job. Returns its exit code, or undefined if there is no such job. */
   async exitCode(word: string): Promise<number | undefined> {
     return (this.find(word) ?? this.#recent.find(({ pid }) => String(pid) === word))?.ended;
   }

@@ -37,7 +37,7 @@ export interface CommandParsers {
   readonly document: (source: Source) => Word;
 }
 
-/** Parses quotes and expansions. */
+/** Parses the words of a shell script, including their quotes and expansions. */
 export class WordParser {
   readonly #source: Source;
   readonly #commands: CommandParsers;

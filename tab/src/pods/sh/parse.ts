@@ -35,7 +35,10 @@ const argumentRefusals: readonly Refusal[] = [
   [/[12]?>\|/y, 'the redirection >|'],
 ];
 
-/** Throws ProgramError for a syntax error, and UnsupportedError for syntax outside of the subset. */
+/**
+ * Parses a script for the simulated shell. Throws ProgramError for a syntax error, and UnsupportedError for
+ * valid bash that is not implemented.
+ */
 export function parseScript(text: string): Command {
   return new Parser(new Source(text)).script();
 }

@@ -8,7 +8,10 @@ const definitionsMax = 1_000;
 const randomLimit = 32_768;
 /** `$$` of every shell that is not the first process of a container. */
 const otherShellPid = 999;
-/** Variables that bash sets itself. Expanding them to nothing would be a wrong result. */
+/**
+ * Variables that bash sets itself. They are reported as unsupported, because an empty value would silently
+ * give wrong results.
+ */
 const bashVariable =
   /^(-|_|BASH(PID|OPTS|_[A-Z]+)?|E?UID|PPID|SECONDS|EPOCH(SECONDS|REALTIME)|SRANDOM|LINENO|PIPESTATUS|FUNCNAME|GROUPS|OPTIND|SHLVL|SHELLOPTS|(OS|HOST|MACH)TYPE)$/;
 
@@ -30,7 +33,7 @@ export interface ShellState {
   loopDepth: number;
   /** Whether a function or a sourced file is running. */
   canReturn: boolean;
-  /** IFS starts with a value that is not in the environment. */
+  /** True until `unset IFS`. The default value of IFS is not stored in the environment. */
   hasDefaultIfs: boolean;
 }
 
@@ -62,7 +65,7 @@ export function subshellState(parent: ShellState): ShellState {
   };
 }
 
-/** Leaves a loop, a function or the shell. */
+/** Thrown to leave a loop, a function or the shell. */
 export class Jump extends Error {
   readonly kind: 'exit' | 'return' | 'break' | 'continue';
   /** The exit code, or the number of loops to leave. */
@@ -122,8 +125,8 @@ const optionNames = new Map(
 );
 
 /**
- * Removes the leading options of `set` or `sh` from `words`, and applies them. Returns those of the
- * `otherLetters` that occurred, and `-` if `--` did.
+ * Removes the leading options of `set` or `sh` from `words`, and applies them. `otherLetters` are options
+ * that the caller handles. Returns the ones that were found, followed by `-` if the options ended with `--`.
  */
 export function takeOptions(words: string[], options: Set<ShellOption>, otherLetters = ''): string {
   let others = '';

@@ -6,12 +6,13 @@ import type { Files } from './files.js';
 export const nodeSize = { cores: 4, memoryBytes: 8 * 2 ** 30 };
 
 /**
- * A simulated program. It returns its exit code or throws ProgramError, and waits only for its world. It must
- * not start anything after the task's signal has aborted; sleep() and the network reject then.
+ * A simulated program. It returns its exit code or throws ProgramError. To stay deterministic, it may await
+ * only simulated operations. It must not start anything after the task's signal has aborted; sleep() and the
+ * network reject then.
  */
 export type Program = (task: Task, args: readonly string[]) => number | Promise<number>;
 
-/** One run of a program. */
+/** A simulated process: one run of a program. */
 export interface Task {
   readonly system: System;
   /** `PWD` is the working directory. */
@@ -25,7 +26,7 @@ export interface Task {
   readonly title?: string;
 }
 
-/** A container, or the user's machine. */
+/** The environment in which programs run: a container, or the user's machine. */
 export interface System {
   readonly world: World;
   readonly files: Files;
@@ -33,7 +34,7 @@ export interface System {
   /** Default: root. */
   readonly user?: { readonly uid: number; readonly gid: number; readonly groups: readonly number[] };
   readonly programs: ReadonlyMap<string, Program>;
-  /** The programs that run, whose number is limited. */
+  /** The running processes. fork() limits their number. */
   readonly tasks: Set<Task>;
   /** A hint that is printed after `NAME: not found`. */
   readonly adviceIfMissing: string;
@@ -45,17 +46,17 @@ export interface ContainerControl {
   /** The ports on which the container listens. */
   readonly ports: ReadonlySet<number>;
   usage(): { readonly cpuNanoCores: number; readonly memoryBytes: number };
-  /** The first program's handler of SIGHUP. */
+  /** The SIGHUP handler of the container's main process. */
   reload?: () => void;
   /** Returns a function that closes the port, or undefined if the pod already uses it. */
   listen(port: number, server: Server): (() => void) | undefined;
-  /** Kills the container if its memory exceeds the limit. */
+  /** Adds to the simulated memory usage. Kills the container if its memory exceeds the limit. */
   allocate(bytes: number): void;
-  /** Counts CPU time for the container's usage. It delays nothing. */
+  /** Counts CPU time for the container's usage. No simulated time passes. */
   work(cpuMs: number): void;
   /** Without a handler, a container ignores SIGTERM, like every process with the id 1. */
   onTerminate(handler: () => void): void;
-  /** Sends SIGTERM to the container's first program. */
+  /** Sends SIGTERM to the container's main process. */
   terminate(): void;
   exit(code: number): void;
 }

@@ -23,7 +23,8 @@ function withPoint(integer: bigint, decimals: number): string {
 
 /** Returns the power of ten of the first digit, after rounding to `decimals` further digits. */
 function decimalExponent(value: number, decimals: number): number {
-  // At a tie between 9.9 and 10.0, rounding up and rounding to even agree.
+  // toExponential() is safe here: the exponent only changes when 9.9 rounds to 10.0, and both tie-breaking
+  // rules agree in that case.
   return Number(value.toExponential(decimals).split('e')[1]);
 }
 

@@ -1,7 +1,9 @@
-/** The longest file, variable, command line, or text that waits in a pipe, in characters. */
+/**
+ * The maximum length, in characters, of a file, variable, command line or pipe buffer in the simulated shell.
+ */
 export const textLengthMax = 1_048_576;
 
-/** Makes a program exit. It is printed as `PROGRAM: MESSAGE`. */
+/** Thrown by a simulated program to exit with an error. The error is printed as `PROGRAM: MESSAGE`. */
 export class ProgramError extends Error {
   override readonly name = 'ProgramError';
   readonly exitCode: number;
@@ -12,7 +14,10 @@ export class ProgramError extends Error {
   }
 }
 
-/** Rejects input that is outside the subset in docs/reference/browser-shell.md. */
+/**
+ * Thrown for a feature that the simulated shell does not implement. The supported features are listed in
+ * docs/reference/browser-shell.md.
+ */
 export class UnsupportedError extends ProgramError {
   constructor(feature: string) {
     super(`not supported in the browser: ${feature}`, 2);

@@ -26,7 +26,7 @@ export function unescaped(text: string, syntax: keyof typeof escapeSyntaxes = 'f
   });
 }
 
-/** Files and pipes hold text, so they cannot carry a single byte above 127. */
+/** Rejects codes above 127, because simulated files and pipes hold strings, not raw bytes. */
 export function asciiCharacter(code: number): string {
   if (code > 127) throw new UnsupportedError('character codes above 127');
   return String.fromCharCode(code);

@@ -5,8 +5,8 @@ const filesMax = 2_000;
 const diskLengthMax = 8 * textLengthMax;
 
 /**
- * Texts by their paths, without the leading slash. A folder exists if it has files, or an entry whose path
- * ends with a slash.
+ * An in-memory disk: file contents by path, without the leading slash. A folder exists if it has files, or an
+ * entry whose path ends with a slash.
  */
 export type TextDisk = Map<string, string>;
 
@@ -37,12 +37,15 @@ interface FilesOptions {
   readonly node?: { readonly disk: TextDisk; readonly mounts: readonly Mount[] };
 }
 
-/** The files of a container or of the user's machine. Paths are absolute. Changes throw ProgramError. */
+/**
+ * The simulated file system of a container or of the user's machine. Paths are absolute. Failed writes throw
+ * ProgramError.
+ */
 export class Files {
   readonly #root: DiskLocation;
-  /** The files below /dev/fd, which the dashboard's editor does not list. */
+  /** The files below /dev/fd, stored separately so that the dashboard's editor does not list them. */
   readonly #descriptors: TextDisk = new Map();
-  /** By their paths in the container. The deepest comes first. */
+  /** The volume mounts by container path, longest path first. */
   readonly #mounts: ReadonlyMap<string, DiskLocation>;
 
   constructor(root: TextDisk, { isReadOnly = false, node }: FilesOptions = {}) {
@@ -75,13 +78,13 @@ export class Files {
     return [...new Set(names)].filter((name) => name !== '').sort();
   }
 
-  /** Returns the paths of a tree, relative to it and with a leading slash. The tree itself is ''. */
+  /** Lists a folder recursively, as suffixes of its path: '' (the folder itself), '/a', '/a/b'. */
   walk(tree: string): string[] {
     const below = (name: string) => this.walk(`${tree}/${name}`).map((inner) => `/${name}${inner}`);
     return ['', ...(this.list(tree) ?? []).flatMap(below)];
   }
 
-  /** The root, and then the deepest mount first. Sizes are in characters. */
+  /** Lists the root file system, followed by the mounts, longest path first. Sizes are in characters. */
   get mounts() {
     return [['', this.#root] as const, ...this.#mounts].map(([path, { disk, isReadOnly }]) => {
       const used = [...disk].reduce((sum, [name, text]) => sum + name.length + text.length, 0);

@@ -1,6 +1,6 @@
 import { ProgramError, UnsupportedError } from './errors.js';
 
-/** A command line, parsed like getopt does it. */
+/** The parsed arguments of a simulated program, following the conventions of getopt. */
 export class Options {
   /** The positional arguments. */
   readonly words: string[] = [];

@@ -1,6 +1,9 @@
 import { checkLength } from './errors.js';
 
-/** Text from one program to another. write() throws ProgramError if too much is unread. */
+/**
+ * A pipe that carries text between simulated programs. write() throws ProgramError if the buffer exceeds its
+ * limit.
+ */
 export class Pipe implements AsyncIterable<string> {
   #unread = '';
   #isClosed = false;
@@ -24,7 +27,9 @@ export class Pipe implements AsyncIterable<string> {
     this.#isClosed = true;
   }
 
-  /** Yields at most one line at a time, so that a reader that stops leaves the rest. */
+  /**
+   * Yields at most one line at a time, so that the remaining lines stay available if a reader stops early.
+   */
   async *[Symbol.asyncIterator](): AsyncGenerator<string> {
     while (this.#unread !== '' || !this.#isClosed) {
       const piece = this.#unread.slice(0, this.#unread.indexOf('\n') + 1 || undefined);

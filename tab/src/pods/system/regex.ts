@@ -8,7 +8,7 @@ import { Scanner } from './scanner.js';
 export type Regex = ReturnType<typeof compilePattern>;
 
 export interface RegexSyntax {
-  /** Selects the escapes. bash's `=~` has those of grep. */
+  /** Determines which escape sequences are valid. Use `grep` for bash's `=~`. */
   readonly program: 'grep' | 'sed' | 'awk';
   readonly isExtended: boolean;
 }
@@ -43,7 +43,7 @@ export function translateRegex(text: string, syntax: RegexSyntax): TranslatedReg
   return new Translator(text, syntax).translate();
 }
 
-/** Like Regex.replace(), but stops as soon as the replacements exceed the limit for texts. */
+/** Like Regex.replace(), but stops as soon as the replacements exceed the maximum text length. */
 export function replaceMatches(
   regex: Regex,
   text: string,

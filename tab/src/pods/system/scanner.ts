@@ -1,4 +1,7 @@
-/** A position in the source text of a script. All patterns must have the sticky flag `y`. */
+/**
+ * A cursor over source text, used by the shell, awk, sed and regex parsers. All patterns must have the sticky
+ * flag `y`.
+ */
 export class Scanner {
   readonly text: string;
   position = 0;

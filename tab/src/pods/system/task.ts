@@ -1,12 +1,17 @@
+// Starts, forks and kills simulated processes (tasks), and provides their basic I/O helpers.
+
 import type { ContainerControl, Program, Task } from './contract.js';
 import { ProgramError } from './errors.js';
 import { diskPath } from './files.js';
 import { Pipe } from './pipe.js';
 import { Tty } from './tty.js';
 
-/** Limits recursion, pipelines and background jobs together. */
+/**
+ * The maximum number of processes per container or machine, which bounds recursion, pipelines and background
+ * jobs.
+ */
 const tasksMax = 64;
-/** Each start takes time, so that no script can keep the cluster's clock from advancing. */
+/** Starting a program takes simulated time, so that no script can keep the cluster's clock from advancing. */
 const startMs = 1;
 export const notFoundCode = 127;
 export const interruptedCode = 130;
@@ -31,7 +36,7 @@ export async function runProgram(parent: Task, [name = '', ...args]: readonly st
   return notFoundCode;
 }
 
-/** Runs `work` as a task of its own, and prints its ProgramError under `name`. */
+/** Runs `work` as a child process. A ProgramError is printed with `name` as its prefix. */
 export async function fork(
   parent: Task,
   name: string,
@@ -92,7 +97,7 @@ export async function killable(
     return code;
   } finally {
     removeAbortListener();
-    // Background jobs end with the program that started them.
+    // Kills the background jobs that `work` started.
     killer.abort();
   }
 }
@@ -113,7 +118,7 @@ export function sleep({ system, signal }: Task, delayMs: number): Promise<void> 
   return system.world.timers.sleep(delayMs, signal);
 }
 
-/** For a program that runs until it is killed. fork() stops waiting for it then. */
+/** Never resolves. A program returns this promise to keep running until it is killed. */
 export const forever = (): Promise<never> => new Promise(() => {});
 
 export function pathOf({ env }: Pick<Task, 'env'>, name: string): string {

@@ -9,8 +9,8 @@ export interface Screen {
 }
 
 /**
- * The input of a terminal, by lines and without echo. Ctrl+D ends the input only for the current reader. A
- * new reader replaces the earlier one, so that a killed program takes no more lines.
+ * The line-buffered input of a simulated terminal. It does not echo. Ctrl+D ends the input only for the
+ * current reader. A new reader replaces the earlier one, so that a killed program takes no more lines.
  */
 export class Tty implements AsyncIterable<string> {
   readonly screen: Screen | undefined;
@@ -27,7 +27,7 @@ export class Tty implements AsyncIterable<string> {
     return this.#unread !== '';
   }
 
-  /** Throws ProgramError if too much is unread. */
+  /** Throws ProgramError if the input buffer exceeds its limit. */
   write(text: string): void {
     if (this.#isClosed) return;
     if (text === keys.interrupt) {

@@ -59,7 +59,8 @@ export function matchingPaths(task: Task, pattern: string): string[] {
 
 function matchingNames(task: Task, folder: string, segment: string): string[] {
   if (!hasWildcards(segment)) return [withoutEscapes(segment)];
-  // Flags and JSONPath often contain brackets and stars. Their prefix rules out all files without compiling.
+  // Filter by the literal prefix first. Flags and JSONPath arguments often look like patterns, and this
+  // avoids compiling a regex for them.
   const prefix = withoutEscapes(/^(?:\\.|[^*?[\\])*/s.exec(segment)?.[0] ?? '');
   return (task.system.files.list(pathOf(task, folder)) ?? [])
     .filter((name) => name.startsWith(prefix) && (prefix !== '' || !name.startsWith('.')))

@@ -1,3 +1,5 @@
+// The `kubectl config` subcommands of the browser terminal.
+
 import { isKubeObject } from '@kubelab/api';
 import { KubectlError, type Session as KubectlSession, outputFlag, yamlOutput } from '@kubelab/kubectl';
 import { columns } from '@kubelab/terminal';
@@ -6,7 +8,7 @@ import type { TabVerb } from '../session.js';
 
 const sections: readonly Section[] = ['cluster', 'context', 'user'];
 
-/** `work` returns the text to print. */
+/** Defines a subcommand that reads the kubeconfig. `work` returns the text to print. */
 const readVerb = (
   name: string,
   usage: string,

@@ -24,7 +24,10 @@ function parseLocation({ args, namespace: current }: KubectlSession, task: Task,
   return { isLocal: pod === undefined, path: path.replace(/(?<=.)\/$/, ''), run };
 }
 
-/** Like kubectl's, it works through `exec`, but file by file instead of with tar. */
+/**
+ * `kubectl cp` for the browser terminal. Like the real command, it uses `exec`, but it copies one file at a
+ * time instead of using tar.
+ */
 export const cp: TabVerb = {
   name: 'cp',
   usage: '(PATH [NAMESPACE/]POD:PATH | [NAMESPACE/]POD:PATH PATH)',

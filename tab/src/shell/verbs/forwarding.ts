@@ -1,5 +1,6 @@
-// The simulated network carries no bytes. So these commands ask the API for the permission and the pod, and
-// then call the pod's server themselves.
+// `kubectl port-forward` and `kubectl proxy` for the browser terminal. The simulated network has no byte
+// streams to tunnel, so these commands check authorization and look up the pod through the API, and then call
+// the pod's server directly.
 
 import { ApiError, isObject, type Pod, podKind, type Service, serviceKind } from '@kubelab/api';
 import { KubectlError, type Session as KubectlSession, resolvePods } from '@kubelab/kubectl';
@@ -32,7 +33,10 @@ async function requireAccess(
     );
 }
 
-/** Resolves the name or number of a port, which is the Service's if there is one. Empty means the first. */
+/**
+ * Returns the container port for a port name or number. If `service` is given, `wanted` refers to a Service
+ * port. An empty string selects the first port.
+ */
 function resolvePort(pod: Pod, service: Service | undefined, wanted: string): number {
   const servicePort = service?.spec?.ports?.find(({ name, port }) =>
     ['', name, String(port)].includes(wanted),

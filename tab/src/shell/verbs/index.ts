@@ -31,4 +31,5 @@ const dump: TabVerb = {
   },
 };
 
+/** The kubectl subcommands that have a separate implementation for the browser terminal. */
 export const tabVerbs: readonly TabVerb[] = [portForward, proxy, cp, ...configVerbs, dump, completion];

@@ -1,4 +1,7 @@
-/** Passes the client's operations to history-0, where they count as evidence in incidents. */
+/**
+ * Reports the successes and failures of a failover test's client pod to the history service, which includes
+ * them in incident reports.
+ */
 import { matchesSelector, type Pod, type Service, serviceKind } from '@kubelab/api';
 import { liveMethods, observationsPerCallMax } from '@kubelab/chaos';
 import type { Observation } from '@kubelab/telemetry/connections';
@@ -16,8 +19,8 @@ const periodMs = 1_000;
 type ServicePort = Pick<Observation, 'service' | 'port'>;
 
 /**
- * Finds the Service that the client names, or else the only Service that selects the pod. A headless Service
- * is used only if there is no other.
+ * Finds the Service given in the test's `client.service`, or else the only Service that selects the pod. A
+ * headless Service is used only if there is no other.
  */
 export async function findService(
   { api, test }: Session,
@@ -41,7 +44,10 @@ export async function findService(
   return { service: `${namespace}/${service.metadata.name}`, port: chosen?.name ?? '' };
 }
 
-/** Summarizes each second after `fromMs`. A second in a stall is marked, unless it has an error. Pure. */
+/**
+ * Summarizes the operations in `period` as one observation per second. A second in which the client hung
+ * without reporting an error is marked as `stalled`.
+ */
 export function observationsOf(
   operations: readonly Operation[],
   period: Period,
@@ -79,8 +85,8 @@ export function observationsOf(
 }
 
 /**
- * Sends observations while the case runs. They stop at the latest operation, because the absence of later
- * operations may only mean that the log has not been read yet.
+ * Sends observations every second while a test case runs. They extend only up to the latest operation,
+ * because the absence of later operations may only mean that the log has not been read yet.
  */
 export class EvidenceFeed {
   readonly #session: Session;

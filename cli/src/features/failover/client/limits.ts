@@ -1,3 +1,6 @@
+// Checks the metrics of a failover test's client against the test's limits, such as the longest allowed
+// outage.
+
 import { humanDuration } from '@kubelab/chaos';
 import { type ClientMetrics, type LimitName, type Limits, limitNames } from '../contract.js';
 
@@ -5,7 +8,7 @@ interface Measure {
   readonly label: string;
   readonly read: (metrics: ClientMetrics) => number | null;
   readonly format: (value: number) => string;
-  /** The reason for a value of null. */
+  /** The explanation shown when `read` returns null. */
   readonly missing?: string;
 }
 
@@ -45,7 +48,7 @@ const measures: Readonly<Record<LimitName, Measure>> = {
   },
 };
 
-/** A client that writes must not lose anything, unless the test allows it. */
+/** Returns the effective limits. If the client had acknowledged writes, `lostWrites` defaults to 0. */
 export function limitsFor(metrics: ClientMetrics | null, limits: Limits): Limits {
   return metrics?.acknowledgedWrites ? { ...limits, lostWrites: limits.lostWrites ?? 0 } : limits;
 }

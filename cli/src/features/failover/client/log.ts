@@ -16,7 +16,8 @@ export interface Operation {
 }
 
 /**
- * Parses a client's log, as `kubectl logs --timestamps` prints it. Other lines than these are only kept:
+ * Parses the log of a failover test's client pod, as `kubectl logs --timestamps` prints it. All lines are
+ * stored, but only these formats are interpreted:
  *
  *     kubelab ok|fail|unknown [write=VALUE] [ms=LATENCY] [MESSAGE]
  *     kubelab read [VALUE ...]
@@ -24,13 +25,15 @@ export interface Operation {
 export class ClientLog {
   readonly lines: string[] = [];
   readonly operations: Operation[] = [];
+  /** The values of the writes that the client reported as ok. */
   readonly acknowledged = new Set<string>();
-  /** The values of the other writes, by their outcome. */
+  /** The values of failed and indeterminate writes, by their outcome. */
   readonly unacknowledged = { fail: new Set<string>(), unknown: new Set<string>() };
   /** Operations with an unknown outcome and without `write=`. Each may have written any value. */
   unnamedWrites = 0;
-  /** The final read after the last acknowledged write, and when the first such read began. */
+  /** The last read of all values that followed the last acknowledged write. */
   readBack: ReadBack | undefined;
+  /** When the first read after the last acknowledged write began. */
   firstReadMs: number | undefined;
   /** The first reason why the log cannot be trusted. */
   defect: string | undefined;
@@ -61,7 +64,8 @@ export class ClientLog {
   /** Call this at the end of the log, whose last line may lack its line break. */
   end(): void {
     this.#endLine();
-    // If errors were counted too, such lines only echo them, as with `sh -x`.
+    // A malformed error line is a defect only if no valid error was parsed. Otherwise it is probably an echo,
+    // as from `sh -x`.
     if (this.#strayErrorLine !== undefined && this.operations.every(({ outcome }) => outcome === 'ok'))
       this.#reject(
         "an error counts only if its line starts with 'kubelab fail' or 'kubelab unknown'",

@@ -1,4 +1,7 @@
-/** Computes metrics from a client's operations. Pure. */
+/**
+ * Computes a failover test's metrics, such as outage, error rate and lost writes, from the operations that
+ * its client pod logged.
+ */
 import type { Bucket, ClientMetrics, Period } from '../contract.js';
 import type { ClientLog, Operation } from './log.js';
 
@@ -100,7 +103,10 @@ type ReadMetrics = Pick<
   'lostWrites' | 'lostValues' | 'duplicateValues' | 'refusedValues' | 'unwrittenValues'
 >;
 
-/** A read during a fault proves nothing: it may come from a primary whose data is discarded later. */
+/**
+ * Compares the client's final read with its writes. A read made before the faults were healed is ignored,
+ * because it may come from a primary whose data is discarded later.
+ */
 function readMetrics(log: ClientLog, healedMs: number): ReadMetrics {
   const { acknowledged, unacknowledged, unnamedWrites, readBack } = log;
   if (acknowledged.size === 0 || readBack === undefined || readBack.timeMs < healedMs)

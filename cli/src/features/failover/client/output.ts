@@ -1,4 +1,6 @@
-/** Prepares a client's output for reports, which people share. */
+/**
+ * Redacts and shortens the log of a failover test's client pod, so that test reports can be shared safely.
+ */
 import { type Pod, type Secret, secretKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
@@ -7,9 +9,11 @@ import { outputRedactor, secretNames } from '@kubelab/telemetry/redaction';
 
 const excerptLinesMax = 20;
 const lineLengthMax = 300;
-/** Most lines have only numbers, which need no masking. */
+/** Matches the common success line with only numeric fields, which needs no redaction. */
 const numericLine = /^kubelab ok( (write|ms)=[\d.]+){0,2}$/;
-/** Redaction drops a text above 16 KiB, so a long read is masked in parts that end between its values. */
+/**
+ * Splits a long `kubelab read` line at whitespace, because the redactor discards any text longer than 16 KiB.
+ */
 const valueChunks = /\S.{0,8000}\S*/gs;
 
 export type Redact = (text: string) => string;
@@ -28,7 +32,7 @@ export async function redactorFor(api: Client, pod: Pod): Promise<Redact> {
   return (text) => (numericLine.test(text) ? text : printable(redact(text)));
 }
 
-/** Each line begins with its timestamp. */
+/** Redacts everything after each line's leading timestamp. */
 export function redactLines(lines: readonly string[], redact: Redact): string[] {
   return lines.map((line) =>
     line.replace(/(?<= ).*/s, (text) =>
@@ -37,7 +41,10 @@ export function redactLines(lines: readonly string[], redact: Redact): string[] 
   );
 }
 
-/** Leaves out successes, reads and immediate repetitions, so that they do not push out a stack trace. */
+/**
+ * Returns the last lines of the log. Leaves out successes, reads and immediate repetitions, so that they do
+ * not push out a stack trace.
+ */
 export function excerptOf(lines: readonly string[]): string[] {
   const withoutVaryingParts = (line = '') => line.replace(/^\S+ | (write|ms)=\S+/g, '');
   return lines

@@ -15,7 +15,10 @@ import { pollUntilClear, type Session } from '../session.js';
 /** Stops the client if the kubelab command is killed before it can delete the pod. */
 const lifetimeSecondsMax = 4 * 3_600;
 const filesVolume = 'kubelab-client';
-/** A quota counts the previous client until its controller has seen the deletion. */
+/**
+ * How long to retry after a quota error. A ResourceQuota still counts the previous client pod until the quota
+ * controller sees its deletion.
+ */
 const quotaWaitMs = 10_000;
 const limitRangeKind = kindInfo({ kind: { group: '', version: 'v1', kind: 'LimitRange' } });
 const quotaKind = kindInfo({ kind: { group: '', version: 'v1', kind: 'ResourceQuota' } });
@@ -29,7 +32,10 @@ const restricted: Container['securityContext'] = {
   seccompProfile: { type: 'RuntimeDefault' },
 };
 
-/** The client never restarts, and no taint evicts it. Its files are in a ConfigMap of the same name. */
+/**
+ * Builds the pod that generates traffic during a failover test. The pod never restarts, and no taint evicts
+ * it. Its files are in a ConfigMap of the same name.
+ */
 export function clientPod(
   { template, files }: ClientSpec,
   { namespace, node, runId }: Readonly<Record<'namespace' | 'node' | 'runId', string>>,
@@ -65,8 +71,9 @@ export function clientPod(
 }
 
 /**
- * Creates the pod, and adapts a built-in probe to the admission rules of its namespace. The probe changes its
- * user only if necessary, as some machines cannot map a second one. Rejects with UsageError or ApiError.
+ * Creates the client pod. If the client is kubelab's built-in probe, adds the resources and security context
+ * that admission requires. The non-root variant is tried last, because some rootless setups can map only one
+ * UID. Rejects with UsageError or ApiError.
  */
 export async function createClientPod(session: Session, pod: Pod): Promise<void> {
   const tryCreate = async (): Promise<string | undefined> => {

@@ -1,7 +1,10 @@
-/** The lines of one read follow each other more closely than this. */
+/** A pause this long between two lines suggests that they belong to different reads. */
 const pauseMs = 500;
 
-/** One read of the stored values, which may span several `kubelab read` lines. */
+/**
+ * The values that a failover test's client read back from the application, used to detect lost and duplicate
+ * writes. One read may span several `kubelab read` log lines.
+ */
 export class ReadBack {
   /** When the read began. */
   readonly timeMs: number;
@@ -30,8 +33,9 @@ export class ReadBack {
 
   /**
    * Whether a line starts another read. Clients do not mark the end of a read, and a paged read may have
-   * empty pages and duplicates. A line that is empty or repeats a value therefore starts a read only if two
-   * other signs agree.
+   * empty pages and duplicates. A line that is empty or repeats a value therefore starts a read only if at
+   * least two of these hold: this read already has all acknowledged values; it had a single line or is
+   * followed by a pause; the new line begins with the same value.
    */
   isSupersededBy(timeMs: number, [value]: readonly string[]): boolean {
     if (value !== undefined && !this.values.has(value)) return false;

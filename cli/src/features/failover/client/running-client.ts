@@ -20,7 +20,10 @@ import { clientPod, createClientPod } from './pod.js';
 const killedCode = 137;
 const terminatedCode = 143;
 
-/** The pod of the client during one case, and its log. Always call remove(). */
+/**
+ * Runs the client pod that generates traffic during one failover test case, and follows its log. Always call
+ * remove().
+ */
 export class RunningClient {
   readonly log = new ClientLog();
   /** The pod as it was last read from the API. */
@@ -75,7 +78,8 @@ export class RunningClient {
   }
 
   /**
-   * Returns why the client has not become healthy since `sinceMs`. Rejects with TestFailure if it never can.
+   * Returns why the client has not become healthy since `sinceMs`. Returns undefined if it is healthy.
+   * Rejects with TestFailure if the client has exited or its log is invalid.
    */
   async healthObstacle(sinceMs: number): Promise<string | undefined> {
     await this.#refresh();
@@ -136,7 +140,10 @@ export class RunningClient {
     });
   }
 
-  /** An expired deadline sends SIGTERM as a deletion does, but keeps the exit code and the log. */
+  /**
+   * Sends SIGTERM by expiring activeDeadlineSeconds. Deleting the pod instead would lose its exit code and
+   * log.
+   */
   async #terminate(): Promise<void> {
     const expire = { spec: { activeDeadlineSeconds: 1 } };
     await retryWhileUnavailable(this.#session, () =>

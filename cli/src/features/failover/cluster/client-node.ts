@@ -1,4 +1,7 @@
-/** A temporary cluster reserves a node for the client. It must not affect the application's placement. */
+/**
+ * A failover test's temporary cluster has an extra, tainted node for the client pod that generates traffic.
+ * These helpers keep that node from affecting where the application is scheduled.
+ */
 import { type KubeObject, type Node, nodeKind, tolerates } from '@kubelab/api';
 import { clientKey } from '../contract.js';
 import { retryWhileUnavailable, type Session } from '../session.js';
@@ -8,7 +11,10 @@ const taint = { key: clientKey, value: 'true', effect: 'NoSchedule' } as const;
 
 export const clientNode = { labels: { [clientKey]: 'true' }, taints: [`${clientKey}=true:NoSchedule`] };
 
-/** Topology spread counts a tainted node as an empty domain, but ignores a node without the topology key. */
+/**
+ * Removes the client node's hostname label. Topology spread counts a tainted node as an empty domain, but
+ * ignores a node without the topology key.
+ */
 export async function hideFromTopology(session: Session): Promise<void> {
   const nodes = session.api.for<Node>(nodeKind);
   await retryWhileUnavailable(session, async () => {
@@ -19,7 +25,10 @@ export async function hideFromTopology(session: Session): Promise<void> {
   });
 }
 
-/** Adds a node affinity to a workload that tolerates every taint, as many DaemonSets do. */
+/**
+ * Adds a node affinity that excludes the client node, if the workload tolerates every taint, as many
+ * DaemonSets do.
+ */
 export function avoidingClientNode(object: KubeObject): KubeObject {
   const copy = normalizedCopy(object);
   const spec = podTemplateOf(copy)?.spec;

@@ -1,3 +1,6 @@
+// Builds the configuration of a failover test's temporary cluster. In a strict test, the cluster uses
+// Kubernetes' timeouts and proxy behaviour.
+
 import { nodesMax } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { listOf, valueAt } from '@kubelab/world/helpers';
@@ -19,7 +22,10 @@ export function withOverrides(test: FailoverTest, overrides: Config): FailoverTe
   return { ...test, cluster: { ...cluster, ...overrides } };
 }
 
-/** Completes the configuration of a strict test's temporary cluster. Pure. */
+/**
+ * Turns on strict mode, plans worker nodes that fit the application, and adds a dedicated node for the test's
+ * client pod.
+ */
 export function strictConfig(test: FailoverTest, machine: Machine): Config {
   const config = test.cluster;
   const requestedNodes = config.nodes ?? planNodes(podGroupsOf(test.objects), machine, workersMin(test));
@@ -36,6 +42,6 @@ export function strictConfig(test: FailoverTest, machine: Machine): Config {
 function workersMin({ objects, cases }: FailoverTest): number {
   // An operator's pods are unknown before it runs. Assume three replicas and a spare.
   if (objects.some(({ kind }) => kind === 'CustomResourceDefinition')) return 4;
-  // Steps may name any node of the default cluster.
+  // Custom scenario steps may refer by name to any of the default test cluster's three nodes.
   return cases.some(({ name }) => name === 'steps') ? 3 : 2;
 }

@@ -1,4 +1,8 @@
-/** Compares a running cluster with Kubernetes. Only its components know the settings of a Compose cluster. */
+/**
+ * Checks whether the cluster of a failover test is strict, which means that it uses Kubernetes' timeouts and
+ * proxy behaviour. The settings are read from the components' statuses, because a Compose cluster records
+ * them nowhere else.
+ */
 import type { Pod } from '@kubelab/api';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
@@ -20,8 +24,8 @@ const withStrictSetting = (components: readonly Component[]): Component[] =>
   components.filter(({ kind }) => strictKinds.includes(kind));
 
 /**
- * Throws UsageError with `restartCommand` if a component is not strict. Returns an obstacle while a
- * component does not report its settings.
+ * Throws UsageError with `restartCommand` if a component is not strict. Returns a message if some component
+ * has not reported its settings yet, so that the caller can retry.
  */
 export function requireStrict(components: readonly Component[], restartCommand: string): string | undefined {
   const others = withStrictSetting(components).filter(({ strict }) => !strict);
@@ -32,7 +36,9 @@ export function requireStrict(components: readonly Component[], restartCommand: 
   throw new UsageError(`a strict test needs a strict cluster${which}. Run: ${restartCommand}`);
 }
 
-/** Whether the pod has the toleration that admission adds in a cluster with kubelab's timings. */
+/**
+ * Whether the pod has kubelab's 5 s default toleration of unreachable nodes, instead of Kubernetes' 300 s.
+ */
 export function hasShortTolerations({ spec }: Pod): boolean {
   return (spec?.tolerations ?? []).some(
     ({ key, tolerationSeconds }) => key === 'node.kubernetes.io/unreachable' && tolerationSeconds === 5,

@@ -10,7 +10,7 @@ import { nodesMax } from '@kubelab/supervisor/cluster';
 import type { NodeSettingsInput } from '../../reconfigure/node-settings.js';
 import { hostnameLabel, nodesNeeded, type PodGroup, topologyKeysOf } from './placement.js';
 
-/** One node is reserved for the client. */
+/** One node is reserved for the failover test's client pod. */
 const workersMax = nodesMax - 1;
 
 type Labels = Record<string, string>;
@@ -31,8 +31,9 @@ interface PlannedNode {
 }
 
 /**
- * Returns the nodes on which the groups can run, roll out and lose a node. Groups share nodes unless their
- * selectors contradict each other. The scheduler later reports rules that no such node can meet. Pure.
+ * Plans the nodes of a failover test's temporary cluster, so that each workload (pod group) can be scheduled,
+ * roll out, and survive the loss of a node. Groups share nodes unless their selectors contradict each other.
+ * Unsatisfiable placement rules are left for the scheduler to report.
  */
 export function planNodes(
   groups: readonly PodGroup[],
@@ -100,7 +101,10 @@ function isEligible(node: Node, spec: PodSpec): boolean {
   return matches?.(node) ?? true;
 }
 
-/** Each node is a separate domain, unless the only requirement on a key is that pods stay together. */
+/**
+ * Returns the topology labels, such as the zone, of the node at `index`. Each node gets a different value,
+ * unless the key is required only by pod affinity.
+ */
 function domainsOf(groups: readonly PodGroup[], index: number): Map<string, string> {
   const keys = groups.map(({ spec }) => topologyKeysOf(spec));
   const domains = new Map<string, string>();
@@ -113,7 +117,10 @@ function domainsOf(groups: readonly PodGroup[], index: number): Map<string, stri
 
 const domainName = (index: number): string => String.fromCodePoint(0x61 + index);
 
-/** Production requests often exceed a test machine. Each node then has room for all pods and a surge. */
+/**
+ * If the pods request more than the test machine has, returns an inflated node capacity that fits all pods
+ * plus a surge pod per workload.
+ */
 function capacityFor(
   groups: readonly PodGroup[],
   machine: Machine,

@@ -1,4 +1,7 @@
-/** Reads the placement rules of workloads. The manifests have valid types, but no defaults yet. */
+/**
+ * Extracts scheduling constraints from an application's manifests, to plan the nodes of a failover test's
+ * cluster. The manifests are type-checked, but API defaults have not been applied.
+ */
 import {
   decodeObject,
   type KubeObject,
@@ -27,7 +30,7 @@ export interface PodGroup {
   readonly spec: PodSpec;
 }
 
-/** The result is a part of `object`, not a copy. */
+/** Returns the pod template by reference, so modifying it modifies `object`. */
 export function podTemplateOf(object: KubeObject): PodTemplateSpec | undefined {
   const kind = builtInKind(object)?.kind ?? '';
   if (kind === 'Pod') return object as PodTemplateSpec;
@@ -35,7 +38,7 @@ export function podTemplateOf(object: KubeObject): PodTemplateSpec | undefined {
   return valueAt(object, 'spec', 'template') as PodTemplateSpec | undefined;
 }
 
-/** Returns a copy without nulls, which charts often print, and with quantities as strings. */
+/** Returns a copy without nulls, which Helm charts often render, and with quantities as strings. */
 export function normalizedCopy(object: KubeObject): KubeObject {
   const kind = builtInKind(object);
   return kind === undefined ? object : decodeObject(kind, structuredClone(object)).object;

@@ -1,6 +1,6 @@
 /**
- * Checks this machine before a temporary cluster starts, so that a test does not fail halfway for lack of a
- * feature.
+ * Checks that this machine has the programs and kernel features that a failover test needs, so that the test
+ * does not fail halfway.
  */
 import type { Fault } from '@kubelab/chaos';
 import { findProgram, neededPackages } from '@kubelab/kubelet';
@@ -30,7 +30,10 @@ interface KernelRequirement {
   readonly feature: Feature;
 }
 
-/** `packages` has the names that differ from Debian's. */
+/**
+ * Package managers, for the installation hint. `packages` maps Debian package names to the distribution's
+ * names where they differ.
+ */
 const installers: readonly { program: string; command: string; packages: Record<string, string> }[] = [
   { program: 'apt-get', command: 'apt-get install --yes', packages: {} },
   {
@@ -53,14 +56,18 @@ const installers: readonly { program: string; command: string; packages: Record<
 
 type Host = Pick<CommandHost, 'world' | 'uid'>;
 
-/** Rejects with a UsageError that lists what is missing. `kubelab up` then checks the namespaces. */
+/**
+ * Rejects with a UsageError that lists what is missing. Support for Linux namespaces is checked later, by
+ * `kubelab up`.
+ */
 export async function requireMachine(
   host: Host,
   { cases, cluster, isStrict }: Pick<FailoverTest, 'cases' | 'cluster' | 'isStrict'>,
 ): Promise<void> {
   if (!(await host.world.disk.exists('/proc/self/ns')))
     throw new UsageError("a temporary cluster needs Linux; in Docker Compose, use './kubelab scenario run'");
-  // Without nftables, faults between pods still affect Services, and warn about other connections.
+  // Unless the test is strict, pod network faults do not require nftables. Without it they affect only
+  // Service traffic, and print a warning.
   const needs = cases
     .flatMap(kernelRequirementsOf)
     .filter(({ fault }) => isStrict || !podNetworkFaults.includes(fault));
@@ -91,7 +98,8 @@ async function requirePrograms({ world, uid }: Host, nftUsers: readonly string[]
     packages.push(name);
   }
   if (missing.length === 0) return;
-  // Only some applications need these two, but one installation should be enough for all.
+  // Also suggests the optional uidmap and slirp4netns, so that the user does not have to install packages
+  // twice.
   if (uid !== 0 && !(await has('newuidmap'))) packages.push('uidmap');
   if (uid !== 0 && !(await has('slirp4netns')) && !(await has('pasta'))) packages.push('slirp4netns');
   const installed = await Promise.all(installers.map(({ program }) => has(program)));

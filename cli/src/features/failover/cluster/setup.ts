@@ -31,7 +31,10 @@ interface SetupOptions {
   readonly command: string;
 }
 
-/** Prepares a running cluster for a test, before the application is installed. */
+/**
+ * Prepares a running cluster for a failover test, before the application is installed: checks its settings
+ * and creates the needed StorageClasses.
+ */
 export class ClusterSetup {
   readonly #session: Session;
   readonly #options: SetupOptions;
@@ -44,7 +47,10 @@ export class ClusterSetup {
     this.#options = options;
   }
 
-  /** Returns notes for the report. Rejects with UsageError if a strict test finds no strict cluster. */
+  /**
+   * Returns notes for the report. Rejects with UsageError if the test requires strict mode (Kubernetes'
+   * timeouts) and the cluster is not in it.
+   */
   async check(): Promise<string[]> {
     const { host, dataDirectory, test } = this.#session;
     const { cluster, tls } = await clusterOf(host, dataDirectory);
@@ -58,7 +64,7 @@ export class ClusterSetup {
       try {
         ({ components } = await supervisor.status());
       } catch (error) {
-        // Other tests also run without a supervisor.
+        // A non-strict test can run even if the supervisor is unreachable.
         if (test.isStrict || !isSetupError(error)) throw error;
       }
       return test.isStrict ? requireStrict(components, restart) : undefined;
@@ -88,13 +94,16 @@ export class ClusterSetup {
     return objects.map(avoidingClientNode);
   }
 
-  /** Rethrows an error of the installation. The scheduler's messages do not name a missing StorageClass. */
+  /**
+   * Rethrows an installation error with a hint about missing StorageClasses, which the scheduler's messages
+   * do not mention.
+   */
   explain(error: unknown): never {
     if (this.#missingClasses === undefined || !(error instanceof UsageError)) throw error;
     throw new UsageError(`${error.message.replace(/\.$/, '')}. ${this.#missingClasses}`);
   }
 
-  /** Restores the cluster's StorageClasses. Returns the obstacle if that fails. */
+  /** Restores the cluster's StorageClasses. Returns an error message if that fails. */
   restore(): Promise<string | undefined> {
     return pollUntilClear(uninterruptible(this.#session), async () => {
       for (const [name, original] of this.#replaced) await this.#replaceClass(name, original);
@@ -145,7 +154,10 @@ export class ClusterSetup {
     warn(this.#missingClasses);
   }
 
-  /** A class's provisioner is immutable. Deleting a class does not affect its volumes. */
+  /**
+   * Deletes and recreates the StorageClass, because its provisioner is immutable. Deleting a class does not
+   * affect its volumes.
+   */
   async #replaceClass(name: string, wanted: StorageClass | undefined): Promise<void> {
     const classes = this.#session.api.for<StorageClass>(classKind);
     await classes.delete({ name }).catch(ignoreNotFound);

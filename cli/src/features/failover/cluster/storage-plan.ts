@@ -7,7 +7,10 @@ import { builtInKind } from '../file/manifests.js';
 const defaultAnnotation = 'storageclass.kubernetes.io/is-default-class';
 const defaultClass = 'kubelab-test-default';
 const builtInProvisioners = [diskDriver, localProvisioner, 'kubernetes.io/no-provisioner'];
-/** The volumes of these provisioners cannot move in production either. */
+/**
+ * Matches provisioners whose volumes are tied to one node in production. They are replaced with local
+ * volumes.
+ */
 const nodeLocalProvisioners = /local|hostpath|lvm|zfs/i;
 
 interface PvcRequest {
@@ -17,18 +20,24 @@ interface PvcRequest {
 }
 
 export interface StoragePlan {
-  /** These replace the classes of the same names in the manifests and in the cluster. */
+  /**
+   * The StorageClasses to create. They replace the classes of the same names in the manifests and in the
+   * cluster.
+   */
   readonly classes: readonly StorageClass[];
-  /** Classes that PVCs name, and that nothing provides. */
+  /** Classes that PVCs refer to, but that neither the manifests nor the cluster define. */
   readonly missing: readonly string[];
-  /** Classes of PVCs that several nodes mount, which a disk does not allow. */
+  /** Classes used by ReadWriteMany or ReadOnlyMany PVCs, which kubelab's single-node disks cannot serve. */
   readonly shared: readonly string[];
 }
 
 export const isStorageClass = (object: KubeObject): object is KubeObject & StorageClass =>
   builtInKind(object)?.kind === 'StorageClass';
 
-/** `existing` has the cluster's StorageClasses, CSIDrivers and unclaimed PersistentVolumes. Pure. */
+/**
+ * Decides which StorageClasses a failover test creates in place of the application's production classes.
+ * `existing` has the cluster's StorageClasses, CSIDrivers and unclaimed PersistentVolumes.
+ */
 export function planStorage(
   { objects, isStrict, storage }: Pick<FailoverTest, 'objects' | 'isStrict' | 'storage'>,
   existing: readonly KubeObject[],
@@ -90,7 +99,10 @@ function canProvision({ provisioner }: StorageClass, all: readonly KubeObject[])
   );
 }
 
-/** Of several default classes, the newest one applies, so the cluster's default class can stay. */
+/**
+ * The cluster's existing default class need not be changed, because Kubernetes uses the newest of several
+ * defaults.
+ */
 function buildStorageClass(name: string, type: VolumeType, isDefault: boolean): StorageClass {
   return {
     apiVersion: 'storage.k8s.io/v1',
@@ -120,7 +132,8 @@ function findPvcRequests(value: unknown): PvcRequest[] {
     valueAt(spec, 'storageClass'),
   ].find((name) => typeof name === 'string');
   if (className === undefined && modes.length === 0) return Object.values(value).flatMap(findPvcRequests);
-  // Other text is not a class name: a custom resource may mean an S3 storage class, such as STANDARD_IA.
+  // Ignores values that are not valid object names, because a custom resource may mean an S3 storage class,
+  // such as STANDARD_IA.
   if (className !== undefined && !/^([a-z0-9][-a-z0-9.]*)?$/.test(className)) return [];
   return [{ className, isShared: modes.some((mode) => String(mode).endsWith('Many')) }];
 }

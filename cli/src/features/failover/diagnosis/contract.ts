@@ -1,7 +1,7 @@
 /**
- * A diagnosis is a pure function of a row's saved result, client log and evidence
- * (docs/tasks/failover-reports.md). A setting alone is never a cause: each rule needs an observation that
- * ties the setting to the failure.
+ * The possible causes of a failed failover test case. A diagnosis is computed only from the case's saved
+ * result, client log and evidence (docs/tasks/failover-reports.md). A questionable manifest setting is not
+ * enough to report a cause: each rule needs an observation that ties the setting to the failure.
  */
 import type { ObjectId } from '../evidence/contract.js';
 
@@ -44,7 +44,10 @@ export const causeTitles = {
 } as const;
 export type CauseId = keyof typeof causeTitles;
 
-/** A strategic merge patch without the object's name, or the fields of a new object. */
+/**
+ * A suggested manifest fix. `spec` is a strategic merge patch for the target's spec, or the spec of a new
+ * object.
+ */
 export interface Change {
   readonly target: ObjectId;
   readonly spec: Readonly<Record<string, unknown>>;

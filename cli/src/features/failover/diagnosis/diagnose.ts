@@ -24,7 +24,7 @@ function perWorkload(...rules: ((row: Row, workload: WorkloadRecord) => Finding[
 
 /**
  * The rules, ordered from the most direct evidence to the weakest. Each rule sees only the errors that
- * earlier rules have not explained. weigh() resolves conflicts among the findings of one rule.
+ * earlier rules have not explained. `weigh` decides between the findings of one rule.
  */
 const causeRules: readonly Rule[] = [
   lostWrites,
@@ -45,7 +45,10 @@ const causeRules: readonly Rule[] = [
   apiDependency,
 ];
 
-/** Returns at least one cause of a failed row. `lines` is the client's log. */
+/**
+ * Returns at least one cause for a failed failover test case (a "row" of the report). `lines` is the client's
+ * log.
+ */
 export function diagnose(result: CaseResult, lines: readonly string[], evidence: Evidence): Cause[] {
   const fullRow = rowOf(result, lines, evidence);
   const findings: Finding[] = [];
@@ -75,7 +78,10 @@ export function causeKey({ id, workload }: Pick<Cause, 'id' | 'workload'>): stri
   return [id, workload?.kind, workload?.namespace, workload?.name].join('/');
 }
 
-/** Several pods or rounds may show the same cause. The one with the best evidence describes it. */
+/**
+ * Merges findings that report the same cause for several pods or rounds, keeping the text of the most certain
+ * finding.
+ */
 function mergeRepeated(findings: readonly Finding[]): Finding[] {
   const merged = new Map<string, Finding>();
   for (const finding of findings) {
@@ -89,8 +95,8 @@ function mergeRepeated(findings: readonly Finding[]): Finding[] {
 
 /**
  * Resolves findings that explain the same errors. A likely cause is dropped in favour of an observed cause,
- * or of the same cause in a dependency, because callers pass on its errors. Two conflicting observed causes
- * are both downgraded to likely.
+ * or of the same cause in a dependency, because a dependency's errors propagate to its callers. Two
+ * conflicting observed causes are both downgraded to likely.
  */
 function weigh(row: Row, findings: readonly Finding[]): Finding[] {
   const calls = ({ workload: caller }: Finding, { workload: callee }: Finding): boolean =>
@@ -148,7 +154,8 @@ function symptomText(row: Row, explains: readonly Attempt[]): string {
     return `No operation finished for ${humanDuration(longestMs)}.`;
   }
   const fault = result.faults.at(-1);
-  // Only the last errors of a failure are explained, but the client saw all of them.
+  // For an unplanned failure, `explains` holds only the final errors. The text reports all errors that the
+  // client saw.
   const isLasting = fault !== undefined && isFailure(fault) && explains.length > row.symptoms.length / 2;
   const seen = isLasting
     ? attempts.filter((item) => item.toMs >= row.startMs && item.result !== 'ok' && item.result !== 'stall')

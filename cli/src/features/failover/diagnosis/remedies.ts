@@ -1,4 +1,4 @@
-/** The advice and the changes that several rules share. */
+/** Advice and manifest patches that the diagnosis rules suggest for a failed failover test case (`Row`). */
 import { type Container, matchesSelector, type Probe } from '@kubelab/api';
 import type { ObjectId, WorkloadRecord } from '../evidence/contract.js';
 import type { Cause, Change } from './contract.js';
@@ -7,7 +7,7 @@ import { graceSeconds, hasPersistentVolume, preStopSeconds, serverOf, statefulRe
 import { dependenciesOf, servicesOf } from './timeline.js';
 
 export const hostnameKey = 'kubernetes.io/hostname';
-/** Enough for every kube-proxy to remove the endpoint. */
+/** The suggested preStop sleep, which is long enough for every kube-proxy to remove the endpoint. */
 const shutdownDelaySeconds = 5;
 const exitSeconds = 10;
 
@@ -25,7 +25,7 @@ export function containerChange(workload: ObjectId, { name }: Container, fields:
   return podChange(workload, { containers: [{ name, ...fields }] });
 }
 
-/** A probe or a hook has exactly one handler, so a patch has to delete the old one. */
+/** A probe or a hook has exactly one handler, so a patch has to delete the old handler. */
 export function replaceHandler(old: object | undefined, fields: object): object {
   const handlers = ['exec', 'httpGet', 'tcpSocket', 'grpc'].filter((name) => name in (old ?? {}));
   return { ...Object.fromEntries(handlers.map((name) => [name, null])), ...fields };
@@ -81,7 +81,10 @@ export function setReadinessProbe(row: Row, workload: WorkloadRecord, handler: P
   return [containerChange(workload, container, { readinessProbe })];
 }
 
-/** A real request as the readiness probe would make all replicas unready whenever a dependency fails. */
+/**
+ * Suggests probing with a real request. A workload with dependencies gets a startup probe, because such a
+ * readiness probe would make all replicas unready whenever a dependency fails.
+ */
 export function awaitStartup(row: Row, workload: WorkloadRecord): Remedy {
   const handler = knownRequest(row, workload, 'caller');
   const advice = 'Use a startup or readiness probe that succeeds only when the server can handle requests.';
@@ -103,7 +106,10 @@ export function addReadinessProbe(row: Row, workload: WorkloadRecord): Remedy {
   };
 }
 
-/** Also removes the rules that would contradict the constraint. */
+/**
+ * Returns a patch that adds a topology spread constraint, and removes placement rules that would contradict
+ * it.
+ */
 export function spreadReplicas(workload: WorkloadRecord, topologyKey: string): Change[] {
   const { kind, selector, labels, spec } = workload;
   // The replicas of a Deployment share their volumes, which may attach to only one node.
@@ -112,10 +118,11 @@ export function spreadReplicas(workload: WorkloadRecord, topologyKey: string): C
     topologyKey,
     maxSkew: 1,
     whenUnsatisfiable: 'DoNotSchedule',
-    // Otherwise, a cordoned or failed node counts as empty, and blocks the others.
+    // Without this, a cordoned or failed node counts as an empty domain and blocks scheduling on healthy
+    // nodes.
     nodeTaintsPolicy: 'Honor',
     labelSelector: selector,
-    // Otherwise, the old pods count during a rollout, and the new ones can end up together.
+    // Without this, old pods count during a rollout, and all new pods can land in one domain.
     ...(kind === 'Deployment' && { matchLabelKeys: ['pod-template-hash'] }),
   };
   const terms = spec.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];

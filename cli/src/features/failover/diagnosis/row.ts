@@ -1,4 +1,4 @@
-/** The input and the output of a cause rule. */
+/** The input (`Row`) and output (`Finding`) of the rules that diagnose why a failover test case failed. */
 
 import { ClientLog } from '../client/log.js';
 import { gapsOf, healthyMs, stallMs } from '../client/metrics.js';
@@ -7,7 +7,7 @@ import type { Evidence } from '../evidence/contract.js';
 import { isFailure } from '../rules/judge.js';
 import type { Cause } from './contract.js';
 
-/** If a client did not recover, the errors in this last part of the fault show why. */
+/** If the client did not recover, only errors from this long before the end of the fault are diagnosed. */
 const persistentMs = 15_000;
 
 /** An operation from its start to its result, or a time in which the client reported nothing. */
@@ -69,7 +69,10 @@ function errorClass(message: string): Attempt['result'] {
   return /timed? ?out|deadline/i.test(message) ? 'timeout' : 'error';
 }
 
-/** The strict rules allow errors right after a failure, so those need no explanation. */
+/**
+ * Returns the periods whose errors need an explanation. Errors right after an unplanned failure are excluded,
+ * because a strict test tolerates them.
+ */
 function failedPeriods(result: CaseResult, endMs: number): Period[] {
   const { faults, failures, violations, name } = result;
   const hasOtherFailure = failures.some((failure) => !violations.some(({ text }) => text === failure));
@@ -77,7 +80,7 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
     const whole = { fromMs: fault.fromMs, toMs: faults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY };
     if (hasOtherFailure) return [whole];
     if (!isFailure(fault)) return violates(result, 'no-errors', 'recovers', 'stays-up') ? [whole] : [];
-    // A row of the suite stops at its first failed round.
+    // A built-in test case stops at its first failed round, so only its last fault matters.
     if (name !== 'steps' && index < faults.length - 1) return [];
     const toMs = fault.healedMs ?? Math.min(whole.toMs, endMs);
     const end = { fromMs: Math.max(fault.fromMs, toMs - persistentMs), toMs };
@@ -99,7 +102,10 @@ export function symptomsIn({ symptoms }: Row, period: Period): Attempt[] {
   return symptoms.filter((symptom) => overlaps(symptom, period));
 }
 
-/** Counts the operations that began in the period, except for those that succeeded only after it. */
+/**
+ * Returns the success rate of the operations that began in the period, ignoring those that succeeded only
+ * after it.
+ */
 export function successRate({ attempts }: Row, { fromMs, toMs }: Period): number | undefined {
   const started = attempts.filter(
     (attempt) =>
@@ -116,7 +122,7 @@ export function requestSeconds({ attempts, startMs }: Row): number {
   return Math.round(before.reduce((most, { fromMs, toMs }) => Math.max(most, toMs - fromMs), 0) / 1_000);
 }
 
-/** The latest fault that had begun. */
+/** Returns the most recent fault that started at or before `timeMs`. */
 export function faultAt({ result }: Row, timeMs: number): FaultPeriod | undefined {
   return result.faults.findLast(({ fromMs }) => fromMs <= timeMs);
 }

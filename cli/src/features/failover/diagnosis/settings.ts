@@ -1,4 +1,6 @@
-/** Interprets the settings of a workload. */
+/**
+ * Helpers with which the failover diagnosis rules inspect a workload's spec. `row` is the failed test case.
+ */
 import { type Container, matchesSelector, type Probe } from '@kubelab/api';
 import type { BudgetRecord, Evidence, WorkloadRecord } from '../evidence/contract.js';
 import type { Row } from './row.js';
@@ -77,7 +79,9 @@ export function resolveIntOrPercent(value: number | string, { replicas }: Worklo
   return typeof value === 'number' ? value : (Number.parseFloat(value) * replicas) / 100;
 }
 
-/** Undefined if the hook does anything else than sleep. */
+/**
+ * Returns how long the preStop hook sleeps: 0 without a hook, and undefined if the hook does more than sleep.
+ */
 export function preStopSeconds({ lifecycle }: Container): number | undefined {
   const hook = lifecycle?.preStop;
   if (hook === undefined) return 0;

@@ -1,4 +1,7 @@
-/** Looks up the state of pods and Services at a time. */
+/**
+ * Queries the recorded evidence of a failed failover test case (`row`) for the state of pods and Services at
+ * a given time.
+ */
 import { matchesSelector } from '@kubelab/api';
 import type { FaultPeriod, Period } from '../contract.js';
 import type {
@@ -57,7 +60,10 @@ export function isUnresponsive({ result }: Row, pod: PodRecord, timeMs: number):
   });
 }
 
-/** A terminating pod still gets requests if its Service has no other. */
+/**
+ * Whether the pod is ready and responsive. Terminating pods count, because they still get requests if the
+ * Service has no other endpoints.
+ */
 export function canServe(row: Row, pod: PodRecord, timeMs: number): boolean {
   const exists = pod.removedMs === undefined || timeMs < pod.removedMs;
   return exists && at(pod.changes, timeMs)?.isReady === true && !isUnresponsive(row, pod, timeMs);
@@ -108,7 +114,7 @@ export function outagesOf(row: Row, workload: WorkloadRecord): Period[] {
   return isDown(row.startMs - 1) ? [] : periodsWhere(row, pods, isDown);
 }
 
-/** Whether something is known to call the workload, or the faults hit nothing else. */
+/** Whether something is known to call the workload, or it was the only workload that the faults targeted. */
 export function isInUse(row: Row, workload: WorkloadRecord): boolean {
   const keys = podsOf(row, workload).map(({ key }) => key);
   const hit = row.result.faults.flatMap(({ pods = [] }) => pods);

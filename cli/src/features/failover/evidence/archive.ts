@@ -3,15 +3,24 @@ import { collectEvidence } from './collect.js';
 import type { Evidence } from './contract.js';
 import { Recorder } from './recorder.js';
 
-/** Components pass their records to history-0 about once a second. */
+/**
+ * The wait before evidence is collected, because components send their records to the history service only
+ * about once a second.
+ */
 export const historyDelayMs = 2_000;
 
-/** The evidence of everything that failed in a test. */
+/**
+ * Holds the evidence (pod states, Events and logs) of each failed case of a failover test, for the diagnosis
+ * and the report.
+ */
 export class EvidenceArchive {
-  /** By the name of its folder. */
+  /** Keyed by the name of the evidence folder in the report. */
   readonly entries = new Map<string, Evidence>();
 
-  /** Records during `work`. Saves the evidence if the result `hasFailed`, or after a setup error. */
+  /**
+   * Records cluster changes while `work` runs. Saves them only if `hasFailed` returns true for the result, or
+   * after a setup error.
+   */
   async record<T>(
     session: Session,
     name: string,
@@ -38,7 +47,7 @@ export class EvidenceArchive {
       await session.host.world.timers.sleep(historyDelayMs, session.signal);
       this.entries.set(name, await collectEvidence(session, recorder));
     } catch (error) {
-      // After Ctrl-C, the finished row is still reported, without its evidence.
+      // After Ctrl-C, the finished test case is still reported, without its evidence.
       if (!session.signal.aborted) throw error;
     }
   }

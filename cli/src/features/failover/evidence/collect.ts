@@ -1,4 +1,7 @@
-/** Completes a recording with the settings, the logs and the findings of `kubelab why`. */
+/**
+ * Builds the evidence for a failed failover test case. Combines the recorded changes with workload specs, pod
+ * logs and the findings of `kubelab why`.
+ */
 import type { Deployment, PodDisruptionBudget } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { backendsOf, isProblem, nameOf, servicesNamedBy } from '@kubelab/history-service/diagnosis';
@@ -25,7 +28,7 @@ import { idOf, ownerOf, workloadRecord } from './records.js';
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'] as const;
 const podsWithLogsMax = 40;
 
-/** A source that cannot be read is listed in the evidence's `gaps`. */
+/** Collects as much as possible. Anything that cannot be read is noted in the evidence's `gaps`. */
 export async function collectEvidence(session: Session, recorder: Recorder): Promise<Evidence> {
   const { host, dataDirectory, signal } = session;
   const { namespaces, endpoints, nodes, events } = recorder;
@@ -34,7 +37,7 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
   const readOrRecordGap = <T>(subject: string, reading: Promise<T[]>): Promise<T[]> =>
     reading.catch((error: unknown) => {
       if (!isSetupError(error)) throw error;
-      // The part after a semicolon is advice for a cluster that may no longer exist.
+      // Drops the advice after the semicolon, because the cluster may be gone when the report is read.
       gaps.push(`${subject} could not be read: ${redactText(error.message).split(';')[0]}`);
       return [];
     });
@@ -145,7 +148,10 @@ async function readServices(
   });
 }
 
-/** Leaves out the query, and ignores long paths, because both may hold a token. */
+/**
+ * Finds a URL of the given host in `text`, and returns its path. Leaves out the query, and ignores long
+ * paths, because both may hold a token.
+ */
 function httpPathOf(hostPattern: string, text: string): string | undefined {
   const url = new RegExp(
     String.raw`http://${hostPattern}(?:\.[\w.-]+)?(?::\d+)?((?:/[\w.-]{0,15}){0,4})[\s"'\\?;,]`,

@@ -1,6 +1,7 @@
 /**
- * The changes in the cluster during one row: the content of evidence/ROW/evidence.json. All texts are
- * redacted, and all lists are bounded. Pods and Services are named `NAMESPACE/NAME`.
+ * The changes in the cluster during one failover test case, as saved in the report's
+ * evidence/CASE/evidence.json. All texts are redacted, and all lists are bounded. Pods and Services are named
+ * `NAMESPACE/NAME`.
  */
 import type { DeploymentStrategy, LabelSelector, PodDisruptionBudgetSpec, PodSpec } from '@kubelab/api';
 
@@ -43,10 +44,11 @@ export interface PodChange extends Timed {
 }
 
 export interface SocketChange extends Timed {
-  /** TCP ports. */
+  /** The TCP ports on which the pod listens. */
   readonly listening: readonly number[];
-  /** The Services and pods to which connections are open, and those among them that acknowledge nothing. */
+  /** The Services and pods to which connections are open. */
   readonly connected: readonly string[];
+  /** The connected peers that have stopped acknowledging TCP data. */
   readonly stalled: readonly string[];
 }
 
@@ -87,7 +89,7 @@ export interface ServiceRecord {
 
 export interface EndpointChange extends Timed {
   readonly service: string;
-  /** The uids of the pods. */
+  /** The UIDs of the pods that are ready endpoints. */
   readonly ready: readonly string[];
 }
 

@@ -3,7 +3,10 @@ import type { Evidence, PodChange } from './contract.js';
 
 type Entry = readonly [timeMs: number, object: string, text: string];
 
-/** Returns the files of one row's folder by their names. */
+/**
+ * Renders the evidence of a failed failover test case as files for the report. Returns their contents by file
+ * name.
+ */
 export function evidenceFiles(evidence: Evidence): Map<string, string> {
   const files = new Map<string, readonly string[]>([
     ['evidence.json', [JSON.stringify(evidence)]],
@@ -12,7 +15,8 @@ export function evidenceFiles(evidence: Evidence): Map<string, string> {
   ]);
   for (const { key, uid, logs } of evidence.pods) {
     for (const { container, run, lines } of logs) {
-      // The pods of a StatefulSet reuse their names. A file name has at most 255 bytes.
+      // A deleted pod's file name includes its UID, because StatefulSet pods reuse names. Pod names are
+      // truncated to fit the 255-byte limit on file names.
       const suffix = { current: '', previous: '.previous', deleted: `.deleted-${uid.slice(0, 8)}` }[run];
       files.set(`${key.replace('/', '_').slice(-130)}_${container}${suffix}.log`, lines);
     }

@@ -12,7 +12,10 @@ const deadlineMs = 10_000;
 
 type Source = Pick<ContainerLog, 'container' | 'run'>;
 
-/** Reads the end of each log from the pod's node, or from history-0 if the node no longer has it. */
+/**
+ * Returns the redacted tail of each container log of a pod, for a failover test report. Reads from the
+ * kubelet, and falls back to the history service (history-0).
+ */
 export async function readLogs(
   session: Session,
   history: HistoryClient,
@@ -27,7 +30,8 @@ export async function readLogs(
   const logs: ContainerLog[] = [];
   for (const source of sources) {
     let lines = source.run === 'deleted' ? undefined : await readFromNode(session, recorded, source);
-    // The lines in history-0 include those of previous runs.
+    // The previous run needs no fallback, because the history query for the current run also returns its
+    // lines.
     lines ??= source.run === 'previous' ? [] : await readFromHistory(history, recorded, source);
     if (lines.length > 0) logs.push({ ...source, lines: redactLines(lines, redact).map(shorten) });
   }
@@ -57,7 +61,8 @@ async function readFromNode(
     const chunks: Uint8Array[] = [];
     for await (const { bytes } of stream) chunks.push(bytes);
     const whole = Buffer.concat(chunks);
-    // A credential that the limit has cut in two would escape redaction.
+    // Drops the last line if the byte limit truncated it, because a partial credential would escape
+    // redaction.
     const end = whole.length < bytesMax ? undefined : -1;
     return whole.toString().split('\n').slice(0, end).filter(Boolean);
   } finally {

@@ -26,14 +26,17 @@ const changesMax = 3_000;
 const historyTimeoutMs = 5_000;
 
 export interface RecordedPod {
-  /** As it was last seen. Not redacted. */
+  /** The latest observed version of the pod, not redacted. */
   pod: Pod;
   readonly changes: PodChange[];
   readonly sockets: SocketChange[];
   removedMs?: number;
 }
 
-/** Watches the application's namespaces, because the API forgets deleted pods and rounds times to seconds. */
+/**
+ * Records changes to pods, endpoints, nodes and Events during a failover test case. Reading them afterwards
+ * would not work, because deleted pods are gone and API timestamps have one-second resolution.
+ */
 export class Recorder {
   readonly namespaces: readonly string[];
   /** By uid. */
@@ -76,7 +79,7 @@ export class Recorder {
     const events = this.#watch<Event>(eventKind, namespace);
     events.handle({
       changed: (event) => {
-        // The first list has the Events of earlier rows.
+        // Skips the informer's initial list, which contains the Events of earlier test cases.
         if (!events.synced) return;
         const pod = this.pods.get(event.involvedObject.uid)?.pod;
         this.#append(this.events, eventRecord(event, pod, this.#nowMs()), undefined);
@@ -129,7 +132,7 @@ export class Recorder {
     this.#append(this.nodes, change, previous);
   }
 
-  /** history-0 has only the current sample of each pod. */
+  /** Polls the pods' open sockets, because the history service stores only the latest sample of each pod. */
   async #sampleSockets(): Promise<void> {
     const { host, dataDirectory } = this.#session;
     const { signal } = this.#stopping;
@@ -148,7 +151,7 @@ export class Recorder {
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof UsageError)) throw error;
-      // The last sample would otherwise seem to hold until the end.
+      // Discards all samples, so that the diagnosis does not mistake the last sample for the final state.
       for (const { sockets } of this.pods.values()) sockets.length = 0;
       this.gaps.add("The pods' sockets were not observed, because history-0 did not respond.");
     }

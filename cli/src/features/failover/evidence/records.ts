@@ -1,4 +1,7 @@
-/** Reduces API objects to the fields that a diagnosis needs and that a report may show. */
+/**
+ * Reduces API objects to the fields that are needed to diagnose a failed failover test, and that are safe to
+ * include in its report.
+ */
 import type { Container, Deployment, Event, KubeObject, Pod, PodSpec } from '@kubelab/api';
 import type { ObservedFlow, ObservedPod } from '@kubelab/history/sockets';
 import { controllerOf } from '@kubelab/history-service/diagnosis';
@@ -28,7 +31,7 @@ export function ownerOf(pod: Pod): ObjectId | undefined {
     : owner && { kind: owner.kind, namespace, name: owner.name };
 }
 
-/** StatefulSets and DaemonSets have these fields in the same places as Deployments. */
+/** Also accepts StatefulSets and DaemonSets, which have the same layout for the fields used here. */
 export function workloadRecord(workload: Deployment): WorkloadRecord {
   const { spec }: Deployment = JSON.parse(
     withoutCredentials({ group: 'apps', resource: 'deployments' }, JSON.stringify(workload)),

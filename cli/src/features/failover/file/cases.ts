@@ -1,3 +1,6 @@
+// Builds the test cases of a failover test file, either from the built-in fault suite or from the file's
+// custom steps.
+
 import { ApiError, parseLabelSelector, type YamlMap } from '@kubelab/api';
 import { errorAt, type ObjectName, type ScenarioFile, type Step } from '@kubelab/chaos-engine/scenario';
 import { lastsUntilHealed } from '../../faults/engine.js';
@@ -21,8 +24,9 @@ const defaultLimits: Limits = { outage: 30_000 };
 const defaultDurationMs = 60_000;
 /** By default a fault outlasts the limits by this much, so that healing it cannot make the test pass. */
 const durationMarginMs = 10_000;
-/** The defaults of a strict test. */
+/** By default, a strict test disrupts up to this many replicas of each workload. */
 const strictReplicasMax = 5;
+/** How long a strict test keeps observing the application after it has recovered. */
 const observationsMs = { afterFailure: 20_000, otherwise: 5_000 };
 
 type TestSettings = Pick<FailoverTest, 'isStrict' | 'workloads' | 'client'>;
@@ -57,7 +61,10 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
     .flatMap((name) => all.filter((suiteCase) => suiteCase.name === name));
 }
 
-/** A pod fault has a row for each workload. The other faults affect several workloads at once. */
+/**
+ * A pod fault gets one test case per workload. A node fault or an API outage gets a single case for all
+ * workloads.
+ */
 function rowsOf(
   name: SuiteFault,
   subject: TestSettings,

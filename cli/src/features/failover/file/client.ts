@@ -11,11 +11,15 @@ import { readManifestItem } from './manifests.js';
 import { existingPath, fieldError, type TestFolder } from './values.js';
 
 const pendingRequestsMax = 1_000;
-/** The limit of a ConfigMap. */
+/** The client's files are stored in a ConfigMap, which has this size limit. */
 const filesBytesMax = 2 ** 20;
 const uncheckedResponse =
   'The TCP probe does not check responses, so an error reply or a proxy without backends can count as a success. Set client.send and client.response.';
 
+/**
+ * Parses the `client` section of a failover test file. The client generates traffic during faults, and is a
+ * built-in HTTP or TCP probe, or the user's image or Job.
+ */
 export async function readClient(
   folder: TestFolder,
   map: YamlMap,
@@ -96,7 +100,7 @@ function probeContainer(map: YamlMap, url: URL, usesIngress: boolean): Container
       'keepAlive',
       'a TCP probe with keepAlive needs send and response, because an idle connection proves nothing',
     );
-  // The kubelet would expand $(NAME) and $$ in an argument.
+  // Escapes `$`, because the kubelet would expand $(NAME) and $$ in an argument.
   return { name: 'client', image: 'kubelab/probe', args: [JSON.stringify(probe).replaceAll('$', '\\u0024')] };
 }
 

@@ -9,11 +9,17 @@ import type { FailoverTest } from '../contract.js';
 import { clusterFormat, storageFormat, testFormat } from './format.js';
 import { fieldError } from './values.js';
 
-/** A test with a client is about the application, so it gets the smallest control plane. */
+/**
+ * A test with a client checks the application rather than the control plane, so one replica of each component
+ * is enough.
+ */
 const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const defaultNodes = 3;
 
-/** Returns the file for `kubelab up --config`. It is written elsewhere, so its paths are made absolute. */
+/**
+ * Converts the `cluster` section of a failover test file into a configuration for `kubelab up --config`.
+ * Paths are made absolute, because the configuration is saved in another directory.
+ */
 export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): FailoverTest['cluster'] {
   const map = testFormat.read(root, 'cluster');
   const { options, instances, without } = parseClusterNode(map, folder);
@@ -43,7 +49,8 @@ export function clusterOf(root: YamlMap, folder: string, isStrict: boolean): Fai
   if (!hasClient || isStrict) return cluster;
   cluster.nodes ??= defaultNodes;
   const nodes = typeof cluster.nodes === 'number' ? Array(cluster.nodes).fill({}) : listOf(cluster.nodes);
-  // The suite knows its victim in advance, and runs the client elsewhere. Steps may hit any node.
+  // Built-in faults pick their target first, so the client can run on another node. Custom steps may hit any
+  // node, so the client needs a dedicated node.
   const needsClientNode = root.fields.has('steps') || nodes.length === 1;
   return needsClientNode && nodes.length < nodesMax ? { ...cluster, nodes: [...nodes, clientNode] } : cluster;
 }

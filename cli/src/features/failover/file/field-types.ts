@@ -1,4 +1,7 @@
-/** The general field types of format.ts. Each type pairs a reader with its JSON Schema. */
+/**
+ * The building blocks with which format.ts defines the YAML file of a failover test. Each type pairs a reader
+ * with its JSON Schema.
+ */
 import type { YamlMap, YamlNode } from '@kubelab/api';
 import { parseDuration } from '@kubelab/chaos';
 import { choice, errorAt, fieldOf, plainValue, textOf } from '@kubelab/chaos-engine/scenario';
@@ -54,7 +57,7 @@ export function optional<T>(
   };
 }
 
-/** Also adds the default to the description, as `shown`. */
+/** Gives a field a default value, and mentions the default in the schema's description. */
 export function withDefault<T>(
   field: Field<T | undefined>,
   value: NoInfer<T>,
@@ -89,7 +92,7 @@ export function oneOf<T>(values: readonly [T, ...T[]], description?: string): Fi
   return optional({ enum: values, description }, (_, name, map) => choice(map, name, values));
 }
 
-/** Reads milliseconds. */
+/** A duration such as `30s`, which is returned in milliseconds. */
 export function duration(description: string, { minMs } = { minMs: 1 }): Field<number | undefined> {
   return optional({ type: 'string', description, pattern: '^([0-9.]+(ms|s|m|h))+$' }, (node, name) => {
     const ms = node.is === 'scalar' ? parseDuration(String(node.value)) : undefined;
@@ -109,7 +112,7 @@ export function count(
   });
 }
 
-/** Returns the items as nodes, so that later errors, such as a missing file, have a line too. */
+/** Returns the items as nodes, so that later errors, such as a missing file, can report a line number. */
 export function list(description: string, items: Schema = { type: 'string' }): Field<readonly YamlNode[]> {
   return { schema: { type: 'array', description, items }, read: optionalItems };
 }

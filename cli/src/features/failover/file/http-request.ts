@@ -1,12 +1,12 @@
-/** The fields that describe the request of an HTTP probe. */
+/** Reads the fields of a failover test file that describe the request of its HTTP probe. */
 import type { YamlMap } from '@kubelab/api';
 import { errorAt, plainValue } from '@kubelab/chaos-engine/scenario';
 import { dictionary, list, optional, section, text } from './field-types.js';
 import { fieldError, stringOf } from './values.js';
 
-/** The request is passed in one argument, which Linux limits to 128 KiB. */
+/** The probe receives the request as one command-line argument, which Linux limits to 128 KiB. */
 const requestBytesMax = 64 * 1024;
-/** RFC 9110, 5.1 and 5.5. */
+/** The characters that header names and values may contain (RFC 9110, sections 5.1 and 5.5). */
 const headerName = /^[-!#$%&'*+.^`|~\w]+$/;
 const headerValue = /^[\t -~\u0080-\u00ff]*$/;
 

@@ -1,3 +1,6 @@
+// Reads the Kubernetes objects that a failover test installs, from files, folders, Helm charts and
+// kustomizations.
+
 import { basename, join } from 'node:path';
 import {
   ApiError,
@@ -40,7 +43,10 @@ export interface Chart {
   readonly kubernetesVersion: string | undefined;
 }
 
-/** The sources that need more than a disk. The methods reject with UserFileError. */
+/**
+ * Produces the objects of the manifest sources that cannot simply be read from a file. The methods reject
+ * with UserFileError.
+ */
 export interface Renderer {
   chart(chart: Chart): Promise<KubeObject[]>;
   kustomization(path: string): Promise<KubeObject[]>;
@@ -49,7 +55,7 @@ export interface Renderer {
 
 export interface ManifestContext {
   readonly disk: Disk;
-  /** Without it, only plain manifests are accepted. */
+  /** Without a renderer, only plain manifests are accepted. */
   readonly renderer?: Renderer | undefined;
   readonly namespace?: string;
   readonly kubernetesVersion?: string | undefined;
@@ -88,7 +94,7 @@ async function chartObjects(folder: TestFolder & ManifestContext, map: YamlMap):
   });
 }
 
-/** Reads a file, a folder without its subfolders, a kustomization, a chart, or `-`. */
+/** Reads a file, a folder without its subfolders, a kustomization, a chart, or standard input (`-`). */
 export async function readObjects(
   context: ManifestContext,
   given: string,
@@ -136,14 +142,17 @@ export function parseObjects(text: string): KubeObject[] {
   return installedObjects(parseManifests(withoutHelmPreamble(text)), undefined, nodeFinder(text));
 }
 
-/** Helm prints these lines before a chart from an OCI registry. The other lines keep their numbers. */
+/**
+ * Blanks the "Pulled:" and "Digest:" lines that Helm prints before a chart from an OCI registry. The line
+ * breaks stay, so that errors have the right line numbers.
+ */
 function withoutHelmPreamble(text: string): string {
   return text.replace(/^(?:(?:Pulled|Digest): .*\r?\n)+/, (lines) => lines.replace(/.+/g, ''));
 }
 
 /**
- * Names and validates the objects. `helm template` also prints the hooks for tests, upgrades and deletion,
- * which `helm install` skips.
+ * Resolves `generateName` and validates the objects. Drops the Helm hooks for tests, upgrades and deletion,
+ * which `helm template` prints but `helm install` skips.
  */
 export function installedObjects(
   objects: readonly KubeObject[],

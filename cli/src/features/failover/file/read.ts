@@ -34,11 +34,16 @@ interface ReadOptions {
 export interface TestSource {
   readonly path: string;
   readonly text: string;
-  /** The text is the plan of `--app`. */
+  /**
+   * Whether the text was generated from the application given with `--app`, rather than written by the user.
+   */
   readonly isDerived?: boolean;
 }
 
-/** Whether a scenario has fields that chaos-0 cannot run alone. Rejects with UserFileError. */
+/**
+ * Whether a scenario file has failover test fields, which the cluster's chaos service (chaos-0) cannot run
+ * without the CLI. Rejects with UserFileError.
+ */
 export function isFailoverTest(source: TestSource): Promise<boolean> {
   return withDocument(
     source,
@@ -46,7 +51,10 @@ export function isFailoverTest(source: TestSource): Promise<boolean> {
   );
 }
 
-/** Parses a test, and reads the files that it names. Rejects with DiskError or UserFileError. */
+/**
+ * Parses a failover test file, and reads the manifests and other files that it refers to. Rejects with
+ * DiskError or UserFileError.
+ */
 export function readFailoverTest(
   disk: Disk,
   source: TestSource,

@@ -5,7 +5,10 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { each, list } from './field-types.js';
 import { faultLimits, testFormat } from './format.js';
 
-/** Scenarios accept more spellings than Fault objects, such as `5%`, so the types are left open. */
+/**
+ * The schema of a `fault` step. It does not constrain field types, because scenario files accept more value
+ * formats than Fault objects do, such as `5%`.
+ */
 function faultSchema(): object {
   const fields = faultDefinition.spec.versions[0]?.schema.openAPIV3Schema.properties.spec.properties ?? {};
   const properties = Object.entries(fields)

@@ -1,4 +1,7 @@
-/** Readers for the fields of a test. They throw UserFileError with the line. */
+/**
+ * Helpers that read YAML fields of a failover test file. They throw a UserFileError that includes the line
+ * number.
+ */
 import { isAbsolute, join } from 'node:path';
 import type { YamlMap, YamlNode } from '@kubelab/api';
 import { errorAt, fieldOf, itemsOf, plainValue, rejectUnknownFields } from '@kubelab/chaos-engine/scenario';
@@ -6,7 +9,7 @@ import type { Disk } from '@kubelab/world';
 
 const itemsMax = 100;
 
-/** Paths in a test are relative to its folder. */
+/** The folder of the test file. Paths in the file are relative to this folder. */
 export interface TestFolder {
   readonly disk: Disk;
   readonly path: string;

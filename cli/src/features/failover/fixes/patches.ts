@@ -1,4 +1,7 @@
-/** Combines the changes that causes suggest into one patch for each object. Pure. */
+/**
+ * Each diagnosed cause of a failed failover test can suggest manifest changes. This file combines those
+ * changes into one patch per object.
+ */
 import { findResourceByName, isKubeObject, type KubeObject, strategicMergePatch } from '@kubelab/api';
 import { readableYaml } from '@kubelab/api/readable-yaml';
 import { hiddenValue } from '@kubelab/telemetry/redaction';
@@ -24,7 +27,10 @@ function findManifest({ objects, namespace }: Manifests, target: ObjectId): Kube
   );
 }
 
-/** Drops changes with redacted values, and those of objects outside the manifests, such as an operator's. */
+/**
+ * Drops suggested changes that contain redacted values, or that target an object outside the manifests, such
+ * as an object created by an operator.
+ */
 export function withApplicableChanges(cause: Cause, manifests: Manifests): Cause {
   const changes = cause.changes
     .filter(({ target, isNew }) => isNew || manifests.objects.length === 0 || findManifest(manifests, target))
@@ -35,7 +41,10 @@ export function withApplicableChanges(cause: Cause, manifests: Manifests): Cause
   };
 }
 
-/** An autoscaler would remove the added replica again. */
+/**
+ * If a change adds replicas, also raises `minReplicas` of the workload's HorizontalPodAutoscaler, which would
+ * otherwise scale the workload back down.
+ */
 function autoscalerChanges({ target, spec: { replicas } }: Change, manifests: Manifests): Change[] {
   if (typeof replicas !== 'number') return [];
   return manifests.objects.flatMap((object) => {
@@ -72,12 +81,12 @@ export function patchesOf(causes: readonly Cause[], manifests: Manifests): Patch
   return [...patches.values()];
 }
 
-/** False if a later change has overwritten this one. */
+/** Whether the patch still contains `spec`. A later change to the same fields may have overwritten it. */
 export function includesChange({ object }: Patch, spec: Change['spec']): boolean {
   return JSON.stringify(combine(object.spec, spec, '')) === JSON.stringify(object.spec);
 }
 
-/** Unlike applying a patch, this keeps the nulls that delete fields. */
+/** Merges two patches. Unlike applying a patch, merging keeps the nulls that delete fields. */
 function combine(first: unknown, second: unknown, field: string): unknown {
   const key = mergeKeys[field];
   if (Array.isArray(first) && Array.isArray(second) && key !== undefined) {
@@ -85,7 +94,8 @@ function combine(first: unknown, second: unknown, field: string): unknown {
     for (const item of [...first, ...second]) items.set(item[key], combine(items.get(item[key]), item, ''));
     return [...items.values()];
   }
-  // Rows measure different latencies, and the longest wait suits all of them.
+  // Test cases can suggest different delays, because they measure different latencies. The longest delay
+  // satisfies all cases.
   if (typeof first === 'number' && typeof second === 'number' && /^seconds$|GracePeriod/.test(field))
     return Math.max(first, second);
   if (!isRecord(first) || !isRecord(second)) return second;
@@ -108,7 +118,7 @@ export function applyPatches(manifests: Manifests, patches: readonly Patch[]): K
   return [...patched, ...patches.filter(({ isNew }) => isNew).map(({ object }) => object)];
 }
 
-/** The content of the patch's file, which begins with the ways to apply it. */
+/** The content of the patch's file, which begins with comments that show how to apply the patch. */
 export function patchText({ file, target: { kind, name, namespace }, isNew, object }: Patch): string {
   const command = isNew ? 'apply --filename' : `patch ${kind.toLowerCase()} ${name} --patch-file`;
   const isOneLine = (_key: string, value: object): boolean =>

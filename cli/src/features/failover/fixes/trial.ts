@@ -1,4 +1,4 @@
-/** `--try-fixes`: reruns the failed rows with the patched manifests. */
+/** `--try-fixes`: reruns the failed cases of a failover test with the patched manifests. */
 import type { KubeObject } from '@kubelab/api';
 import { redactText } from '@kubelab/telemetry/redaction';
 import type { CaseResult, Fixes, Patch } from '../contract.js';
@@ -12,7 +12,7 @@ const attemptsMax = 4;
 export interface TrialCluster {
   /** Replaces the application. */
   install(objects: readonly KubeObject[]): Promise<void>;
-  /** Runs a row on the application that was installed last, and diagnoses a failure. */
+  /** Runs a test case against the application that was installed last, and diagnoses a failure. */
   run(id: string): Promise<CaseResult>;
   progress(text: string): void;
 }
@@ -25,7 +25,10 @@ export function suggestFixes(test: Manifests, results: readonly CaseResult[]): F
   return { patches, reruns: [], masked: [] };
 }
 
-/** All `reruns` of the result used exactly its `patches`, so new patches start the reruns over. */
+/**
+ * Installs the patched application and reruns the fixable cases. If a rerun suggests further patches, all
+ * reruns start over, so the returned `reruns` always ran with exactly the returned `patches`.
+ */
 export async function tryFixes(
   test: Manifests,
   results: readonly CaseResult[],
@@ -44,7 +47,8 @@ export async function tryFixes(
       const next = suggestFixes(test, [...results, ...masked, result]).patches;
       if (!isLast && JSON.stringify(next) !== JSON.stringify(patches)) {
         masked.push(result);
-        // The rows that have just passed are the least likely to reveal more.
+        // Move the cases that have already been rerun to the end, because they are the least likely to reveal
+        // another problem.
         queue = [...queue.slice(reruns.length), ...queue.slice(0, reruns.length)];
         return next;
       }

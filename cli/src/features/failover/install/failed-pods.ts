@@ -1,4 +1,7 @@
-/** Describes the failed containers of a Job or a hook, whose logs are deleted with the cluster. */
+/**
+ * Describes the failed containers of a Job or Helm hook for error messages. The description includes logs,
+ * because they are deleted with the test cluster.
+ */
 import { ApiError, type ContainerStatus, objectPath, type Pod, podKind } from '@kubelab/api';
 import { redactorFor, shorten } from '../client/output.js';
 import type { Session } from '../session.js';
@@ -49,7 +52,8 @@ async function logLines(
     const chunks: Uint8Array[] = [];
     for await (const { bytes } of stream) chunks.push(bytes);
     const log = Buffer.concat(chunks);
-    // A truncated line could end in part of a credential.
+    // Drop the last line of a truncated log. It could end in part of a credential, which redaction would
+    // miss.
     return (log.toString().match(/.+/g) ?? []).slice(0, log.length < logBytesMax ? undefined : -1);
   } finally {
     stream.cancel();

@@ -1,10 +1,15 @@
+// Normalizes and compares the container image names of a failover test.
+
 import type { PodTemplateSpec } from '@kubelab/api';
 import { familiarName, formatReference, ImageNameError, parseReference } from '@kubelab/registry';
 import { containersOf } from './objects.js';
 
 const suggestionsMax = 3;
 
-/** Returns one spelling for each image, such as `nginx:latest`. Undefined if the name is invalid. */
+/**
+ * Returns the canonical short form of an image name, such as `nginx:latest`. Undefined if the name is
+ * invalid.
+ */
 export function imageName(text: string): string | undefined {
   try {
     return familiarName(formatReference(parseReference(text)));
@@ -22,7 +27,7 @@ export function repositoryOf(name: string): string {
   return name.replace(/@.*/, '').replace(/:[^/]*$/, '');
 }
 
-/** Finds the images that differ by their registry, their tag or a typing error. */
+/** Finds the available images whose names differ from `wanted` only by registry, tag or a typo. */
 export function similarImages(wanted: string, available: readonly string[]): string[] {
   const variantsOf = (name: string): string[] => {
     const word = repositoryOf(name).replace(/.*\//, '');

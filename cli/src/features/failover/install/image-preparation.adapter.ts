@@ -10,7 +10,10 @@ import { imageName } from './image-names.js';
 import { type ImageSession, LocalImages } from './local-images.js';
 import { containersOf, isWorkload, podTemplateOf } from './objects.js';
 
-/** A cluster with an external container runtime has no image store. */
+/**
+ * Whether images can be prepared in advance. A cluster with an external container runtime has no kubelab
+ * image store to put them in.
+ */
 export const preparesImages = ({ cluster }: ImageSession['test']): boolean =>
   cluster.containerRuntimeEndpoint === undefined;
 
@@ -24,8 +27,8 @@ export class ImagePreparation {
   }
 
   /**
-   * Resolves when the store has the local images. Pulling and unpacking continue in the background, and
-   * kubelets wait for them through the locks of the store. Rejects with UsageError.
+   * Resolves when the store has the local images. Pulling and unpacking continue in the background, and the
+   * image store's locks make kubelets wait until that work is done. Rejects with UsageError.
    */
   async start(): Promise<void> {
     const { host, dataDirectory } = this.#session;
@@ -43,7 +46,10 @@ export class ImagePreparation {
     if (this.#unpacker?.kill('SIGKILL')) await once(this.#unpacker, 'exit');
   }
 
-  /** Returns the images that the setup waits for. Loaded ones come first, as no network can delay them. */
+  /**
+   * Returns the images that the setup waits for. Images that are already in the store come first, because
+   * they need no download.
+   */
   async #neededImages(local: LocalImages): Promise<string[]> {
     const { host, test } = this.#session;
     const stored = await local.storedNames();

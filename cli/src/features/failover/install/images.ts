@@ -15,7 +15,9 @@ import { runTool, ToolError, usesWrapper } from './user-tools.js';
 
 export class TestImages {
   readonly #session: Session;
-  /** A kubelet finds these images when its back-off is over. */
+  /**
+   * The images that this class has pulled. A kubelet finds them in the store once its pull back-off expires.
+   */
   readonly #pulled = new Set<string>();
   readonly #store: StoreAccess;
   readonly #local: LocalImages;
@@ -38,7 +40,10 @@ export class TestImages {
     this.#isLoaded = true;
   }
 
-  /** Finds a missing image before the first client starts. Pull secrets are left to the kubelet. */
+  /**
+   * Pulls the test client's images in advance, so that a missing image is reported early. If the pod has
+   * image pull secrets, the kubelet pulls instead.
+   */
   async pullForClient(): Promise<void> {
     const { test, host, api } = this.#session;
     const template = test.client?.template ?? {};
@@ -53,7 +58,10 @@ export class TestImages {
     }
   }
 
-  /** Handles the reason for which a container waits. Rejects with UsageError if its image is unavailable. */
+  /**
+   * Pulls the image of a waiting container if the kubelet has failed to pull it. Rejects with UsageError if
+   * its image is unavailable.
+   */
   async resolve(image: string, { reason = '', message = '' }): Promise<void> {
     const name = imageName(image) ?? image;
     if (reason === 'InvalidImageName') throw new UsageError(message);
@@ -63,7 +71,10 @@ export class TestImages {
     await this.#pull(name);
   }
 
-  /** Removes the copies that no pod uses any more. Returns the error message if that fails. */
+  /**
+   * Removes the images that this test pinned in the store and that no pod uses any more. Returns the error
+   * message if that fails.
+   */
   async remove(): Promise<string | undefined> {
     if (this.#local.pinned.size === 0) return undefined;
     try {
@@ -87,7 +98,7 @@ export class TestImages {
       this.#pulled.add(name);
     } catch (error) {
       if (!(error instanceof UsageError || error instanceof ToolError)) throw error;
-      // The registry client's advice is for a cluster that keeps running.
+      // Strip the advice from the registry client's message, because it applies only to a long-lived cluster.
       throw await this.#unavailableError(name, error.message.replace(/; without a network.*/, ''));
     }
   }
@@ -95,14 +106,16 @@ export class TestImages {
   async #pullWithLogin(name: string): Promise<void> {
     const { host, signal } = this.#session;
     const credentials = await readRegistryCredentials(host, parseReference(name));
-    // With imagePullPolicy Always, the kubelet would ask the registry again, without the login.
+    // Pin a private image. Otherwise, with imagePullPolicy Always, the kubelet would contact the registry
+    // again without credentials.
     const pin = credentials !== undefined;
     try {
       await this.#store.use((images) => images.pull(name, credentials, { pin }));
       if (pin) this.#local.pinned.add(name);
     } catch (error) {
       if (!(error instanceof UsageError && usesWrapper(host))) throw error;
-      // The login stays outside the container.
+      // This command runs in a container that lacks the user's registry login, so let the host's Docker pull
+      // the image.
       await runTool(host, { tool: 'docker-pull', parameters: [name], signal });
       if (!(await this.#local.copy(name))) throw error;
     }

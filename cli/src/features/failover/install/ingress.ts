@@ -1,3 +1,6 @@
+// Reads the Ingress rules of an application under test, so that a failover test can send requests through the
+// built-in ingress controller.
+
 import type { Ingress, IngressBackend, KubeObject } from '@kubelab/api';
 import { ofKind } from './objects.js';
 

@@ -34,19 +34,22 @@ export async function entriesOf(disk: Disk, path: string): Promise<string[] | un
   }
 }
 
-/** Leaves out other YAML and JSON files, such as scenarios, Helm values and package.json. */
+/**
+ * Lists the Kubernetes manifests in a folder. Omits other YAML and JSON files, such as scenarios, Helm values
+ * and package.json.
+ */
 export async function manifestFiles(disk: Disk, folder: string): Promise<string[]> {
   const files: string[] = [];
   for (const name of await disk.list(folder)) {
     const path = join(folder, name);
     if (!/\.(ya?ml|json)$/i.test(name) || (await disk.fileSize(path)) === undefined) continue;
-    // This reader accepts any encoding.
+    // `readPemFile` is used because it accepts any text encoding.
     if (resemblesManifest(await readPemFile(disk, path))) files.push(path);
   }
   return files;
 }
 
-/** A damaged manifest counts too, so that its error is reported. */
+/** Also true for a malformed manifest, so that the file is reported as an error instead of being skipped. */
 function resemblesManifest(text: string): boolean {
   if (!/\b(apiVersion|kind)["']?\s*:/.test(text)) return false;
   try {

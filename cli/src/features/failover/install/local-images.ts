@@ -18,7 +18,10 @@ export interface StoreAccess {
 
 /** Loads the images of a test from its archives, and from the user's Docker or Podman. */
 export class LocalImages {
-  /** Kubelets never update these, so they would hide the next build from the next test. */
+  /**
+   * The images that were pinned in the store. Kubelets never update a pinned image, so these must be removed
+   * after the test, or the next test would use a stale build.
+   */
   readonly pinned = new Set<string>();
   readonly #session: ImageSession;
   readonly #store: StoreAccess;
@@ -90,7 +93,7 @@ export class LocalImages {
     const { host, signal, progress } = this.#session;
     signal.throwIfAborted();
     const timer = host.world.timers.setInterval(() => progress(`still ${activity}`), progressMs);
-    // The image store cannot be interrupted, so Ctrl-C abandons its work.
+    // The image store cannot be interrupted, so on Ctrl-C this promise rejects without waiting for `work`.
     return new Promise<T>((resolve, reject) => {
       const abandon = (): void => reject(signal.reason);
       signal.addEventListener('abort', abandon);

@@ -1,4 +1,7 @@
-/** Reads facts from manifests, which the apiserver has not defaulted or validated yet. */
+/**
+ * Accessors for the objects in a user's manifests. The apiserver has not defaulted or validated these objects
+ * yet, so fields may be missing.
+ */
 
 import type * as api from '@kubelab/api';
 import type { Container, KubeObject, PodTemplateSpec } from '@kubelab/api';

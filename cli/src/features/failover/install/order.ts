@@ -3,7 +3,10 @@ import type { KubeObject } from '@kubelab/api';
 import { annotationWords, builtInKind, hooksOf } from '../file/manifests.js';
 
 const firstKinds = ['Namespace', 'CustomResourceDefinition'];
-/** These affect a pod only if they exist when the pod is created or starts. */
+/**
+ * These kinds are installed before workloads, because they affect a pod only if they exist when the pod is
+ * created or starts.
+ */
 const supportKinds = [
   'PriorityClass RuntimeClass StorageClass IngressClass NetworkPolicy ResourceQuota LimitRange ServiceAccount',
   'Secret ConfigMap PersistentVolume PersistentVolumeClaim ClusterRole ClusterRoleBinding Role RoleBinding Service',
@@ -11,7 +14,10 @@ const supportKinds = [
 
 export type Phases = Readonly<Record<'first' | 'preInstall' | 'main' | 'postInstall', readonly KubeObject[]>>;
 
-/** Also adds the namespaces that the objects use but do not define. */
+/**
+ * Groups the objects into installation phases. Also adds the namespaces that the objects use but do not
+ * define.
+ */
 export function phasesOf(objects: readonly KubeObject[], namespace: string): Phases {
   const isInFirstPhase = ({ kind }: KubeObject): boolean => firstKinds.includes(kind);
   const names = new Set([namespace, ...objects.map(({ metadata }) => metadata.namespace || namespace)]);

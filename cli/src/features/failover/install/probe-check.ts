@@ -8,9 +8,12 @@ import { chooseClientNode } from '../run/application.js';
 import { pollUntilClear, type Session } from '../session.js';
 import { containersOf, isWorkload, podTemplateOf } from './objects.js';
 
-/** Errors that a server which is still starting does not cause. */
+/** Matches errors that indicate a wrong path or protocol, rather than a server that is still starting. */
 const wrongRequest = /^(status [1-4]|HPE_|EPROTO|ERR_SSL)/;
-/** A pod without a readiness probe is Ready before its server has started. */
+/**
+ * How long requests may fail before the check gives up. The wait is longest without readiness probes, because
+ * such a pod is Ready before its server has started.
+ */
 const waitMs = { wrongRequest: 5_000, withReadinessProbes: 20_000, otherwise: 60_000 };
 
 /** Does nothing unless the test is strict. Rejects with UsageError if no request succeeds. */
@@ -30,7 +33,10 @@ export async function checkProbe(session: Session): Promise<void> {
   }
 }
 
-/** Throws UsageError once the requests have failed for too long. */
+/**
+ * Returns why the probe does not work yet, or undefined after a successful request. Throws UsageError once
+ * the requests have failed for too long.
+ */
 export function probeObstacle(
   test: FailoverTest,
   url: string,

@@ -1,4 +1,7 @@
-/** Fits the built-in probe into a namespace that has LimitRanges or ResourceQuotas. */
+/**
+ * Chooses resource requests and limits for the probe pod of a failover test, so that the namespace's
+ * LimitRanges and ResourceQuotas admit the pod.
+ */
 import { type KubeObject, type LimitRange, quantityValue, type ResourceQuota } from '@kubelab/api';
 import type { FailoverTest } from '../contract.js';
 import { inNamespace, ofKind } from './objects.js';
@@ -33,7 +36,7 @@ export function probeResources(
   return resources;
 }
 
-/** Raises a quota by what the probe uses. Otherwise the probe could take the room that a rollout needs. */
+/** Raises a quota by what the probe uses. Otherwise the probe could use up the quota that a rollout needs. */
 export function withRoomForProbe(
   object: KubeObject,
   { objects, namespace, client }: FailoverTest,

@@ -5,7 +5,10 @@ import type { CommandHost } from '../../../host/command-host.js';
 import { type Chart, installedObjects, parseObjects, type Renderer } from '../file/manifests.js';
 import { runTool, type ToolCall, ToolError } from './user-tools.js';
 
-/** Renders each source of one test once, so that a plan and its test see the same objects. */
+/**
+ * Renders the Helm charts, kustomizations and standard input of a failover test. Results are cached, so that
+ * planning and running the test use the same objects.
+ */
 export function createRenderer(host: CommandHost, versionFlag?: string): Renderer {
   const results = new Map<string, Promise<KubeObject[]>>();
   const once = (key: string, render: () => Promise<KubeObject[]>): Promise<KubeObject[]> => {
@@ -35,7 +38,10 @@ function helmCall({ release, path, namespace, values, set }: Chart, version: str
   };
 }
 
-/** The built-in kustomize refuses the fields that it does not implement. kubectl has all of them. */
+/**
+ * Tries kubelab's built-in kustomize first. If that fails, for example on a field that it does not implement,
+ * falls back to the user's `kubectl kustomize`.
+ */
 async function renderKustomization(host: CommandHost, path: string): Promise<KubeObject[]> {
   const context = { readFiles: userFiles(host.world.disk, (name) => name) };
   try {

@@ -5,12 +5,13 @@ import { pollUntilClear, type Session } from '../session.js';
 import type { TestImages } from './images.js';
 import { containersOf, isWorkload, podTemplateOf, titleOf } from './objects.js';
 
-/** How much longer a wait may take because of images. */
+/** The most time that pulling and unpacking images may add to the setup timeout. */
 const imageMsMax = 30 * 60_000;
 
 /**
- * Waits until `findObstacle` finds none. The time that images take does not count, and a missing image stops
- * the wait. Rejects with UsageError.
+ * Waits for a setup step of a failover test. `findObstacle` returns what is not ready yet, or undefined when
+ * the step is done. Time spent pulling and unpacking images does not count towards the timeout, and an
+ * unavailable image fails the wait. Rejects with UsageError.
  */
 export async function awaitSetup(
   session: Session,
@@ -37,7 +38,7 @@ export async function awaitSetup(
     const obstacle = await pollUntilClear(session, check, timeoutMs);
     if (obstacle === undefined) return;
     const nowMs = clock.monotonicMs();
-    // While the API is unavailable, no check completes.
+    // Enforce the timeout here too, because `check` never completes while the API is unavailable.
     if (nowMs - lastMs >= remainingMs || nowMs - startedMs >= timeoutMs + imageMsMax)
       throw notReadyError(obstacle);
   }
@@ -49,7 +50,10 @@ function notReadyError(obstacle: string): UsageError {
   );
 }
 
-/** Leaves out the pods of other applications. The obstacle may name a pod that an operator has created. */
+/**
+ * Returns the waiting containers that use one of the application's images, or whose pod is named in
+ * `obstacle`, such as a pod created by an operator.
+ */
 async function waitingContainers(
   { api, test }: Session,
   obstacle: string,

@@ -1,3 +1,5 @@
+// Handles objects in a failover test's manifests whose kind the cluster does not serve.
+
 import { kinds as builtInKinds, type KubeObject } from '@kubelab/api';
 import { faultDefinition } from '@kubelab/chaos';
 import { UsageError } from '@kubelab/terminal';
@@ -16,13 +18,19 @@ export function objectsWithoutCrd(objects: readonly KubeObject[]): KubeObject[] 
   );
 }
 
-/** For a new cluster, which has no other CRDs unless a hook installs them. Throws UsageError. */
+/**
+ * Throws UsageError if a new cluster would not know an object's kind and the object cannot be skipped. Does
+ * nothing if there is a pre-install hook Job, which might install more CRDs.
+ */
 export function requireKnownKinds(test: FailoverTest): void {
   if (test.objects.some((object) => object.kind === 'Job' && hooksOf(object).includes('pre-install'))) return;
   for (const object of objectsWithoutCrd(test.objects)) requireSkippable(test, object);
 }
 
-/** Only custom resources are skipped. A misspelled or removed built-in kind fails on Kubernetes too. */
+/**
+ * Throws UsageError unless the object is a custom resource and the test sets `skipUnknownKinds`. A misspelled
+ * or removed built-in kind fails on Kubernetes too.
+ */
 export function requireSkippable({ skipsUnknownKinds }: FailoverTest, object: KubeObject): void {
   const group = groupOf(object);
   const problem = `${titleOf(object)}: no matches for kind "${object.kind}" in version "${object.apiVersion}"`;

@@ -87,7 +87,7 @@ function entriesOf(objects: readonly KubeObject[], backends: readonly Backend[])
   });
 }
 
-/** Returns the signs that a Service is the application's entry point, strongest first. */
+/** Returns predicates that suggest that a Service is the application's entry point, strongest first. */
 function entryPointPreferences(objects: readonly KubeObject[], backends: readonly Backend[]): Preference[] {
   const gatewayBackends = objects
     .filter(({ kind }) => kind === 'HTTPRoute')
@@ -114,7 +114,7 @@ function entryPointPreferences(objects: readonly KubeObject[], backends: readonl
   ];
 }
 
-/** Chooses among the addresses of the same pods. */
+/** Tie-breakers for entry points that lead to the same pods. */
 const addressPreferences: readonly Preference[] = [
   ({ service }) => service.spec?.clusterIP !== 'None',
   ({ service }) => !service.spec?.publishNotReadyAddresses,

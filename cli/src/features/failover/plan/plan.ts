@@ -1,4 +1,7 @@
-/** Derives a scenario file from an application. The test then reads that text like any other scenario. */
+/**
+ * Generates a scenario file (the "plan") from the application given with `--app`. The test then reads that
+ * text like any other scenario.
+ */
 import { dirname, relative } from 'node:path';
 import { deepEqual, type KubeObject } from '@kubelab/api';
 import { readableYaml } from '@kubelab/api/readable-yaml';
@@ -14,7 +17,10 @@ import { policiesFor, probeFor } from './probe.js';
 import { findSources } from './sources.js';
 import { backendsOf, runningWorkloads, workloadsBehind } from './topology.js';
 
-/** Twice a probe's default: pods that start on the same machine can delay a healthy response by a second. */
+/**
+ * Twice the probe's default timeout, because pods that start on the same machine can delay a healthy response
+ * by a second.
+ */
 const probeTimeout = '2s';
 
 export interface PlanRequest {
@@ -110,7 +116,10 @@ async function readSources(
   return sources;
 }
 
-/** A subfolder that repeats a workload of the top folder is another version of it. */
+/**
+ * Whether the source is in a subfolder and redefines a workload of the top folder. Such a source is treated
+ * as an alternative version of the application.
+ */
 function isVariant(source: Source, sources: readonly Source[], app: string): boolean {
   const isTop = ({ type, path }: Source): boolean =>
     path === app || (type === 'file' && dirname(path) === app);
@@ -122,7 +131,10 @@ function isVariant(source: Source, sources: readonly Source[], app: string): boo
   return !isTop(source) && workloadsOf(source).some((name) => defined.includes(name));
 }
 
-/** Within one source, only the same name in the same namespace is a conflict. */
+/**
+ * Throws if a workload has conflicting definitions. Within one source, only the same name in the same
+ * namespace is a conflict.
+ */
 function requireDistinct(sources: readonly Source[], request: PlanRequest): void {
   const workloads = sources.flatMap(({ path, objects }) =>
     objects.filter(isWorkload).map((object) => ({ path, object })),
@@ -144,8 +156,8 @@ function unique(texts: readonly string[]): string[] {
 }
 
 /**
- * Returns a namespace other than `default` only if that neither moves an object nor changes how a chart is
- * rendered.
+ * Chooses the test's namespace: that of the first workload, or `default` if there is a chart or a namespaced
+ * object without an explicit namespace.
  */
 function commonNamespace(objects: readonly KubeObject[], layouts: readonly ManifestSource[]): string {
   const dependsOnDefault =

@@ -5,7 +5,7 @@ import type { Backend } from './topology.js';
 
 export interface Protocol {
   readonly scheme: string;
-  /** A request that changes no data, and a part of its response. */
+  /** What a TCP probe sends (a read-only request), and text that the response must contain. */
   readonly exchange?: { readonly send?: string; readonly response: string };
 }
 
@@ -24,11 +24,15 @@ const protocols: readonly (readonly [RegExp, Protocol])[] = [
 const auxiliaryName =
   /metric|prom|exporter|monitor|health|admin|manage|debug|webhook|gossip|peer|cluster|internal/;
 
+/** Whether the port's name suggests that it serves metrics, administration or peers rather than users. */
 export function isAuxiliary({ name }: ServicePort): boolean {
   return auxiliaryName.test(name ?? '');
 }
 
-/** The kubelet's probes are better evidence than names and numbers. Undefined if nothing is known. */
+/**
+ * Checks `appProtocol` first, then the readiness and liveness probes on the port, then port names and
+ * numbers. Undefined if nothing is known.
+ */
 export function protocolOf({ workloads }: Backend, port: ServicePort): Protocol | undefined {
   const containers = workloads.map(podTemplateOf).flatMap(containersOf);
   const target = port.targetPort ?? port.port;

@@ -1,4 +1,7 @@
-/** Derives the `client` of a plan, and the NetworkPolicies that let it in. */
+/**
+ * Generates the `client` section (the probe) of a failover test for `--app`, and the NetworkPolicies that
+ * allow the probe's traffic.
+ */
 import { type KubeObject, matchesSelector, type NetworkPolicy } from '@kubelab/api';
 import { clientKey } from '../contract.js';
 import { containersOf, ofKind, podTemplateOf } from '../install/objects.js';
@@ -8,7 +11,7 @@ import { labelsOf } from './topology.js';
 const clientLabels = { [clientKey]: 'true' };
 const ingressLabels = { 'app.kubernetes.io/name': 'kubelab-ingress' };
 
-/** By default, the probe bypasses the Ingress, because kubelab's controller ignores its annotations. */
+/** By default, the probe bypasses the Ingress, because kubelab's controller ignores Ingress annotations. */
 export function probeFor(entry: EntryPoint, namespace: string): Record<string, unknown> {
   const { metadata } = entry.service;
   const name = metadata.namespace === namespace ? metadata.name : `${metadata.name}.${metadata.namespace}`;
@@ -22,7 +25,10 @@ export function probeFor(entry: EntryPoint, namespace: string): Record<string, u
   return { http: `${scheme}://${address}${path}`, ...(host && { headers: { Host: host } }) };
 }
 
-/** Nothing translates the port of a headless Service. */
+/**
+ * Returns the port to connect to. For a headless Service that is the target port, because clients connect
+ * directly to the pods.
+ */
 function portOf({ service, port, workloads }: EntryPoint): number {
   if (service.spec?.clusterIP !== 'None' || !port.targetPort) return port.port;
   if (typeof port.targetPort === 'number') return port.targetPort;

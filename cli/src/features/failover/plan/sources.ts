@@ -15,7 +15,10 @@ import { isWorkload } from '../install/objects.js';
 /** These limits also stop a cycle of symbolic links. */
 const depthMax = 24;
 const foldersMax = 20_000;
-/** The subfolders of a report that have manifests. */
+/**
+ * Subfolders of a failover test report. They are skipped, because their manifests are not part of the
+ * application.
+ */
 const reportFolders = ['fixes', 'evidence'];
 const ignoredFolder = /^(\.(?!k8s$|helm$|kubernetes$).*|node_modules|vendor|venv|testdata)$/;
 
@@ -23,7 +26,7 @@ export interface Sources {
   readonly layouts: readonly ManifestSource[];
   /** Files with partial workloads, which only make sense as patches. */
   readonly patches: readonly string[];
-  /** Overlays of the same base, of which only one can be meant. */
+  /** Overlays of the same base, from which the user must choose one. */
   readonly alternatives: readonly string[];
 }
 
@@ -79,7 +82,10 @@ function ifInaccessible(error: unknown): undefined {
   throw error;
 }
 
-/** A kustomize Component counts as included by itself, because it is never built alone. */
+/**
+ * Returns the paths that a kustomization includes. A Component also lists its own folder, so that it is never
+ * treated as a standalone source.
+ */
 async function includedBy(disk: Disk, folder: string): Promise<string[]> {
   const file = join(folder, (await disk.list(folder)).find((name) => kustomizationFile.test(name)) ?? '');
   const { kind, resources, bases } = propertiesOf(
@@ -89,7 +95,10 @@ async function includedBy(disk: Disk, folder: string): Promise<string[]> {
   return names.map((name) => join(folder, String(name), '.'));
 }
 
-/** Returns the folder, or its other files if some are patches. */
+/**
+ * Returns the folder as one source, or its complete manifests one by one if some files are patches. Appends
+ * the patch files to `patches`.
+ */
 async function plainSources(
   disk: Disk,
   folder: ManifestSource,

@@ -1,4 +1,7 @@
-/** Which Services select which workloads, and which workloads call them. All objects have a namespace. */
+/**
+ * Works out from manifests which workloads each Service selects, and which workloads call that Service. Every
+ * object passed in must have its namespace set.
+ */
 import { jsonText, type KubeObject, matchesSelector, type Service } from '@kubelab/api';
 import { valueAt } from '@kubelab/world/helpers';
 import { hooksOf } from '../file/manifests.js';
@@ -7,7 +10,10 @@ import { containersOf, isWorkload, ofKind, podTemplateOf } from '../install/obje
 export interface Backend {
   readonly service: Service;
   readonly workloads: readonly KubeObject[];
-  /** Other workloads whose configuration mentions the Service. Names in an image are not visible. */
+  /**
+   * Other workloads whose configuration mentions the Service. Host names that are hard-coded in a container
+   * image cannot be detected.
+   */
   readonly callers: readonly KubeObject[];
 }
 
@@ -39,7 +45,10 @@ export function backendsOf(objects: readonly KubeObject[]): Backend[] {
   });
 }
 
-/** The entry point's workloads, then those that they call, then the others that have a Service. */
+/**
+ * Lists the entry point's workloads first, then their dependencies, then all other workloads that have a
+ * Service.
+ */
 export function workloadsBehind(entry: Backend, backends: readonly Backend[]): KubeObject[] {
   const reached = new Set(entry.workloads);
   for (const caller of reached) {
@@ -65,7 +74,7 @@ function mentionedHosts(workload: KubeObject, objects: readonly KubeObject[]): S
       ...Object.values(data ?? {}).map((value) => Buffer.from(value ?? '', 'base64').toString()),
     ]),
   ];
-  // A word after a single slash is part of a path.
+  // Extract possible host names. A word after a single slash is a path segment, so it is skipped.
   const names = texts.join(' ').match(/(?<![\w.-]|[^/]\/)[\w.-]+/g) ?? [];
   // db-0.db.shop names a pod behind the Service db.
   return new Set(names.flatMap((name) => name.split('.', /^[^.]+-\d+\./.test(name) ? 2 : 1)));

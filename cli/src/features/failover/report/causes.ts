@@ -1,4 +1,7 @@
-/** The texts about causes and fixes that all formats of the report share. */
+/**
+ * Describes failure causes and suggested fixes, for all formats of the failover test report. A "row" is the
+ * result of one test case.
+ */
 
 import type { CaseResult, TestReport } from '../contract.js';
 import type { Change } from '../diagnosis/contract.js';
@@ -31,7 +34,7 @@ export function explanationsOf(report: TestReport): Explanation[] {
     .sort((a, b) => rank(a) - rank(b));
   const groups = new Map<string, [CauseOccurrence, ...CauseOccurrence[]]>();
   for (const occurrence of occurrences) {
-    // Unknown causes need not be the same.
+    // Do not group rows with an unknown cause, because their real causes may differ.
     const key = occurrence.cause.certainty === 'unknown' ? occurrence.row.id : causeKey(occurrence.cause);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [occurrence]);
@@ -76,7 +79,7 @@ function patchStatus(
   rows: readonly string[],
 ): string | undefined {
   const { patches = [], reruns = [] } = fixes ?? {};
-  // The changes that the last reruns suggest are in no patch.
+  // Ignore the changes suggested by the final reruns, because they were never added to a patch.
   const changes = group.flatMap(({ row, cause }) => (reruns.includes(row) ? [] : cause.changes));
   const files = patches
     .filter((patch) => changes.some(({ target }) => isSameObject(target, patch.target)))
@@ -119,7 +122,7 @@ export function trialSummary({ cases, fixes }: TestReport): string[] {
   return [`Failed rows that pass with the patches: ${passed} of ${failed}. Your files are unchanged.`];
 }
 
-/** The strict rules that a row breaks without failing because of them. */
+/** Warnings for rule violations that did not fail the row, but would with `--strict`. */
 export function strictWarnings({ violations, failures }: CaseResult): string[] {
   return violations
     .filter(({ text }) => !failures.includes(text))

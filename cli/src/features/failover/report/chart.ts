@@ -1,4 +1,7 @@
-/** Draws the client's operations and latency over time, with the faults shaded. */
+/**
+ * Draws the SVG chart of the failover test report: the test client's operations and latency over time, with
+ * the faults shaded.
+ */
 import { humanDuration } from '@kubelab/chaos';
 import { element, type Markup } from '@kubelab/history/incident-markup';
 import type { Bucket, CaseResult, Period } from '../contract.js';

@@ -7,12 +7,12 @@ import { junitReport } from './junit.js';
 import { markdownReport } from './markdown.js';
 
 export interface Attachments {
-  /** The client's output in each row. */
+  /** The test client's output lines, by test case id. */
   readonly logs: ReadonlyMap<string, readonly string[]>;
   readonly evidence: EvidenceArchive;
 }
 
-/** Returns the content of the report's folder by relative paths. */
+/** Returns the files of a failover test report, as a map from relative path to content. */
 export function reportFiles(report: TestReport, { logs, evidence }: Attachments): Map<string, string> {
   const files = new Map([
     ['report.html', htmlReport(report)],

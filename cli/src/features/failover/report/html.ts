@@ -41,7 +41,7 @@ const styles = `
 .case-note { color: var(--warn); }
 `;
 
-/** Returns one file that needs no network and no scripts. */
+/** Renders a failover test report as a single HTML file that needs no network and no scripts. */
 export function htmlReport(report: TestReport): string {
   const { title, cases, notes, error } = report;
   const body = element(
@@ -161,7 +161,10 @@ function incidentMarkup(incident: Incident, prefix: string): Markup {
   return collapsible(`Incident ${incident.id}: ${incident.title}`, withAnchorPrefix(report, prefix));
 }
 
-/** Each incident numbers its steps from 1, so their anchors would collide in one file. */
+/**
+ * Prefixes element ids and links. Every incident numbers its steps from 1, so the anchors of several
+ * incidents would otherwise collide.
+ */
 function withAnchorPrefix(markup: Markup, prefix: string): Markup {
   if (typeof markup === 'string') return markup;
   const { id, href } = markup.attributes;

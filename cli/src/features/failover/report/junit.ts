@@ -3,9 +3,10 @@ import type { CaseResult, TestReport } from '../contract.js';
 import { partsOf, strictWarnings, titleOf } from './causes.js';
 import { cellsOf, countOf, detailsOf, headings } from './summary.js';
 
-/** XML 1.0 cannot hold these characters, not even as references. */
+/** XML 1.0 cannot hold these characters, not even as character references. */
 const forbidden = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
 
+/** Renders a failover test report as JUnit XML for CI systems. */
 export function junitReport(report: TestReport): string {
   const { title, cases, error, notes } = report;
   const errors =
@@ -29,7 +30,7 @@ export function junitReport(report: TestReport): string {
   return `<?xml version="1.0" encoding="UTF-8"?>\n${htmlOf(element('testsuites', {}, suite)).replace(forbidden, '\ufffd')}\n`;
 }
 
-/** Repeats the notes of the whole test, because some CI systems show only test cases. */
+/** Each `<testcase>` also includes the report-level notes, because some CI systems show only test cases. */
 function testCase(report: TestReport, result: CaseResult): Markup {
   const { id, verdict, failures, notes, output, rerun, causes = [] } = result;
   const explanations = causes.flatMap((cause) => [

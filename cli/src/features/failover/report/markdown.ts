@@ -1,4 +1,4 @@
-/** The summary for the page of a CI job, in GitHub Flavored Markdown. */
+/** Renders a failover test report as a CI job summary, in GitHub Flavored Markdown. */
 import type { Patch, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import { comparisonTable, explanationsOf, strictWarnings, trialSummary } from './causes.js';
@@ -30,7 +30,7 @@ export function markdownReport(report: TestReport): string {
   return `${blocks.filter(Boolean).join('\n\n')}\n`;
 }
 
-/** Keeps the application's text from becoming markup. */
+/** Prevents text from the tested application from being interpreted as Markdown. */
 function escapeMarkdown(text: string): string {
   return text.replace(/[\s\p{Cc}]+/gu, ' ').replace(/[\\`*_[\]<|~&#$@]|:(?=\/\/)/g, '\\$&');
 }

@@ -1,4 +1,7 @@
-/** The texts that all formats of the report share. */
+/**
+ * The results table and totals of a failover test report, shared by the terminal, HTML, Markdown and JUnit
+ * formats.
+ */
 import { humanDuration } from '@kubelab/chaos';
 import { percentText } from '../client/limits.js';
 import type { CaseResult, TestReport } from '../contract.js';
@@ -38,6 +41,7 @@ export function cellsOf(row: CaseResult): string[] {
 }
 
 function verdictText({ verdict, failures, violations }: CaseResult): string {
+  // A violation of the `decided` rule means that the test case was inconclusive.
   const undecidedTexts = violations.filter(({ rule }) => rule === 'decided').map(({ text }) => text);
   if (verdict === 'failed')
     return failures.every((text) => undecidedTexts.includes(text)) ? 'UNDECIDED' : 'FAILED';

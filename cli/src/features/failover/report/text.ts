@@ -7,7 +7,10 @@ import { cellsOf, detailsOf, headings, totalsOf } from './summary.js';
 const widthMax = 110;
 const labelWidth = 11;
 
-/** The tables come last, where they stay on the screen. Patches are printed unless the report `isSaved`. */
+/**
+ * Renders a failover test report for the terminal. The tables come last, so that they do not scroll out of
+ * view. Patches are printed unless the report `isSaved`.
+ */
 export function reportLines(
   terminal: Terminal,
   report: TestReport,
@@ -55,7 +58,10 @@ function explanationLines(terminal: Terminal, { title, rows, parts }: Explanatio
   ];
 }
 
-/** Details beyond the causes. The client's output is shown only if it may be the best clue. */
+/**
+ * Lists the failures and notes of one test case that its diagnosed causes do not already explain. The
+ * client's output is included only if the cause is unknown, or the client exited or hung.
+ */
 function rowLines(result: CaseResult): string[] {
   const { id, verdict, failures, violations, notes, output, causes = [] } = result;
   const isExplained = causes.length > 0 && causes.every(({ certainty }) => certainty !== 'unknown');

@@ -4,16 +4,25 @@ import type { Operation } from '../client/log.js';
 import type { Expectations, FaultKind, FaultPeriod } from '../contract.js';
 import { disturbancesOf, recoveredAfterMs, recoveryDeadlineMs, recoveryWindowMs } from './judge.js';
 
-/** Outlasts the leases that the API does not show, such as the 30 s of Patroni and Redis Sentinel. */
+/**
+ * Longer than application-level leases, which the Kubernetes API does not expose, such as the 30 s timeouts
+ * of Patroni and Redis Sentinel.
+ */
 const holdMsMin = 35_000;
-/** Nothing can be observed without the API, so this fault cannot be extended when an effect appears. */
+/**
+ * The minimum length of an API outage. The test cannot observe the cluster during the outage, so it cannot
+ * extend this fault adaptively.
+ */
 const apiOutageMsMin = 60_000;
 const delayMsMax = 300_000;
 const marginMs = 5_000;
-/** If one of five replicas fails, this many successes in a row have a probability of 0.1%. */
+/**
+ * How many consecutive successes count as a recovery. If one of five replicas is still failing, such a streak
+ * has a probability of 0.1%.
+ */
 const recoveredOperationsMin = 30;
 
-/** The time that probes need to fail, and Leases to expire. */
+/** How long a fault must last for the pods' probes to fail and for Leases to expire. */
 export function delayedEffectsMs(kind: FaultKind, pods: readonly Pod[], leases: readonly Lease[]): number {
   const delaysMs = [
     ...pods.flatMap(containersOf).flatMap((item) => [item.livenessProbe, item.readinessProbe].map(failureMs)),
@@ -56,7 +65,8 @@ export function recoveryState(
 ): 'recovered' | 'overdue' | 'pending' {
   const gaps = disturbancesOf(operations, fault.toMs).filter(({ toMs }) => toMs > fault.fromMs);
   const sinceMs = gaps.at(-1)?.toMs ?? fault.fromMs;
-  // A pool that retries a dead replica now and then has not recovered between two attempts.
+  // A connection pool may retry a dead replica periodically. To avoid mistaking the pause between retries for
+  // a recovery, wait for twice the longest pause.
   const pauseMs = gaps.reduce((most, gap, at) => Math.max(most, gap.fromMs - (gaps[at - 1] ?? gap).toMs), 0);
   const neededMs = Math.max(recoveredAfterMs, Math.min(2 * pauseMs, holdMsMin));
   if (sinceMs > recoveryDeadlineMs(fault, expectations)) return 'overdue';
@@ -64,7 +74,10 @@ export function recoveryState(
   return hasEnough && fault.toMs - sinceMs >= neededMs ? 'recovered' : 'pending';
 }
 
-/** A pod that stops too early loses up to a second of its requests, so a slow client needs more rollouts. */
+/**
+ * Returns how many rollouts to run: 2 to 6, depending on the client's request rate. A pod that stops too
+ * early loses only up to a second of its requests, so a slow client needs more rollouts.
+ */
 export function rolloutCount(operations: readonly Operation[]): number {
   const seconds = ((operations.at(-1)?.timeMs ?? 0) - (operations[0]?.timeMs ?? 0)) / 1_000;
   return Math.min(6, Math.max(2, Math.ceil((15 * seconds) / Math.max(1, operations.length))));

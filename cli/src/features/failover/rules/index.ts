@@ -1,4 +1,7 @@
-/** The exports with which compare/ evaluates a client's log from another cluster. */
+/**
+ * Exports for the tools in compare/, which apply the failover test rules to a client log recorded on another
+ * cluster.
+ */
 
 export { ClientLog } from '../client/log.js';
 export { metricsOf } from '../client/metrics.js';

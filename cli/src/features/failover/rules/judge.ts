@@ -1,6 +1,6 @@
 /**
- * The strict rules that concern the client (docs/tasks/failover.md). Pure. The rules about pods are checked
- * while they run, in run/recovery.ts.
+ * Checks the test client's recorded operations against the rules of a strict failover test
+ * (docs/tasks/failover.md). Pure. The rules about pods are checked while they run, in run/recovery.ts.
  */
 import { humanDuration } from '@kubelab/chaos';
 import { limitsFor, unmetLimits } from '../client/limits.js';
@@ -10,11 +10,17 @@ import type { ClientMetrics, Expectations, FaultKind, FaultPeriod, Period, Viola
 
 /** Kubernetes checks every 5 s for nodes that have sent no heartbeat for 50 s. */
 export const nodeDetectionMs = 55_000;
-/** Covers default probes (up to 40 s), a DNS TTL (30 s), and the leases of common databases (30 s). */
+/**
+ * The time that an application gets to recover. It covers default probes (up to 40 s), a DNS TTL (30 s), and
+ * the leases of common databases (30 s).
+ */
 export const recoveryWindowMs = 60_000;
 /** A client has recovered once it has had neither an error nor a stall for this long. */
 export const recoveredAfterMs = 10_000;
-/** Limits a stall in a planned operation, and the disturbance that a returning replica causes. */
+/**
+ * The longest allowed stall during a planned operation, and the longest allowed disruption when a failed
+ * replica rejoins.
+ */
 const interruptionMsMax = 30_000;
 const kindsBySeverity: readonly FaultKind[] = ['planned', 'api', 'crash', 'unresponsive', 'node'];
 
@@ -23,7 +29,10 @@ export interface CaseRecording extends Expectations {
   readonly endMs: number;
   /** Sorted by their start. */
   readonly faults: readonly FaultPeriod[];
-  /** Each period began when all replicas were ready and the client was healthy. */
+  /**
+   * The observation periods after recoveries. Each began when all replicas were ready and the client was
+   * healthy.
+   */
   readonly observations: readonly Period[];
 }
 
@@ -109,7 +118,8 @@ function recoveryViolation(fault: FaultPeriod, last: Gap, expectations: Expectat
   };
   if (lastMs > deadlineMs) return late;
   if (healedMs === undefined) return undefined;
-  // Steps may hold a fault too briefly for the full period.
+  // A scenario step may hold a fault too briefly to require all of `recoveredAfterMs`, so scale the required
+  // healthy time down.
   const neededMs = Math.max(healthyMs, Math.min(recoveredAfterMs, (healedMs - fromMs) / 5));
   if (healedMs - lastMs >= neededMs) return undefined;
   if (lastMs > deadlineMs - stallMs) return late;
@@ -141,7 +151,10 @@ export function judgeData(metrics: ClientMetrics, { limits }: Expectations): Vio
   return texts.map((text) => ({ rule: lostWrites === null ? 'decided' : 'keeps-data', text }));
 }
 
-/** Reports the errors that no manifest can prevent. */
+/**
+ * Reports the errors that occurred before Kubernetes detected a node failure. No manifest change can prevent
+ * them.
+ */
 export function detectionNotes({
   operations,
   faults,
@@ -184,7 +197,10 @@ function mergeOverlapping(faults: readonly FaultPeriod[]): FaultPeriod[] {
   return merged;
 }
 
-/** A failure does not excuse earlier errors. A crash has no duration, so the next step overlaps with it. */
+/**
+ * An unplanned failure is never merged into an earlier planned operation or API outage, because that would
+ * excuse the earlier errors. A crash has no duration, so it is treated as lasting `stallMs`.
+ */
 function shouldMerge(previous: FaultPeriod, next: FaultPeriod): boolean {
   if (!isFailure(previous) && isFailure(next)) return false;
   return next.fromMs <= (previous.healedMs ?? previous.toMs + stallMs);

@@ -1,7 +1,7 @@
 import type { RuleName } from '../contract.js';
 import { TestFailure } from '../session.js';
 
-/** A failure that is also the violation of a strict rule. */
+/** A failover test failure that also violates one of the `--strict` rules, named by `rule`. */
 export class RuleFailure extends TestFailure {
   readonly rule: RuleName;
 

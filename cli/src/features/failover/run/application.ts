@@ -53,7 +53,7 @@ export async function workloadPods(session: Session, name: ObjectName, target?: 
   return workload === undefined ? [] : podsOf(session, workload, target);
 }
 
-/** The pods of the test's workloads, and of the others in the manifests. */
+/** The pods of the workloads under test, and of all other workloads in the manifests. */
 export async function applicationPods(session: Session): Promise<Pod[]> {
   const names = awaitedObjects(session).filter(({ kind }) => kind.kind !== 'Job');
   return (await Promise.all(names.map((name) => workloadPods(session, name)))).flat();
@@ -83,8 +83,8 @@ export async function applicationObstacle(session: Session): Promise<string | un
 
 async function workloadObstacle(session: Session, name: ObjectName): Promise<string | undefined> {
   const workload = await readWorkload(session, name).catch(ignoreNotFound);
-  // A step or a Job's time to live may have removed an object that is not a test workload. SetupJobs has seen
-  // each Job's result.
+  // Only the workloads under test must exist. A scenario step or a Job's TTL may have deleted other objects,
+  // and `SetupJobs` has already checked each Job's result.
   if (workload === undefined) return session.test.workloads.includes(name) ? 'it does not exist' : undefined;
   if (name.kind.kind === 'Job') return jobObstacle(workload);
   const pods = await podsOf(session, workload);
@@ -115,7 +115,10 @@ export async function hasRestarted(session: Session, pod: Pod): Promise<boolean>
   return current === undefined || restartsOf(current) > restartsOf(pod);
 }
 
-/** Prefers a node that is not `atRisk`, then a reserved one, then the one with the fewest pods. */
+/**
+ * Chooses the node for the test client. Avoids nodes that the fault may hit (`atRisk`), and prefers a node
+ * reserved for the client, then the node with the fewest pods.
+ */
 export async function chooseClientNode(session: Session, atRisk: (node: string) => boolean): Promise<string> {
   const { client, namespace } = session.test;
   const { items: pods } = await session.api.for<Pod>(podKind).list({ namespace });

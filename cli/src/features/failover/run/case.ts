@@ -18,7 +18,10 @@ import { restoreApplication } from './restore.js';
 import { runSteps } from './steps.js';
 import { Targets } from './targets.js';
 
-/** Runs one case: starts a client, waits until it is healthy, disrupts, waits for recovery, and judges. */
+/**
+ * Runs one case of a failover test: starts the client, waits until it is healthy, injects faults, waits for
+ * recovery, and computes the verdict.
+ */
 export class CaseRun {
   /** The client's output, redacted. */
   log: readonly string[] = [];
@@ -86,7 +89,7 @@ export class CaseRun {
   async #runWithoutClient(): Promise<void> {
     if (this.#case.name === 'steps') await runSteps(this.#session, this.#case, this.#findings);
     if (this.#session.test.workload === undefined) return;
-    // A pod's status may not show the damage of the last step yet.
+    // Wait first, because pod statuses may not reflect the last step's fault yet.
     await this.#session.host.world.timers.sleep(healthyMs, this.#session.signal);
     const obstacle = await pollUntilClear(this.#session, () => applicationObstacle(this.#session));
     if (obstacle === undefined) return;
@@ -121,7 +124,8 @@ export class CaseRun {
 
   async #disrupt(client: RunningClient, victim: Pod | undefined): Promise<void> {
     const startedMs = this.#nowMs();
-    // The application is checked again, because a node may report the damage of the last fault late.
+    // The application is checked again, because a kubelet may be late in reporting the effects of the
+    // previous case's fault.
     const unhealthy = await pollUntilClear(
       this.#session,
       async () => (await client.healthObstacle(startedMs)) ?? applicationObstacle(this.#session),
@@ -151,7 +155,8 @@ export class CaseRun {
     const neverRecovered = this.#faultPhase?.neverRecovered;
     let metrics =
       faults.length === 0 || log.isFull ? null : redactMetrics(metricsOf(log, faults, endMs), redact);
-    // Among continuing errors, the last operation may happen to succeed.
+    // Discard the recovery time if the client never recovered, because its last operation may have succeeded
+    // by chance.
     if (metrics !== null && neverRecovered) metrics = { ...metrics, recoveryMs: null };
     this.#measured = { figures: metrics, timeline: timelineOf(log.operations, endMs) };
     this.#gaps = gapsOf(log.operations, endMs);

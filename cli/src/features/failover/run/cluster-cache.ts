@@ -10,7 +10,10 @@ interface Options extends Pick<Session, 'host' | 'dataDirectory' | 'progress'> {
   readonly parent: string;
 }
 
-/** Passes image layers and self-test results from one temporary cluster to the next. It never rejects. */
+/**
+ * Passes image layers and self-test results from one temporary cluster to the next. Cache errors are printed
+ * as warnings, so no method rejects.
+ */
 export class ClusterCache {
   readonly #options: Options;
   #cache: OpenCache | undefined;
@@ -19,7 +22,7 @@ export class ClusterCache {
     this.#options = options;
   }
 
-  /** Call it before the cluster starts. */
+  /** Must be called before the cluster starts. */
   async open(settings: CacheSettings): Promise<void> {
     const { host, dataDirectory } = this.#options;
     try {
@@ -41,7 +44,7 @@ export class ClusterCache {
     await copySelfTests(host, records).catch((error) => this.#warn(messageOf(error)));
   }
 
-  /** Call it after the cluster has stopped. */
+  /** Must be called after the cluster has stopped. */
   async close(): Promise<void> {
     const warning = await this.#cache?.close().catch(messageOf);
     if (warning) this.#warn(warning);

@@ -14,7 +14,10 @@ import { runSteps } from './steps.js';
 import { faultKinds, runSuiteFault } from './suite.js';
 import { Targets } from './targets.js';
 
-/** The part of a case in which the client runs: rounds of faults, each followed by a recovery. */
+/**
+ * The main phase of a failover test case, during which the client sends requests: rounds of faults, each
+ * followed by a recovery.
+ */
 export class FaultPhase {
   /** The application has recovered from the last round. */
   isIntact = false;
@@ -60,7 +63,8 @@ export class FaultPhase {
       this.isIntact = false;
       const period = await runSuiteFault({ ...suiteCase, session, findings, operations, victim });
       this.#nodes = period.node === undefined ? [] : [period.node];
-      // If the client noticed nothing, another replica may be its server or the leader.
+      // Record whether the fault affected the client. If not, another replica may be serving the client or be
+      // the leader.
       targets.record(
         period.pods ?? [],
         period.healedMs !== undefined && this.#wasDisturbedSince(period.fromMs),
@@ -71,7 +75,7 @@ export class FaultPhase {
       if (this.#hasFailed() || name === 'api-outage') return;
       if (findings.faults.length < rollouts) continue;
       if (targets.isComplete) break;
-      // A replica with state may need more time to catch up than its readiness shows.
+      // A stateful replica may still be catching up after it becomes Ready, so wait before the next fault.
       if (isFailure(period) && isStateful(victim)) await this.#observe();
       if (this.#hasFailed()) return;
       victim = await targets.next(sparedNode);
@@ -134,7 +138,7 @@ export class FaultPhase {
   async #observe(): Promise<void> {
     const { observationMs } = this.#case;
     if (observationMs === 0 || this.#hasFailed()) return;
-    // The wait for the recovery has already seen the first seconds.
+    // `#awaitRecovery` has already observed the first `healthyMs` of the period.
     const leftMs = observationMs - healthyMs;
     const fromMs = this.#nowMs();
     this.#findings.observations.push({ fromMs, toMs: fromMs + leftMs });
@@ -145,7 +149,10 @@ export class FaultPhase {
     this.isIntact = true;
   }
 
-  /** Judges only up to the last line, because the log may lag, and a failure must be certain. */
+  /**
+   * Evaluates the rules only up to the client's last logged operation, so that a lagging log is not mistaken
+   * for a stall.
+   */
   #hasFailed(): boolean {
     const { operations } = this.#client.log;
     if (this.#findings.failures.length > 0) return true;

@@ -1,3 +1,6 @@
+// Collects the findings of a failover test case, and checks that each injected fault really tested the
+// application.
+
 import type { Pod } from '@kubelab/api';
 import type { FaultRecord } from '@kubelab/chaos';
 import type { Step } from '@kubelab/chaos-engine/scenario';
@@ -24,14 +27,14 @@ export interface Findings {
   readonly faults: FaultPeriod[];
   /** The faults that lasted until they were healed. */
   readonly held: Period[];
-  /** The faults that hit only pods outside the application. `text` says so. */
+  /** The faults that hit only pods outside the application. Their `text` is the failure message. */
   readonly misses: FaultPeriod[];
   readonly failures: string[];
   readonly violations: Violation[];
   readonly notes: string[];
   readonly observations: Period[];
   replicas: CaseResult['replicas'];
-  /** Set while a rollout is incomplete. */
+  /** Undoes the current rollout. Set only while a rollout is incomplete. */
   rollBack?: (() => Promise<unknown>) | undefined;
 }
 
@@ -75,7 +78,7 @@ export function faultDefect(
   const affected = pods.filter(({ spec }) => nodes.includes(spec?.nodeName ?? ''));
   if (affected.some(isClient))
     return `${text}: the fault hit the client's own node; add a node, or choose another with client.node`;
-  // A DaemonSet other than the workload would make every node count.
+  // DaemonSet pods run on every node, so they count only if the DaemonSet is a workload under test.
   const isRelevant = (pod: Pod): boolean =>
     pod.metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet')
       ? application.workload !== undefined && belongsTo({ ...application, objects: [] }, pod)
@@ -92,7 +95,10 @@ export function hasPods({ workload, objects }: Application): boolean {
   );
 }
 
-/** Describes a step whose targets are all known to be neither the application's pods nor the client. */
+/**
+ * Returns a failure message if a step's fault hit only known pods that belong to neither the application nor
+ * the client.
+ */
 export function describeMissedFault(
   step: Pick<FaultRecord, 'text' | 'targets'>,
   known: readonly Pod[],
@@ -105,7 +111,10 @@ export function describeMissedFault(
   return `${step.text}: the fault hit no pod of the application; name the pod's owner in workload or manifests`;
 }
 
-/** A pod outside the manifests is a dependency of the application if the client noticed its fault. */
+/**
+ * Returns the messages of the `misses` that did not affect the client. If the client was affected, the pod
+ * was a dependency of the application, and the fault is valid.
+ */
 export function unnoticedMisses(misses: readonly FaultPeriod[], gaps: readonly Gap[]): string[] {
   return misses
     .filter(
@@ -115,7 +124,10 @@ export function unnoticedMisses(misses: readonly FaultPeriod[], gaps: readonly G
     .map(({ text }) => text);
 }
 
-/** The defects that only a step can have. A link between the client and the application is a valid target. */
+/**
+ * Says why the fault of a scenario step is invalid: it hit the client, or was healed immediately. A network
+ * link between the client and the application is a valid target.
+ */
 export function stepFaultDefect(
   record: Pick<FaultRecord, 'text' | 'fault' | 'nodes' | 'pods'>,
   pods: readonly Pod[],
@@ -125,7 +137,7 @@ export function stepFaultDefect(
   const isHit = ({ metadata }: Pod) => record.pods?.some(({ uid }) => uid === metadata.uid);
   if (fault.kind !== 'podLink' && pods.filter(isClient).some(isHit))
     return `${text}: the fault hit the client itself`;
-  // A fault may be short on purpose.
+  // Lower the minimum if the scenario asks for a short duration.
   const minimumMs = Math.min(stallMs, (fault.durationMs ?? Number.POSITIVE_INFINITY) / 2);
   return isHeld(record) && lastedMs < minimumMs
     ? `${text}: the fault was healed at once; add a sleep after it`
@@ -152,7 +164,10 @@ export function heldTimes(steps: readonly Step[], endsMs: readonly number[]): nu
   });
 }
 
-/** A killed process restarts by itself, but a killed node stays down. */
+/**
+ * Whether the fault stays active until it is healed. A killed process restarts by itself, but a killed node
+ * stays down.
+ */
 export function isHeld({ fault, nodes = [] }: Pick<FaultRecord, 'fault' | 'nodes'>): boolean {
   return lastsUntilHealed(fault) || (fault.kind === 'kill' && nodes.length > 0);
 }
@@ -165,7 +180,10 @@ export function stepFaultKind(record: Pick<FaultRecord, 'fault' | 'nodes' | 'tar
   return isHeld(record) ? 'unresponsive' : 'crash';
 }
 
-/** Says how the client's errors and stalls relate to the moments at which no fault was left. */
+/**
+ * Returns notes for the report if the client recovered only after a fault was healed, or began to fail after
+ * the healing.
+ */
 export function healingNotes(
   gaps: readonly Gap[],
   { held, faults }: Pick<Findings, 'held' | 'faults'>,
@@ -202,7 +220,7 @@ export function unexpectedValueNotes({
   return isRelevant.length === 0 ? [] : [`The final read has unexpected values: ${isRelevant.join(', ')}.`];
 }
 
-/** Takes the values of a patch, which may be secret, out of a text about its step. */
+/** Removes the values of a patch step from a message, because they may be secret. */
 export function withoutPatchValues(text: string, step: Step | undefined): string {
   if (step?.do !== 'patch') return text;
   return text.replace(step.text, `patch ${step.target.kind.kind} ${step.target.name}`);

@@ -1,4 +1,7 @@
-/** Adds what history-0 knows to the results. */
+/**
+ * Adds incidents and kube-proxy retry counts from the history service (history-0) to the results of a
+ * failover test.
+ */
 import type { Availability } from '@kubelab/history/availability';
 import { redactIncident } from '@kubelab/history/incident-file';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
@@ -10,9 +13,14 @@ import { historyDelayMs } from '../evidence/archive.js';
 import type { Session } from '../session.js';
 
 const incidentsPerCaseMax = 5;
-/** A report cannot be completed later, so it waits longer than an interactive command. */
+/**
+ * Longer than the timeout of interactive commands, because missing data cannot be added to the report later.
+ */
 const historyTimeoutMs = 5_000;
-/** The timers of other steps, such as those of probes, come from the user's own manifests. */
+/**
+ * The incident steps whose timers may differ from Kubernetes' defaults. The timers of other steps, such as
+ * those of probes, come from the user's own manifests.
+ */
 const shortenedSteps: readonly StepKind[] = ['node.lost', 'pod.evicted'];
 
 export async function withIncidents(
@@ -22,7 +30,8 @@ export async function withIncidents(
 ): Promise<CaseResult> {
   if (result.faults.length === 0) return result;
   const read = async (history: HistoryClient): Promise<CaseResult> => {
-    // Remedies are commands for pods and a cluster that are gone when the report is read.
+    // Drop the suggested remedies if the pods or cluster that they refer to will be gone when the report is
+    // read.
     const isRemoved = isTemporary || test.objects.length > 0;
     const incidents = (await incidentsOf(history, result)).map((incident) =>
       isRemoved ? { ...incident, remedies: [] } : incident,
@@ -44,7 +53,10 @@ export async function withIncidents(
   }
 }
 
-/** Calls `read` when history-0 has all records of a row, or earlier if the row's incidents are resolved. */
+/**
+ * Calls `read` when history-0 has all records of a test case, or earlier if the case's incidents are
+ * resolved.
+ */
 export async function settledIncidents<T extends { readonly incidents: readonly Pick<Incident, 'state'>[] }>(
   { host: { world }, signal }: Session,
   row: { readonly toMs: number; readonly faults: readonly { readonly toMs: number }[] },

@@ -1,4 +1,7 @@
-/** Holds a fault for its duration, or in a strict test until the result is certain. */
+/**
+ * Injects one fault of a failover test and keeps it active for its duration or, in a strict test, until the
+ * verdict is certain. Then heals the fault.
+ */
 import { type Lease, leaseKind, type Pod, podKind } from '@kubelab/api';
 import { chaosMethods, type FaultRecord, type HealResponse, humanDuration } from '@kubelab/chaos';
 import { UsageError } from '@kubelab/terminal';
@@ -28,14 +31,14 @@ export async function holdFault(round: Round, fault: { kind: string; target: str
   const leastMs = Math.max(round.durationMs, test.isStrict ? await strictHoldMs(round) : 0);
   const isAdaptive = test.isStrict && period.kind !== 'api';
   const deadlineMs = recoveryDeadlineMs(period, round) - period.fromMs;
-  // With a duration, the fault also ends if this command is killed.
+  // Always set a duration, so that the fault expires even if this command is killed.
   const durationMs = isAdaptive
     ? Math.round(Math.max(leastMs, deadlineMs, livenessRestartMs(victim))) + recoveryWindowMs
     : leastMs;
   const request = { fault: { ...fault, durationMs }, reason: test.title };
   const { id } = await callChaos<{ id: string }>(engine, chaosMethods.inject, request);
   try {
-    // A later error would be about healing, which heal() waits out.
+    // Read the injection error now. Any later error in the record concerns healing, which `heal` retries.
     const { injectedAtMs, error } = await readFault(session, id);
     const dueMs = injectedAtMs + durationMs;
     if (error === undefined) {

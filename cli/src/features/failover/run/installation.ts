@@ -25,14 +25,15 @@ interface Target {
 }
 
 /**
- * Installs the application, as often as needed. Objects that existed before are updated. They are never
- * removed, except for the Jobs and Pods of Helm hooks, which have to run again.
+ * Installs and removes the application of a failover test, possibly several times. Objects that existed
+ * before are updated. They are never removed, except for the Jobs and Pods of Helm hooks, which have to run
+ * again.
  */
 export class Installation {
   readonly images: TestImages;
   readonly #session: Session;
   readonly #created: Target[] = [];
-  /** The quotas as the manifests have them, without the probe's share. */
+  /** The original manifests of the ResourceQuotas that were raised to make room for the probe pod. */
   readonly #raisedQuotas = new Map<Target, KubeObject>();
   readonly #skipped = new Set<string>();
 
@@ -64,7 +65,8 @@ export class Installation {
           `These objects were skipped, because the cluster lacks their CRDs: ${[...this.#skipped].join(', ')}.`,
         );
       await this.images.pullForClient();
-      // As without `helm install --wait`, because such a hook may be what makes the workloads ready.
+      // Like `helm install` without `--wait`, run post-install hooks before the workloads are ready, because
+      // such a hook may be what makes the workloads ready.
       await this.#runHooks(phases.postInstall, async () => (await this.#workloadObstacle()) === undefined);
       await awaitSetup(session, this.images, async () => {
         const workload = await this.#workloadObstacle();
@@ -79,7 +81,8 @@ export class Installation {
   /** Waits until the objects are gone, so that the test can run again. Returns the reason if some remain. */
   async remove(): Promise<string | undefined> {
     const session = uninterruptible(this.#session);
-    // In reverse, one by one: an operator has to outlive the custom resources that it finalizes.
+    // Delete the objects one by one in reverse order, because an operator has to outlive the custom resources
+    // that it finalizes.
     return pollUntilClear(session, async () => {
       for (const target of this.#created.toReversed()) {
         const object = await this.#read(target);
@@ -178,7 +181,8 @@ export class Installation {
       this.#skipped.add(titleOf(manifest));
       return;
     }
-    // An earlier installation may still be going away. An update would not save its objects.
+    // Objects of an earlier installation may still be terminating. Wait until they are gone, because an
+    // update would not stop their deletion.
     for (const old of [
       target,
       ...statefulSetPvcs({ ...manifest, metadata: { ...manifest.metadata, namespace: target.namespace } }),
@@ -219,7 +223,10 @@ export class Installation {
   }
 }
 
-/** The PVCs of a StatefulSet outlive it, and would pass their data on to the next run. */
+/**
+ * Lists the PVCs of a StatefulSet for cleanup. They outlive the StatefulSet, and would otherwise pass their
+ * data on to the next run.
+ */
 function statefulSetPvcs({ kind: owner, metadata, spec }: KubeObject): Target[] {
   const kind = findResourceByName('persistentvolumeclaims');
   if (owner !== 'StatefulSet' || kind === undefined) return [];

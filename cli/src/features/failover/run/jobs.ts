@@ -1,4 +1,7 @@
-/** The Jobs of the manifests, such as migrations, have to succeed before a test starts. */
+/**
+ * Tracks the Jobs in an application's manifests, such as migrations, which must succeed before a failover
+ * test starts.
+ */
 import { type Job, type KubeObject, type Pod, podKind } from '@kubelab/api';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
@@ -14,14 +17,20 @@ export class SetupJobs {
   readonly #session: Session;
   readonly #jobs: Job[] = [];
   readonly #completed = new Set<Job>();
-  /** Each Job's failures from before the workloads were ready. The Job may depend on those workloads. */
+  /**
+   * How often each Job failed before the workloads were ready. These failures are tolerated, because the Job
+   * may depend on the workloads.
+   */
   readonly #earlyFailures = new Map<Job, number>();
 
   constructor(session: Session) {
     this.#session = session;
   }
 
-  /** Returns the object to apply. A Job gets its TTL later, so that it cannot vanish with its result. */
+  /**
+   * Returns the object to apply. A Job's TTL is removed until `restoreTtls` runs, so that the Job is not
+   * deleted before its result is read.
+   */
   track(object: KubeObject): KubeObject {
     if (!isJob(object)) return object;
     this.#jobs.push(object);
@@ -29,7 +38,7 @@ export class SetupJobs {
     return { ...object, spec };
   }
 
-  /** Names a Job that has not completed. Rejects with UsageError if any Job never will. */
+  /** Names a Job that has not completed. Rejects with UsageError if a Job has failed or was deleted. */
   async obstacle({ areWorkloadsReady = false } = {}): Promise<string | undefined> {
     let first: string | undefined;
     for (const tracked of this.#jobs.filter((job) => !this.#completed.has(job))) {
@@ -76,7 +85,9 @@ export class SetupJobs {
   }
 }
 
-/** Waits for a Helm hook that is a Pod. Rejects with UsageError if the pod has failed. */
+/**
+ * Returns a message while a Helm hook Pod has not completed. Rejects with UsageError if the pod has failed.
+ */
 export async function hookPodObstacle(
   session: Session,
   { metadata }: KubeObject,

@@ -7,7 +7,10 @@ import type { Session } from '../session.js';
 
 const commandTimeoutMs = 15_000;
 
-/** Runs `suite.leader` in the pod's default container. Returns undefined if it exits with 0. */
+/**
+ * Checks whether a pod is the application's leader, by running the failover test's `suite.leader` command in
+ * the pod's default container. Returns undefined if the command exits with 0, and otherwise why it failed.
+ */
 export async function leaderCommandFailure(
   { host, dataDirectory, signal }: Session,
   { metadata, spec }: Pod,

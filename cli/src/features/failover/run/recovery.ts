@@ -11,7 +11,7 @@ import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
 import { applicationPods, restartsOf, workloadPods } from './application.js';
 
-/** The kernel assigns the ports from here on, so they differ after each start. */
+/** Ephemeral ports are ignored, because the kernel assigns different ones after each restart. */
 const ephemeralPortMin = 32_768;
 const historyTimeoutMs = 5_000;
 /** With the kubelet's back-off, this many restarts take over a minute. */
@@ -38,7 +38,10 @@ export async function servedPorts(session: Session): Promise<ServedPorts> {
   return served;
 }
 
-/** A pod without a probe is Ready even if it never listens, and a connected client does not notice that. */
+/**
+ * Rejects unless every replica listens again on the ports in `served`. Readiness is not enough: a pod without
+ * a probe is Ready even if it never listens, and a connected client does not notice that.
+ */
 export async function requireListening(session: Session, served: ServedPorts): Promise<void> {
   let isUnknown = true;
   const findObstacle = async (): Promise<string | undefined> => {
@@ -63,7 +66,10 @@ export async function requireListening(session: Session, served: ServedPorts): P
   if (obstacle !== undefined) throw new RuleFailure(isUnknown ? 'decided' : 'stays-up', obstacle);
 }
 
-/** The returned function gives undefined for a pod that is not observed. */
+/**
+ * Returns a function that looks up a pod's listening TCP ports, or undefined if history-0 has no socket data
+ * for the pod.
+ */
 async function listeningPorts({ host, dataDirectory }: Session): Promise<(pod: Pod) => number[] | undefined> {
   try {
     const { pods } = await withHistory(
@@ -86,7 +92,10 @@ async function listeningPorts({ host, dataDirectory }: Session): Promise<(pod: P
   }
 }
 
-/** Rejects if a pod restarts or stops being ready within that time. An autoscaler may add or delete pods. */
+/**
+ * Rejects if a pod restarts or stops being ready within `durationMs`, or is replaced. Pods that are only
+ * added or only deleted are accepted, because an autoscaler may do that.
+ */
 export async function observePods(session: Session, durationMs: number): Promise<void> {
   const { clock } = session.host.world;
   const startedMs = clock.monotonicMs();

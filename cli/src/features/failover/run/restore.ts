@@ -7,8 +7,9 @@ import { type Findings, podKey } from './findings.js';
 import type { Installation } from './installation.js';
 
 /**
- * Makes a damaged application ready for the next case, and returns whether that worked. Objects that the test
- * created are installed again. Of those that existed before, a strict test replaces the damaged pods.
+ * Repairs an application that did not recover from a fault, so that the next failover test case can run, and
+ * returns whether that worked. Objects that the test created are installed again. For workloads that existed
+ * before the test, a strict test deletes the pods that are not ready or that the last fault hit.
  */
 export async function restoreApplication(
   session: Session,

@@ -4,13 +4,19 @@ import type { FaultKind, FaultPeriod, SuiteCase } from '../contract.js';
 import type { Session } from '../session.js';
 import type { Findings } from './findings.js';
 
-/** One injection of a suite fault. A case has one round for each replica that it tests. */
+/**
+ * One fault injection in the standard failover suite. A test case has one round for each replica that it
+ * tests.
+ */
 export interface Round extends SuiteCase {
   readonly session: Session;
   readonly findings: Findings;
   readonly victim: Pod;
-  /** Grows while the client runs. */
+  /** The test client's operations so far. New operations are appended while the client runs. */
   readonly operations: readonly Operation[];
-  /** The round's entry in the report, which the fault completes. */
+  /**
+   * The round's entry in the report. It is mutable, because the code that runs the fault fills in the
+   * details.
+   */
   readonly period: { -readonly [Field in keyof FaultPeriod]: FaultPeriod[Field] } & { kind: FaultKind };
 }

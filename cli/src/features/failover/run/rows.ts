@@ -1,3 +1,5 @@
+// Runs single failover test cases. Each case is one row of the report.
+
 import { UsageError } from '@kubelab/terminal';
 import type { CaseResult, TestCase } from '../contract.js';
 import { diagnose } from '../diagnosis/diagnose.js';
@@ -17,7 +19,10 @@ export interface RowContext {
   readonly rerun: (testCase: TestCase) => string;
 }
 
-/** Runs a row, and explains a failure before anything is restored. `name` is the name of the row's files. */
+/**
+ * Runs one case and, if it fails, diagnoses the failure before the application is restored. `name` names the
+ * case's log file and evidence folder.
+ */
 export async function runRow(
   { session, logs, evidence, isTemporary, rerun }: RowContext,
   testCase: TestCase,
@@ -39,7 +44,10 @@ export async function runRow(
   return { run, result: { ...result, causes, evidence: `evidence/${name}` } };
 }
 
-/** Installs from scratch, because the rollout of a patch could be blocked by the mistake that it fixes. */
+/**
+ * Returns the operations with which `--try-fixes` tests its patches. The patched application is installed
+ * from scratch, because the rollout of a patch could be blocked by the mistake that it fixes.
+ */
 export function trialCluster(context: RowContext, original: Installation): TrialCluster {
   let { session } = context;
   let installation = original;

@@ -26,7 +26,10 @@ import {
 
 const listDeadlineMs = 1_000;
 
-/** Lets chaos-0 run the steps. It undoes them afterwards, also if this command is killed. */
+/**
+ * Has the chaos service (chaos-0) run a failover test's custom steps, and records their faults in `findings`.
+ * chaos-0 undoes the steps afterwards, even if this command is killed.
+ */
 export async function runSteps(
   session: Session,
   { text, files, scenario }: StepsCase,
@@ -38,7 +41,8 @@ export async function runSteps(
   const podsAtFaults: Pod[][] = [];
   const endsMs: number[] = [];
   const request = { head: { scenario: text, files, isFailoverTest: true }, payload: noBytes };
-  // Taken before the request, so that no step can seem to start later than it did.
+  // Read the clock before sending the request, so that a step's computed start time is never later than the
+  // real one.
   const startedMs = host.world.clock.nowMs();
   const stream = engine.openStream(liveMethods.run, request, {
     deadlineMs: Number.POSITIVE_INFINITY,
@@ -55,6 +59,8 @@ export async function runSteps(
       );
     const step = scenario.steps[event.step - 1];
     if ('loan' in event && event.loan !== undefined) {
+      // A "loan" is chaos-0's request for temporary permissions, which the CLI grants with the user's
+      // credentials.
       await grantTemporarily(
         { call: (method, body) => callChaos(engine, method, body), patch: createPatcher(api.transport) },
         event.loan,
@@ -101,7 +107,10 @@ function applicationOf({ test }: Session, steps: readonly Step[]): Application {
 interface StepHistory {
   readonly steps: readonly Step[];
   readonly initialPods: readonly Pod[];
-  /** Listed while each fault was injected, so a pod that the fault deleted may be missing. */
+  /**
+   * The running pods at each fault step. They are listed during the injection, so a pod that the fault
+   * deleted may be missing.
+   */
   readonly podsAtFaults: readonly Pod[][];
   readonly endsMs: readonly number[];
 }
@@ -120,7 +129,7 @@ function addFaults(
   const checksHits = steps.some((step) => step.do === 'expect' && step.expectation.condition.is === 'hits');
   for (const [index, record] of records.entries()) {
     const period = { fromMs: record.injectedAtMs, toMs: record.healedAtMs ?? host.world.clock.nowMs() };
-    // Injecting and healing take time themselves, so only the steps in between count.
+    // The fault's duration excludes the time spent injecting and healing it.
     const lastedMs = Math.min(period.toMs - period.fromMs, heldMs[index] ?? 0);
     const dueMs = period.fromMs + (record.fault.durationMs ?? Number.POSITIVE_INFINITY);
     const healedMs = isHeld(record) ? Math.min(period.toMs, dueMs) : undefined;
@@ -143,7 +152,7 @@ function addFaults(
   findings.faults.sort((a, b) => a.fromMs - b.fromMs);
 }
 
-/** Returns `known` while a fault keeps the API down. No pod can move in that time. */
+/** Falls back to `known` while a fault keeps the API down. No pod can move in that time. */
 async function runningPods({ api }: Session, known: Pod[]): Promise<Pod[]> {
   try {
     const { items } = await api

@@ -1,4 +1,7 @@
-/** The faults of the standard suite. Each returns when it is over, and fails if it hit nothing. */
+/**
+ * Implements the faults of the standard failover suite. Each fault function returns when the fault is over,
+ * and fails if the fault affected nothing.
+ */
 import { ApiError, nodeKind, type Pod, podKind } from '@kubelab/api';
 import { chaosMethods, formatDuration } from '@kubelab/chaos';
 import { ignoreNotFound } from '@kubelab/supervisor/api-client';
@@ -21,7 +24,10 @@ import { attempt, podKey } from './findings.js';
 import { holdFault } from './hold.js';
 import type { Round } from './round.js';
 
-/** Long enough for an operator to move a primary away from a cordoned node. */
+/**
+ * How long a drain or rollout may make no progress. This is long enough for an operator to move a primary
+ * away from a cordoned node.
+ */
 const blockedMsMax = 30_000;
 const restartAnnotation = 'kubectl.kubernetes.io/restartedAt';
 
@@ -125,7 +131,7 @@ async function crash(round: Round, target: string): Promise<void> {
   );
 }
 
-/** Evicts the pods that a controller will replace. As in kubectl, a blocked eviction delays no other. */
+/** Evicts the pods that a controller will replace. As in kubectl, evictions run in parallel. */
 async function drain(round: Round, node: string): Promise<void> {
   const { session, victim } = round;
   const cordonMsMax = Math.max(round.durationMs, session.test.isStrict ? recoveryWindowMs : 0);
@@ -145,7 +151,8 @@ async function drain(round: Round, node: string): Promise<void> {
   const unschedulable = valueAt(await nodes.get(undefined, node), 'spec', 'unschedulable') ?? null;
   try {
     await nodes.patch({ name: node }, 'merge', { spec: { unschedulable: true } });
-    // No eviction may still be retrying when the node is uncordoned, so a failure waits for the others.
+    // Wait for all evictions before reporting a failure, so that none is still retrying when the node is
+    // uncordoned.
     const evictions = evictable.map((pod) => evict(round, pod));
     await Promise.allSettled(evictions);
     await Promise.all(evictions);

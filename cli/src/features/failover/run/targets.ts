@@ -17,7 +17,10 @@ interface Selection {
 }
 
 interface Coverage {
-  /** The pods before the first round. Their replacements are hit only if none of them is left. */
+  /**
+   * The pods before the first round. Replacement pods are targeted only when no untested original pod
+   * remains.
+   */
   readonly initial: Selection;
   current: Selection;
   readonly tested: Set<string>;
@@ -25,7 +28,10 @@ interface Coverage {
   remaining: number;
 }
 
-/** Chooses the pod for each round of a case, and records which replicas were tested. */
+/**
+ * Chooses the pod to inject a fault into for each round of a failover test case, and records which replicas
+ * were tested.
+ */
 export class Targets {
   readonly #session: Session;
   readonly #case: SuiteCase;
@@ -50,8 +56,8 @@ export class Targets {
 
   /**
    * Returns an untested pod that is not on `sparedNode`, or undefined if enough were tested. The pods are
-   * selected again each time, because roles move. The worst node to lose is the one with the most selected
-   * pods.
+   * selected again each time, because the leader can change. Prefers Lease holders, then pods on the node
+   * with the most untested candidates.
    */
   async next(sparedNode?: string): Promise<Pod | undefined> {
     for (const current of await this.#select()) {
@@ -96,14 +102,20 @@ export class Targets {
     }
   }
 
-  /** client-go's identities are the pod's name, or `NAME_UUID`. */
+  /**
+   * Returns the names of the pods that hold Leases. With client-go, a holder identity is the pod's name, or
+   * `NAME_UUID`.
+   */
   async #leaseHolders(): Promise<string[]> {
     const { api, test } = this.#session;
     const { items } = await api.for<Lease>(leaseKind).list({ namespace: test.namespace });
     return items.flatMap(({ spec }) => spec?.holderIdentity?.split('_')[0] ?? []);
   }
 
-  /** A target or leader must exist in one of the test's workloads. In the others, all pods are candidates. */
+  /**
+   * A target or leader must exist in one of the test's workloads. In a workload without a match, all pods are
+   * candidates.
+   */
   async #select(): Promise<Selection[]> {
     const session = this.#session;
     const { target, leader, workloads } = this.#case;
@@ -136,7 +148,10 @@ export class Targets {
     return { workload, pods, candidates: matching.filter((_, index) => results[index] === undefined) };
   }
 
-  /** A role label may appear later, but a label of another workload's template is a mistake in the file. */
+  /**
+   * Throws if `suite.target` matches pods of a workload that the test does not list. A selector that matches
+   * nothing is accepted, because a role label may be set later.
+   */
   async #rejectForeignTarget(): Promise<void> {
     const { api, test } = this.#session;
     const { target = '' } = this.#case;

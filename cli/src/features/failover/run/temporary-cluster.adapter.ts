@@ -33,7 +33,10 @@ interface StartOptions extends Pick<Session, 'signal' | 'progress' | 'warn'> {
   readonly cache: CacheSettings | undefined;
 }
 
-/** A cluster of `kubelab up` in a new folder. It also stops if this process is killed. */
+/**
+ * A throwaway cluster for one failover test, started with `kubelab up` in a new folder. The cluster stops
+ * even if this process is killed.
+ */
 export class TemporaryCluster {
   readonly #host: CommandHost;
   #folder: string | undefined;
@@ -48,8 +51,9 @@ export class TemporaryCluster {
   }
 
   /**
-   * Returns the data directory. Rejects with UsageError. Call remove() in any event. The start cannot be
-   * interrupted, because components that get a signal while they start may leave processes behind.
+   * Returns the data directory. Rejects with UsageError. Always call remove() afterwards, even if the start
+   * failed. The start cannot be interrupted, because components that get a signal while they start may leave
+   * processes behind.
    */
   async start(test: FailoverTest, options: StartOptions): Promise<string> {
     const { parent, cache, warn } = options;
@@ -84,7 +88,7 @@ export class TemporaryCluster {
     return data;
   }
 
-  /** Returns advice if something is left. */
+  /** Stops and deletes the cluster. Returns an error message if the cleanup failed. */
   async remove(): Promise<string | undefined> {
     if (this.#folder === undefined) return undefined;
     const data = join(this.#folder, 'data');
@@ -98,7 +102,10 @@ export class TemporaryCluster {
     return removeWithAllOwners(this.#host, this.#folder, undefined).then(() => undefined, messageOf);
   }
 
-  /** Prefers the nftables mode, in which clients see the kernel's own refusals and timeouts. */
+  /**
+   * Prefers the nftables mode, in which clients see connection refusals and timeouts from the kernel rather
+   * than from a userspace proxy.
+   */
   async #strictConfig(test: FailoverTest, warn: (text: string) => void): Promise<FailoverTest['cluster']> {
     const machine = readMachine();
     const config = strictConfig(test, { ...machine, labels: nodeLabels('', machine) });
@@ -112,7 +119,10 @@ export class TemporaryCluster {
     return config;
   }
 
-  /** Holds one port of the block, so that a test that starts at the same moment takes another block. */
+  /**
+   * Finds a free block of ports and listens on one of them, so that a test that starts at the same moment
+   * takes another block.
+   */
   async #reservePorts(): Promise<number> {
     for (let index = 0; index < blocks.count; index += 1) {
       const port = blocks.first + index * blocks.size;
@@ -123,7 +133,10 @@ export class TemporaryCluster {
     throw new UsageError('there are no free ports for another cluster; choose them with --port');
   }
 
-  /** Runs a command in its own process group, out of the reach of Ctrl-C. Returns its error message. */
+  /**
+   * Runs a command in its own process group, so that Ctrl-C does not interrupt it. Returns the error message
+   * if the command fails.
+   */
   async #kubelab(args: readonly string[], warn?: (text: string) => void): Promise<string | undefined> {
     const { node, cliEntry, env } = this.#host;
     let errors = '';

@@ -17,13 +17,15 @@ import { type RowContext, runRow, trialCluster } from './rows.js';
 interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress' | 'hasLocalImages'> {
   /** The command line that runs this test. */
   readonly command: string;
-  /** Nothing has to be removed from a temporary cluster. */
+  /** Whether the cluster is deleted after the test, so that the test's objects need no cleanup. */
   readonly isTemporary: boolean;
-  /** Ignored unless the cluster is temporary. */
+  /** Set by `--try-fixes`. Ignored unless the cluster is temporary. */
   readonly triesFixes?: boolean | undefined;
 }
 
-/** Runs all cases of a test. There is also a report if the setup fails, and after Ctrl-C. */
+/**
+ * Runs all cases of a failover test. Produces a report even if the setup fails or the user presses Ctrl-C.
+ */
 export class TestRun {
   /** The client's output in each case. */
   readonly logs = new Map<string, readonly string[]>();

@@ -11,8 +11,9 @@ interface UserInfo {
 
 type Authorize = (user: UserInfo, attributes: Attributes) => Decision;
 
+/** A value in a CEL call chain such as `authorizer.group('apps').resource('deployments').check('get')`. */
 abstract class Step extends Opaque {
-  /** These values are only used to build a check. */
+  /** Compares by identity, because expressions only use these values to build an authorization check. */
   override equals(other: Opaque): boolean {
     return other === this;
   }

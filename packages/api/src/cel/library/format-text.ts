@@ -44,6 +44,7 @@ function wrongTypeError(clause: string, wanted: string, value: Value): Evaluatio
   );
 }
 
+/** Formats a value for one formatting verb, such as `%d`. */
 type Verb = (value: Value, precision: number) => string;
 
 const integerOf = (value: Value): bigint | undefined =>

@@ -10,7 +10,10 @@ const type = 'kubernetes.NamedFormat';
 class NamedFormat extends Opaque {
   override readonly typeName = type;
   readonly name: string;
-  /** The size of a regular expression for the format, by which Kubernetes determines the cost. */
+  /**
+   * The length of an equivalent regular expression. Kubernetes computes the cost of `validate()` from this
+   * length.
+   */
   readonly patternSize: number;
   readonly problems: (text: string) => readonly string[];
 
@@ -53,7 +56,7 @@ const formats: readonly NamedFormat[] = [
   new NamedFormat('datetime', 130, matching('date-time', 'invalid datetime')),
 ];
 
-/** Kubernetes' formats: `format.dns1123Label().validate(text)` is an optional list of problems. */
+/** Kubernetes' CEL format library: `format.dns1123Label().validate(text)` is an optional list of problems. */
 export const namedFormatLibrary: Library = [
   ...formats.map((format) => declare(`format.${format.name}(): ${type}`, () => format)),
   declare(`format.named(string): optional<${type}>`, (name: string) => {

@@ -143,5 +143,5 @@ const cidrFunctions: Library = [
   ),
 ];
 
-/** Kubernetes' libraries ip and cidr. */
+/** Kubernetes' CEL libraries for IP addresses and CIDRs. */
 export const networkLibrary: Library = [...ipFunctions, ...cidrFunctions];

@@ -43,7 +43,9 @@ export function isZero(value: Value): boolean {
   return value === null || value === false || value === 0n || value === 0;
 }
 
-/** Elements of lists and maps, and optional values (cel-go's OptionalTypes). */
+/**
+ * CEL's index operators for lists and maps, and its functions for optional values (cel-go's OptionalTypes).
+ */
 export const optionalLibrary: Library = [
   ...['_[_](list<A>, int): A', '_[_](map<A, B>, A): B'].map((signature) =>
     declare(signature, elementOrError),
@@ -75,7 +77,8 @@ export const optionalLibrary: Library = [
     a.value === undefined ? b : a,
   ),
   declare('optional<A>->orValue(A): A', ({ value }: Optional, other: Value) => value ?? other),
-  // Only transformMap and transformMapEntry call these, for a map that nobody else has seen yet.
+  // `mapInsert` mutates its map. That is safe, because only the transformMap and transformMapEntry macros
+  // call it, on the map that they are still building.
   declare('cel.@mapInsert(map<A, B>, A, B): map<A, B>', (map: EntryMap, key: Value, value: Value) =>
     insertEntry(map, key, value),
   ),

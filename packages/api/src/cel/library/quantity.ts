@@ -36,7 +36,7 @@ export class Quantity extends Opaque {
 
 const compare = (a: Quantity, b: Quantity) => compareQuantities(a.text, b.text);
 
-/** Kubernetes' quantities. */
+/** Kubernetes' CEL library for resource quantities, such as `quantity('1Gi').asInteger()`. */
 export const quantityLibrary: Library = [
   declare(`quantity(string): ${type}`, (text: string) => new Quantity(text), parsingCost),
   declare('isQuantity(string): bool', (text: string) => parseQuantity(text) !== undefined, parsingCost),

@@ -36,7 +36,9 @@ function normalized(text: string): string {
 
 const parse = (text: string, normalize = false) => new Semver(normalize ? normalized(text) : text);
 
-/** The order of https://semver.org: a prerelease comes before its release, and numbers before texts. */
+/**
+ * The order of https://semver.org: a prerelease comes before its release, and numeric identifiers come before alphanumeric identifiers.
+ */
 function compare(a: Semver, b: Semver): number {
   for (const [at, number] of a.numbers.entries()) {
     const other = b.numbers[at] ?? 0n;
@@ -55,7 +57,7 @@ function compare(a: Semver, b: Semver): number {
   return a.prerelease.length < b.prerelease.length ? -1 : 0;
 }
 
-/** Kubernetes' semantic versions. */
+/** Kubernetes' CEL library for semantic versions, such as `semver('1.2.3').major()`. */
 export const semverLibrary: Library = [
   declare(`semver(string): ${type}`, parse, parsingCost),
   declare(`semver(string, bool): ${type}`, parse, parsingCost),

@@ -111,7 +111,7 @@ function orderOf(value: Value): Ordered {
   return value;
 }
 
-/** Texts are compared by their UTF-8 bytes, and false is less than true. */
+/** Strings are compared by their UTF-8 bytes, and false is less than true. */
 export function isLess(a: Value, b: Value): boolean {
   if (a instanceof Uint8Array && b instanceof Uint8Array) return Buffer.compare(a, b) < 0;
   if (typeof a === 'string' && typeof b === 'string')
@@ -257,7 +257,7 @@ const lazy: Library = [
   }),
 );
 
-/** The language's own functions and operators. */
+/** The standard functions and operators of CEL. */
 export const standardLibrary: Library = [
   ...lazy,
   ...arithmetic,
@@ -267,7 +267,7 @@ export const standardLibrary: Library = [
   ...conversions,
 ];
 
-/** CEL names only the types of a conversion that fails. */
+/** Replaces a parser's detailed error with CEL's generic conversion error, which names only the two types. */
 function withConversionError(type: string, parse: (text: string) => Value): (text: string) => Value {
   return (text) => {
     try {

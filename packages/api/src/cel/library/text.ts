@@ -4,7 +4,7 @@ import { declare, type Library } from '../functions.js';
 import { EvaluationError } from '../values.js';
 import { formatText } from './format-text.js';
 
-/** Maximum length of a text that a function creates. */
+/** Maximum length of a string that a CEL function creates. */
 const textLengthMax = 1_000_000;
 
 function checkLength(text: string): string {
@@ -79,7 +79,7 @@ function split(text: string, separator: string, limit = -1n): string[] {
   return [...parts.slice(0, retained), parts.slice(retained).join(separator)];
 }
 
-/** Go's white space. */
+/** The characters that Go treats as white space. */
 const space = /[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]/;
 
 /** Uses loops, because a regex for trailing spaces takes quadratic time on a long run of inner spaces. */

@@ -64,7 +64,10 @@ const parts: Readonly<Record<string, (date: Date) => number>> = {
   getMilliseconds: (date) => date.getUTCMilliseconds(),
 };
 
-/** The number of whole units in a duration, except for milliseconds, which are those within a second. */
+/**
+ * Each getter returns the whole duration in its unit, except `getMilliseconds`, which returns only the
+ * sub-second part.
+ */
 const units: Readonly<Record<string, (nanos: bigint) => bigint>> = {
   getHours: (nanos) => nanos / (3_600_000n * million),
   getMinutes: (nanos) => nanos / (60_000n * million),
@@ -72,6 +75,7 @@ const units: Readonly<Record<string, (nanos: bigint) => bigint>> = {
   getMilliseconds: (nanos) => (nanos / million) % 1000n,
 };
 
+/** CEL's accessors for timestamps and durations, such as `getHours()`. */
 export const timeLibrary: Library = [
   ...Object.entries(parts).flatMap(([name, part]) => [
     declare(`timestamp->${name}(): int`, (time: Timestamp) => BigInt(part(inZone(time)))),

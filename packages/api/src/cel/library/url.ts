@@ -11,7 +11,7 @@ class Url extends Opaque {
   /** Undefined for an absolute path. */
   readonly url: URL | undefined;
   readonly path: string;
-  /** As written, because URL omits default ports. */
+  /** The host and port from the original text, because JavaScript's `URL` drops default ports. */
   readonly host: string;
 
   constructor(text: string) {
@@ -54,7 +54,7 @@ function queryOf({ url, text }: Url): EntryMap {
   return new EntryMap(found);
 }
 
-/** Kubernetes' URLs. */
+/** Kubernetes' CEL library for URLs, such as `url(self.address).getHost()`. */
 export const urlLibrary: Library = [
   declare(`url(string): ${type}`, (text: string) => new Url(text), readingCost()),
   declare('isURL(string): bool', (text: string) => succeeds(() => new Url(text))),

@@ -47,7 +47,7 @@ function bytesOf(data: StringMap | undefined, encoding: 'utf8' | 'base64'): numb
 
 function checkSecretType(secret: Cursor<Secret>): void {
   const data = secret.at('data');
-  // Unlike need(), this accepts a key with an empty value.
+  // The key must be present, but its value may be empty.
   const needKey = (key: string) => data.given(key) ?? data.need(key);
   switch (secret.fields.type) {
     case 'kubernetes.io/service-account-token':

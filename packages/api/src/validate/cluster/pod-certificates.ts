@@ -12,13 +12,15 @@ import { checkSelector } from '../selectors.js';
 import { checkSigner } from './certificates.js';
 
 /*
- * Trust bundles (KEP-3257), certificates of pods (KEP-4317), and their sources in projected volumes. The
- * apiserver's strategies check the certificates and keys in them.
+ * Validates ClusterTrustBundles (KEP-3257), PodCertificateRequests (KEP-4317), and the corresponding
+ * projected volume sources. The apiserver's strategies check the contents of certificates and keys
+ * separately.
  */
 
 const outcomes = ['Issued', 'Denied', 'Failed'];
 const keyTypes = ['RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519'];
 const lifetimeSecondsMin = 3_600;
+/** One day for kubernetes.io signers, and 91 days for other signers. */
 const lifetimeSecondsMax = (signer = '') => (/^([^/]*\.)?kubernetes\.io\//.test(signer) ? 1 : 91) * 86_400;
 
 /** The bundles of the signer `example.com/a` have names such as `example.com:a:current`. */

@@ -5,7 +5,7 @@ import { checkSelector } from '../selectors.js';
 
 const group = 'rbac.authorization.k8s.io';
 
-/** Also for Roles, which have no aggregationRule. */
+/** Validates both ClusterRoles and Roles. A Role has the same fields, except for aggregationRule. */
 export const roleValidator: Validator<ClusterRole> = {
   name: pathSegment,
   strictFinalizers: true,

@@ -7,7 +7,8 @@ import { checkOperator } from '../selectors.js';
 const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist'];
 
 /**
- * Checks the selectors of an access review. Unknown operators pass, because a later version may have them.
+ * Checks the selectors of an access review. Unknown operators are accepted, because a later Kubernetes
+ * version may add operators.
  */
 export function reviewSelectorErrors(attributes: ResourceAttributes): FieldError[] {
   const root = new Cursor(attributes, 'io.k8s.api.authorization.v1.ResourceAttributes').reportedAt(

@@ -1,3 +1,5 @@
+// Validates ResourceClaims and ResourceClaimTemplates (Dynamic Resource Allocation).
+
 import type {
   AllocatedDeviceStatus,
   AllocationResult,

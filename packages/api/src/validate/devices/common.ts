@@ -1,3 +1,5 @@
+// Checks that the validators of the Dynamic Resource Allocation kinds share.
+
 import type { DeviceClassConfiguration, DeviceSelector } from '../../generated/types.js';
 import { jsonText } from '../../json/exact-json.js';
 import { isObject } from '../../json/json.js';
@@ -26,6 +28,7 @@ export function checkList<T>(
 ): void {
   const [items, seen] = [list.items(), new Set()];
   for (const item of items) check(item);
+  // A list with too many items is reported as "Too long", not as "Too many".
   list.maxBytes(max, list.length);
   if (key !== undefined) for (const item of items) key(item).unique(seen);
 }

@@ -1,3 +1,5 @@
+// Validates DeviceClasses, ResourceSlices and DeviceTaintRules (Dynamic Resource Allocation).
+
 import type {
   Device,
   DeviceClass,

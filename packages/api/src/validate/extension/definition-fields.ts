@@ -1,3 +1,6 @@
+// Adapts the CRD checks in schema-structural/ to the interfaces that all built-in kinds use for validation
+// errors and warnings.
+
 import type { CustomResourceDefinition } from '../../generated/types.js';
 import { definitionErrors, formatWarnings, namesErrors } from '../../schema-structural/definition.js';
 import type { Warner } from '../../warnings/contract.js';

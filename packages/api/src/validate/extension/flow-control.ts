@@ -20,7 +20,7 @@ const subjectFields = [
   ['User', 'user'],
   ['Group', 'group'],
 ] as const;
-/** A flow's hash has this many bits, from which its queues are chosen. */
+/** The number of hash bits that shuffle sharding can use to choose the queues of a flow. */
 const hashBits = 60;
 
 export const flowSchemaValidator: Validator<FlowSchema> = {

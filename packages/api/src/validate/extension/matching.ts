@@ -4,7 +4,7 @@ import { pathSegment, qualifiedName } from '../formats.js';
 import { checkWildcard } from '../names.js';
 import { checkSelector } from '../selectors.js';
 
-/* The parts of webhooks and admission policies that select requests. */
+/* Validates the rules and match conditions with which webhooks and admission policies select requests. */
 
 export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
   const names = new Set();

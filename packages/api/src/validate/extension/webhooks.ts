@@ -6,7 +6,10 @@ import { dns1035Label, dnsSubdomain, withJoinedErrors } from '../formats.js';
 import { checkSelector } from '../selectors.js';
 import { checkMatchConditions, checkRule } from './matching.js';
 
-/** Also for validating webhooks, which lack only `reinvocationPolicy`. */
+/**
+ * Validates both mutating and validating webhook configurations. Validating webhooks have the same fields,
+ * except for `reinvocationPolicy`.
+ */
 export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
   check(configuration) {
     const names = new Set();

@@ -1,3 +1,5 @@
+// Formats and checks for the IP addresses, CIDRs and ports in API objects.
+
 import { hasFeature, isEnforced } from '../../features.js';
 import { isIP, networkOf, parseCidr, standardCidr, standardIp } from '../../values/ip.js';
 import type { Versioned } from '../../version.js';
@@ -47,7 +49,7 @@ export function serviceName(cluster: Versioned): Format {
   return hasFeature(cluster, 'RelaxedServiceNameValidation') ? dnsLabel : dns1035Label;
 }
 
-/** An address with the length of its network's prefix. */
+/** An IP address with a prefix length, such as `10.9.8.7/24`. */
 export const interfaceAddress: Format = (text) =>
   legacyCidr(text).length > 0
     ? ['must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)']
@@ -77,7 +79,7 @@ export function checkPort(port: Cursor<number | string>): void {
   else port.between(1, 65_535);
 }
 
-/** Whether the texts are one address or range of each family. */
+/** Whether the list has exactly one IPv4 and one IPv6 address or CIDR. */
 export function isDualStack(texts: readonly string[]): boolean {
   const versions = texts.map(
     (text) => parseCidr(standardCidr(text))?.address.version ?? isIP(standardIp(text)),

@@ -33,7 +33,7 @@ export const serviceCidrValidator: Validator<ServiceCIDR> = {
           'may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64',
         );
     }
-    // A second family can be added.
+    // Existing CIDRs are immutable, but an update may append a CIDR of the second IP family.
     if (list.length < before.length) list.immutable(before);
     else for (const [at, cidr] of list.items().entries()) cidr.immutable(before[at] ?? cidr.value);
   },

@@ -13,12 +13,18 @@ export function ipFamilyOf(address: string): IpFamily {
   return isIP(standardIp(address)) === 6 ? 'IPv6' : 'IPv4';
 }
 
-/** Clients of Kubernetes 1.19 and earlier know only `clusterIP`. */
+/**
+ * Returns `clusterIPs`, falling back to `clusterIP`, because clients of Kubernetes 1.19 and earlier know only
+ * `clusterIP`.
+ */
 export function clusterAddresses({ clusterIP = '', clusterIPs }: ServiceSpec): string[] {
   return clusterIPs ?? (clusterIP === '' ? [] : [clusterIP]);
 }
 
-/** Like checkFamilies, for the allocation of addresses, which precedes the validation. */
+/**
+ * Runs `checkFamilies` on a plain spec. Cluster IP allocation needs this check, because it runs before the
+ * Service is validated.
+ */
 export function serviceFamilyErrors(spec: ServiceSpec): FieldError[] {
   return errorsAt('spec', spec, checkFamilies);
 }
@@ -53,7 +59,7 @@ export function checkFamilies(spec: Cursor<ServiceSpec>): void {
   }
 }
 
-/** Whether two states of a Service have the same addresses, families and policy. */
+/** Whether two Service specs have the same cluster IPs, IP families and IP family policy. */
 export function hasSameFamilies(spec: ServiceSpec, other: ServiceSpec): boolean {
   const names = ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const;
   return names.every((name) => deepEqual(spec[name], other[name]));

@@ -12,7 +12,7 @@ export const seccompPrefix = 'container.seccomp.security.alpha.kubernetes.io/';
 export const appArmorPrefix = 'container.apparmor.security.beta.kubernetes.io/';
 const deletionCostKey = 'controller.kubernetes.io/pod-deletion-cost';
 
-/** Returns the profile that the value of a deprecated annotation for seccomp or AppArmor stands for. */
+/** Converts the value of a deprecated seccomp or AppArmor annotation to the equivalent profile field. */
 export function annotatedProfile(text = ''): AppArmorProfile | undefined {
   if (text === 'unconfined') return { type: 'Unconfined' };
   if (text === 'runtime/default') return { type: 'RuntimeDefault' };

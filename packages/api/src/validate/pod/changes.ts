@@ -19,8 +19,9 @@ const mutableText =
   '`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)';
 
 /**
- * Only images, the deadline, tolerations and scheduling gates can change after the creation. As long as a
- * pod has scheduling gates, its choice of nodes can be narrowed (KEP-3838).
+ * Validates an update of a pod's spec. Only images, activeDeadlineSeconds, tolerations and scheduling gates
+ * can change. As long as a pod has scheduling gates, its node selector and node affinity can also be made
+ * stricter (KEP-3838).
  */
 export function checkSpecChanges(spec: Cursor<PodSpec>, old: Cursor<PodSpec>): void {
   const { activeDeadlineSeconds, tolerations, schedulingGates, nodeSelector, affinity } = old.fields;
@@ -113,12 +114,13 @@ export function checkEphemeralChanges(list: Cursor<EphemeralContainer[]>, old: P
   }
 }
 
-/** A resize changes cpu and memory of the containers that keep running (KEP-1287). */
+/** Validates an update through the resize subresource, which may change only CPU and memory (KEP-1287). */
 export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
   const qosOf = (pod: PodSpec | undefined) => qosClass({ containers: [], ...pod });
   if (qosOf(spec.value) !== qosOf(old.spec))
     spec.invalid('Pod QOS Class may not change as a result of resizing', qosOf(old.spec));
-  // Skipped when validate() checks the old pod against itself, or it would excuse this error as an old one.
+  // validate() also checks the old pod against itself, and ignores the errors that it finds there. This check
+  // is skipped in that run, so that its error is never ignored.
   if (spec.value !== old.spec && !canNodeResize(old))
     spec.forbidden('Pod running on node without support for resize');
   const resizesAll = hasFeature(spec, 'InPlacePodVerticalScalingInitContainers');
@@ -154,8 +156,9 @@ export function checkResize(spec: Cursor<PodSpec>, old: Pod): void {
 }
 
 /**
- * A kubelet that can resize reports the resources of running containers. Ours omits empty resources, so a
- * container without requests passes too.
+ * Whether the pod's kubelet supports resizing. Such a kubelet reports the resources of running containers in
+ * the pod status. kubelab's kubelet omits empty resources, so a container without requests also counts as
+ * supported.
  */
 function canNodeResize({ spec, status }: Pod): boolean {
   const running = status?.containerStatuses?.find(({ state }) => state?.running !== undefined);

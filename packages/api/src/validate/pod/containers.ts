@@ -23,7 +23,7 @@ interface PodContext {
   readonly claims: ReadonlySet<string>;
 }
 
-/** The error for an unknown claim lists at most this many of the pod's claims. */
+/** The error for an unknown resource claim lists at most this many of the pod's claims. */
 const listedClaimsMax = 32;
 /** Fields that ephemeral containers cannot have (KEP-277). */
 const forbiddenInEphemeral = [
@@ -168,7 +168,7 @@ function checkResizePolicies(policies: Cursor<ContainerResizePolicy[]>, { spec }
   }
 }
 
-/** KEP-5307 and KEP-5532. */
+/** Checks a container's restartPolicy and restartPolicyRules (KEP-5307, KEP-5532). */
 function checkRestartRules(container: Cursor<Container>): void {
   container.given('restartPolicy')?.oneOf(['Always', 'Never', 'OnFailure']);
   const rules = container.given('restartPolicyRules');

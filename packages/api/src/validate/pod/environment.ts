@@ -32,7 +32,10 @@ const downwardApiPaths = {
   ],
   file: ['metadata.annotations', 'metadata.labels', ...identityPaths],
 };
-/** Kubernetes knows these paths, but not every one is allowed everywhere. */
+/**
+ * All pod field paths that Kubernetes recognizes. A recognized path that is not allowed gets a different
+ * error than an unknown path.
+ */
 const knownPaths = new Set([
   ...downwardApiPaths.variable,
   ...downwardApiPaths.file,
@@ -98,7 +101,7 @@ function checkFileReference(reference: Cursor<FileKeySelector>): void {
   reference.need('path')?.format(withoutBacksteps);
 }
 
-/** Files with variables must be in emptyDir volumes (KEP-3721). */
+/** The file that a `fileKeyRef` names must be in an emptyDir volume (KEP-3721). */
 export function checkVariableVolumes(container: Cursor<Container>, volumes: Volumes): void {
   for (const variable of container.each('env')) {
     const name = variable.given('valueFrom')?.given('fileKeyRef')?.at('volumeName');

@@ -20,6 +20,7 @@ export function checkMounts(container: Cursor<Container>, volumes: Volumes): voi
     if (repeats(paths, path.text)) path.invalid('must be unique');
     if (deviceNames.has(name.text)) name.invalid('must not already exist in volumeDevices');
     if (devicePaths.has(path.text)) path.invalid('must not already exist as a path in volumeDevices');
+    // Kubernetes omits the mount's index from the error paths of the following options.
     const options = mount.reportedAt(list);
     options.given('subPath')?.format(descendingPath);
     if (mount.fields.subPath)

@@ -45,7 +45,8 @@ export const podValidator: Validator<Pod> = {
       spec.given('nodeName')?.format(dnsSubdomain);
       return;
     }
-    // Skipped when validate() checks the old pod against itself, or it would excuse this error as an old one.
+    // validate() also checks the old pod against itself, and ignores the errors that it finds there. This
+    // check is skipped in that run, so that its error is never ignored.
     const reason = pod.value === old ? undefined : unsupportedReason(pod.holding(old), name);
     if (reason !== undefined) return void spec.reportedAt('[]').forbidden(reason);
     checkActualPodSpec(pod);

@@ -13,7 +13,7 @@ const headerName = regexFormat(
   ['X-Header-Name'],
 );
 
-/** Checks the hooks and probes of a container that runs as long as its pod. */
+/** Checks the lifecycle hooks and probes of an app container or sidecar. */
 export function checkHandlers(container: Cursor<Container>, graceSeconds = 30): void {
   const lifecycle = container.given('lifecycle');
   for (const hook of [lifecycle?.given('postStart'), lifecycle?.given('preStop')])

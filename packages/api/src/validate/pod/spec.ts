@@ -31,7 +31,7 @@ export function checkPodTemplate(template: Cursor<PodTemplateSpec>): void {
   spec.given('ephemeralContainers')?.forbidden('ephemeral containers not allowed in pod template');
 }
 
-/** A template has no `podName`. */
+/** Validates the spec of a pod or pod template. `podName` is undefined for a template. */
 export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
   const volumes = checkVolumes(spec.at('volumes'), podName);
   const containers = allContainers(spec);
@@ -86,7 +86,10 @@ function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
   }
 }
 
-/** `spec.resources` must cover the containers, because quotas and the scheduler count it (KEP-2837). */
+/**
+ * Pod-level resources must be large enough for all containers, because quotas and the scheduler use the
+ * pod-level amounts (KEP-2837).
+ */
 function checkPodResources(spec: Cursor<PodSpec>): void {
   const resources = spec.at('resources');
   if (spec.fields.os?.name === 'windows') {

@@ -23,11 +23,14 @@ import {
 import { checkFieldReference, checkResourceReference } from './environment.js';
 import type { Volumes } from './mounts.js';
 
-/** The kubelet keeps names that begin with `..` for itself. */
+/** A relative path in a volume. Names that begin with `..` are reserved for the kubelet. */
 const filePath: Format = (path) =>
   /^\.\.(?!\/)/.test(path) ? [...descendingPath(path), "must not start with '..'"] : descendingPath(path);
 
-/** In Kubernetes' order, which decides which of several sources is reported. */
+/**
+ * The check for each volume source. The order matches Kubernetes, because it decides which source is reported
+ * as forbidden when a volume sets several.
+ */
 const sourceChecks: SourceChecks<Volume> = {
   emptyDir: (source) => {
     if (source.fields.sizeLimit?.startsWith('-'))
@@ -83,7 +86,9 @@ const sourceChecks: SourceChecks<Volume> = {
 };
 const checkSource = sourceUnion(sourceChecks);
 
-/** Returns the valid volumes. */
+/**
+ * Validates a pod's volumes. Returns those without errors, so that volume mounts can be checked against them.
+ */
 export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined): Volumes {
   const valid = new Map<string, Volume>();
   const claimOf = (name: string) => `${podName}-${name}`;

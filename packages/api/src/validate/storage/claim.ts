@@ -89,7 +89,9 @@ function checkDataSource(source: Cursor<TypedObjectReference>): void {
   if (namespace) source.at('namespace').format(dnsLabel);
 }
 
-/** An update may set a claim's volume and class if they were unset, and may enlarge a bound claim. */
+/**
+ * An update may set a PVC's volumeName and storageClassName if they were unset, and may expand a bound PVC.
+ */
 function checkClaimChanges(claim: Cursor<PersistentVolumeClaim>, old: PersistentVolumeClaim): void {
   const spec = claim.at('spec');
   const [current, before] = [deepClone(spec.fields), { ...old.spec }];

@@ -7,12 +7,13 @@ export type SourceChecks<T> = {
   readonly [K in keyof T & string]?: (source: Cursor<NonNullable<T[K]>>, volume: Cursor<T>) => void;
 };
 
+/** Kubernetes spells these source names differently in error paths, including the typo `downwarAPI`. */
 const namesInErrors = new Map([
   ['cephfs', 'cephFS'],
   ['downwardAPI', 'downwarAPI'],
 ]);
 
-/** Returns the check that an object has exactly one source, and that this one is valid. */
+/** Returns a function that checks that a volume sets exactly one source, and then validates that source. */
 export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => void {
   const order = Object.keys(checks);
   const isSource = (name: string): name is keyof T & string => Object.hasOwn(checks, name);
@@ -35,7 +36,7 @@ export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => 
   };
 }
 
-/** Returns the check of a source that only has required fields. */
+/** Returns a function that reports each of the named fields that is missing. */
 export function requireFields<T>(
   ...names: readonly NoInfer<keyof T & string>[]
 ): (source: Cursor<T>) => void {

@@ -22,7 +22,10 @@ import {
 
 const inlineText = 'in the context of inline volumes';
 
-/** In Kubernetes' order, which decides which of several sources is reported. */
+/**
+ * The check for each PersistentVolume source. The order matches Kubernetes, because it decides which source
+ * is reported as forbidden when a volume sets several.
+ */
 const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   hostPath: sharedSources.hostPath,
   gcePersistentDisk: sharedSources.gcePersistentDisk,
@@ -135,7 +138,8 @@ function checkAttributesClass(spec: Cursor<PersistentVolumeSpec>): void {
 
 function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentVolumeSpec): void {
   const updated = deepClone(spec.fields);
-  // This secret may be added later, for volumes that were created before volume expansion existed.
+  // An update may add controllerExpandSecretRef, for volumes that were created before volume expansion
+  // existed.
   if (old.csi?.controllerExpandSecretRef === undefined) delete updated.csi?.controllerExpandSecretRef;
   const sourceOf = (value: PersistentVolumeSpec) =>
     goStruct('io.k8s.api.core.v1.PersistentVolumeSpec', { ...value }, 'core.v1.PersistentVolumeSource');

@@ -20,7 +20,9 @@ export function checkAtMost100Percent(amount: Cursor<number | string>): void {
   if (amount.text.endsWith('%') && amountOf(amount) > 100) amount.invalid('must not be greater than 100%');
 }
 
-/** Returns the number or the percentage, and 0 for a malformed text. */
+/**
+ * Returns the numeric part of a count or percentage, such as 25 for `25%`. Returns 0 for a malformed string.
+ */
 export function amountOf({ value = 0 }: Cursor<number | string>): number {
   return typeof value === 'number' ? value : Number(/^(\d+)%?$/.exec(value)?.[1] ?? 0);
 }

@@ -22,7 +22,10 @@ function parseIndexes(text: string, completions: number): Interval[] | string {
   return intervals;
 }
 
-/** Returns the intervals in a field, or none if it is malformed. */
+/**
+ * Parses an index list of an Indexed Job, such as `status.completedIndexes`. If the list is malformed,
+ * reports an error and returns no intervals.
+ */
 export function checkIndexes<T>(object: Cursor<T>, name: keyof T & string, completions: number): Interval[] {
   const field = object.at(name);
   const parsed = field.text === '' ? [] : parseIndexes(field.text, completions);

@@ -7,7 +7,7 @@ import { checkIndexes } from './job-indexes.js';
 
 const rulesMax = 20;
 
-/** KEP-3329. */
+/** Validates a Job's podFailurePolicy (KEP-3329). */
 export function checkFailurePolicy(spec: Cursor<JobSpec>): void {
   const rules = spec.at('podFailurePolicy').at('rules');
   if (!rules.maxItems(rulesMax)) return;
@@ -46,7 +46,7 @@ function checkExitCodes(codes: Cursor<PodFailurePolicyOnExitCodesRequirement>, p
   if (values.some((value, at) => value < (values[at - 1] ?? value))) list.invalid('must be ordered');
 }
 
-/** KEP-3998. */
+/** Validates a Job's successPolicy (KEP-3998). */
 export function checkSuccessPolicy(spec: Cursor<JobSpec>): void {
   const { completions = 0 } = spec.fields;
   const rules = spec

@@ -17,10 +17,16 @@ import { checkFailurePolicy, checkSuccessPolicy } from './job-policies.js';
 import { checkJobStatus } from './job-status.js';
 
 const indexedParallelismMax = 100_000;
-/** The status lists the failed indexes, so Jobs with more completions have further limits (KEP-3850). */
+/**
+ * A Job with more completions than this has stricter limits, so that the list of failed indexes still fits in
+ * its status (KEP-3850).
+ */
 const manyCompletions = 100_000;
 const manyFailuresMax = 10_000;
-/** A Job's name has at most 63 characters, and a CronJob appends 11 to its own name for the time. */
+/**
+ * A Job's name has at most 63 characters, and a CronJob names its Jobs by appending an 11-character timestamp
+ * suffix.
+ */
 const cronJobNameMax = 52;
 
 export const jobValidator: Validator<Job> = {
@@ -61,7 +67,7 @@ function checkGeneratedSelector(
 ): void {
   const [labels, expected] = [spec.at('template').at('metadata').at('labels'), generatedJobLabels(metadata)];
   for (const [key, value] of Object.entries(expected)) {
-    // Jobs from before Kubernetes 1.27 lack the labels with a prefix.
+    // Jobs from before Kubernetes 1.27 lack the batch.kubernetes.io/ labels.
     if (old !== undefined && key.includes('/') && old.spec?.template.metadata?.labels?.[key] === undefined)
       continue;
     const label = labels.at(key);
@@ -99,7 +105,8 @@ function checkJobSpec(spec: Cursor<JobSpec>): void {
   spec.given('podReplacementPolicy')?.oneOf(podFailurePolicy === undefined ? undefined : ['Failed']);
   checkPodTemplate(spec.at('template'));
   const restart = spec.at('template').at('spec').at('restartPolicy');
-  // `Always` is reported as missing, because it is usually the default.
+  // `Always` is reported as missing, because it usually means that the user omitted the field and got the pod
+  // default.
   if (restart.text === 'Always') restart.required('valid values: "OnFailure", "Never"');
   else if (restart.oneOf(['OnFailure', 'Never']) && podFailurePolicy !== undefined)
     restart.mustEqual('Never', 'only "Never" is supported when podFailurePolicy is specified');

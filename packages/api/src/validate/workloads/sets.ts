@@ -1,3 +1,5 @@
+// Validates DaemonSets, StatefulSets, ControllerRevisions and PodDisruptionBudgets.
+
 import type {
   ControllerRevision,
   DaemonSet,
@@ -118,7 +120,10 @@ function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void
   checkAtMost100Percent(unavailable);
 }
 
-/** Checks the template as the controller uses it: with the claims as volumes, and without host names. */
+/**
+ * Checks the template as the controller uses it: with a volume for each volumeClaimTemplate, and without the
+ * hostname and subdomain, which the controller overwrites.
+ */
 function checkStatefulTemplate(spec: Cursor<StatefulSetSpec>): void {
   const [selector, template] = [spec.at('selector'), spec.at('template')];
   spec.need('selector');

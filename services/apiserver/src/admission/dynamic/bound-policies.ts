@@ -38,7 +38,10 @@ export interface Bound<P, B> {
   readonly as: KindInfo;
 }
 
-/** Finds the policies that apply to a request, and the values for their expressions. */
+/**
+ * Finds the validating or mutating admission policies that apply to a request, and the inputs of their CEL
+ * expressions.
+ */
 export class BoundPolicies<P extends Policy, B extends Binding> {
   readonly #dependencies: PluginDependencies;
   readonly #lookup: Lookup;
@@ -54,9 +57,10 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     this.#bindingKind = bindingKind;
   }
 
-  /** Returns the bindings that select a request, sorted by the names of their policies and their own. */
+  /** Returns the bindings that select a request, sorted by policy name, then by binding name. */
   async select(attributes: ReviewedAttributes): Promise<Bound<P, B>[]> {
-    // Reviews are exempt, so that no policy can break authentication and authorization.
+    // Review kinds such as TokenReview are exempt, so that no policy can break authentication and
+    // authorization.
     if (reviewKinds.includes(attributes.kind)) return [];
     const bindings = byName(await this.#lookup.all<B>(this.#bindingKind));
     if (bindings.length === 0) return [];
@@ -82,9 +86,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     return found;
   }
 
-  /**
-   * Returns the values of all names in expressions except `object`, `oldObject`, `params` and `variables`.
-   */
+  /** Returns the values of all CEL variables except `object`, `oldObject`, `params` and `variables`. */
   async values(attributes: ReviewedAttributes, as: KindInfo): Promise<CelVariables> {
     const { kind, object } = attributes;
     const { namespace } = object.metadata;

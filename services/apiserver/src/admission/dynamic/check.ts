@@ -62,7 +62,7 @@ const requestNames: CelDeclarations = { object: types.dyn, oldObject: types.dyn,
 
 type PolicySpec = (ValidatingAdmissionPolicy | MutatingAdmissionPolicy)['spec'];
 
-/** The names that an expression of the policy may use, apart from `authorizer`. */
+/** The CEL variables that an expression of the policy may use, apart from `authorizer`. */
 function policyNames(spec: PolicySpec, variables?: readonly Variable[]): CelDeclarations {
   const fields = variables?.map(({ name }) => [name, types.dyn] as const);
   return {
@@ -76,7 +76,7 @@ function policyNames(spec: PolicySpec, variables?: readonly Variable[]): CelDecl
   };
 }
 
-/** A variable can use only those before it. */
+/** A policy variable may refer only to variables that are declared before it. */
 function variableErrors(spec: PolicySpec): FieldError[] {
   return (spec?.variables ?? []).flatMap(({ expression: text }, at, all) =>
     expressionErrors(policyExpressions, {
@@ -146,6 +146,7 @@ function operationErrors(resources: MatchResources | undefined, parentField: str
     );
 }
 
+/** For each patchType: the required field, the forbidden field, and the result type of the expression. */
 const patchFields = {
   ApplyConfiguration: { own: 'applyConfiguration', other: 'jsonPatch', wanted: 'Object' },
   JSONPatch: { own: 'jsonPatch', other: 'applyConfiguration', wanted: 'list(JSONPatch)' },
@@ -201,7 +202,7 @@ function expressionErrors(
   { field, text, wanted, names }: ExpressionToCheck,
 ): FieldError[] {
   try {
-    // Only messages are strings, and they cannot use the authorizer.
+    // A string result means that this is a messageExpression, which may not use the authorizer.
     expressions.checkNew(text, wanted, wanted === 'string' ? names : { ...names, ...authorizerTypes });
     return [];
   } catch (error) {

@@ -40,7 +40,10 @@ export class ExpressionError extends Error {
   override readonly name = 'ExpressionError';
 }
 
-/** Expressions exceeded the cost that they share, so none of the others is evaluated. */
+/**
+ * Thrown when a group of expressions exceeds its shared cost budget. The remaining expressions are not
+ * evaluated.
+ */
 export class OutOfBudgetError extends ExpressionError {
   constructor() {
     super('validation failed due to running out of cost budget, no further validation rules will be run');
@@ -77,8 +80,8 @@ export function authorizerValues(
 }
 
 /**
- * Compiles and evaluates expressions of webhooks' matchConditions or of policies, which may use different
- * names. All of them may use `authorizer`.
+ * Compiles, caches and evaluates the CEL expressions of admission policies and of webhook matchConditions.
+ * `names` lists the available CEL variables; `authorizer` is always available.
  */
 export class Expressions {
   readonly #environment: CelEnvironment;
@@ -92,8 +95,8 @@ export class Expressions {
   }
 
   /**
-   * Like check(), but allows only the `declared` names and their fields. It is only for new expressions,
-   * because stored ones might fail it.
+   * Like check(), but allows only the `declared` names and their fields. Use this stricter check only for new
+   * expressions, because already stored expressions might not pass.
    */
   checkNew(text: string, wanted: ResultType, declared: CelDeclarations): void {
     this.#parse(text, new CelEnvironment({ variables: declared, hasPatches: this.#hasPatches }));

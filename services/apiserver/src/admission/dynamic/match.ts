@@ -36,8 +36,9 @@ export interface MatchLookups {
 }
 
 /**
- * Returns the version of the resource that a rule names, in which the webhook or policy wants to see the
- * objects. Returns undefined if the request is not selected.
+ * Matches a request against a webhook's or policy's criteria. Returns the resource version named by the
+ * matching rule, which is the version in which the webhook or policy expects the objects. Returns undefined
+ * if the request is not selected.
  */
 export async function selectedKind(
   attributes: ReviewedAttributes,
@@ -88,7 +89,7 @@ function matchesObject(
   selector: MatchCriteria['objectSelector'],
 ): boolean {
   if (isEmpty(selector)) return true;
-  // Options of connections have no labels.
+  // The object of a CONNECT request, such as PodExecOptions, has no labels.
   if (operation === 'CONNECT') return false;
   const hasLabels = (candidate: KubeObject | undefined) =>
     candidate !== undefined && matchesSelector(selector, candidate.metadata.labels ?? {});

@@ -40,9 +40,9 @@ interface Failure {
 type Snapshots = Map<string, string>;
 
 /**
- * MutatingAdmissionPolicy (KEP-3962). The policies change an object one after the other. After a
- * change, all plugins run once more. Policies with the reinvocationPolicy IfNeeded are then evaluated
- * again if the object has changed since.
+ * MutatingAdmissionPolicy (KEP-3962). The policies change an object one after the other. After a change, all
+ * plugins run once more. Policies with the reinvocationPolicy IfNeeded are then evaluated again if the object
+ * has changed since their first invocation.
  */
 export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlugin {
   const bound = new BoundPolicies<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>(
@@ -118,7 +118,8 @@ function recordFailure(
 }
 
 /**
- * Applies the mutations of a policy that do not fail. Returns false if the policy's conditions are not met.
+ * Applies a policy's mutations, and skips any mutation that fails. Returns false if the policy's conditions
+ * are not met.
  */
 async function invoke(
   attributes: Attributes,

@@ -83,7 +83,7 @@ function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Val
     throw failed(
       `invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomic.join(', ')}`,
     );
-  // Decoding gives a patch without a name an empty one, which must not replace the object's name.
+  // Decoding sets a missing metadata.name to an empty string, which must not replace the object's name.
   const metadata = { ...typed.metadata, name: object.metadata.name };
   return mergeIntent(kind.schema, object, { ...typed, metadata });
 }
@@ -98,7 +98,7 @@ function jsonOf(value: Value): unknown {
   }
 }
 
-/** The whole patch has no effect if one of its tests fails. */
+/** The whole patch has no effect if one of its JSON Patch `test` operations fails. */
 class TestFailed extends Error {
   override readonly name = 'TestFailed';
 }

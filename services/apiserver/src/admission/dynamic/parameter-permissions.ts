@@ -23,8 +23,8 @@ const policyKinds = new Map([
 ]);
 
 /**
- * A policy's messages can reveal its parameters, so its author and that of a binding must be able to read
- * them.
+ * Checks that the user who writes an admission policy or binding may read its parameter objects, because the
+ * policy's messages can reveal their contents.
  */
 export async function checkParameterPermissions(
   dependencies: PluginDependencies,
@@ -77,7 +77,7 @@ async function bindingError(
   return fieldErrors.forbidden('spec.paramRef', `${lacks} on the object referenced by paramRef`);
 }
 
-/** If the kind, namespace or name is unknown, the user needs permission for all of them (`*`). */
+/** If the kind, namespace or name is unknown, the user needs the wildcard permission (`*`) for that part. */
 function mayRead(
   dependencies: PluginDependencies,
   user: UserInfo,
@@ -96,6 +96,7 @@ function mayRead(
   });
 }
 
+/** Formats a user as Go prints the struct, to match Kubernetes' messages. */
 function formatUser({ name, uid = '', groups, extra = {} }: UserInfo): string {
   const extras = Object.entries(extra).map(([key, values]) => `${key}:[${values.join(' ')}]`);
   return `&{${name} ${uid} [${groups.join(' ')}] map[${extras.sort().join(' ')}]}`;

@@ -41,7 +41,7 @@ interface Denial {
   readonly message: string;
   /** The position of the failed validation. */
   readonly expressionIndex?: number;
-  /** A fault of the configuration denies the request, whatever the binding's actions are. */
+  /** A configuration error denies the request, whatever the binding's actions are. */
   readonly isFault?: true;
 }
 
@@ -148,8 +148,8 @@ class Policies {
 }
 
 /**
- * Evaluates a policy with one parameter object. `values` contains all names of
- * policyExpressions except `variables`.
+ * Evaluates a policy with one parameter object. `values` contains all CEL variables of policyExpressions
+ * except `variables`.
  */
 export function evaluatePolicy(
   { spec }: ValidatingAdmissionPolicy,

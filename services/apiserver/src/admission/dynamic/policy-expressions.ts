@@ -2,16 +2,16 @@ import type { MatchCondition, Variable } from '@kubelab/api';
 import { type Budget, budgetOf, EvaluationError, LazyMap, type Value } from '@kubelab/api/cel';
 import { asExpressionError, type CelVariables, ExpressionError, Expressions } from './expressions.js';
 
-/** Names that expressions of policies may use. `params` is null without a paramKind. */
+/** The CEL variables that admission policy expressions may use. `params` is null without a paramKind. */
 const names = ['object', 'oldObject', 'request', 'params', 'namespaceObject', 'variables'];
 
 export const policyExpressions = new Expressions(names);
-/** Expressions of mutations. Only they can create patches. */
+/** The environment for mutation expressions, which also has the `Object` and `JSONPatch` types. */
 export const mutationExpressions = new Expressions(names, { hasPatches: true });
 
 /**
  * Kubernetes' cost limits. Each evaluation of a policy has one budget for its matchConditions, and one for
- * everything else. Each mutation has one of its own.
+ * everything else. Each mutation has a separate budget.
  */
 const conditionsCostMax = 2_500_000;
 const policyCostMax = 10_000_000;
@@ -24,8 +24,8 @@ export const policyBudget = (): Budget => budgetOf(policyCostMax);
 export type VariablesFactory = (budget: Budget) => CelVariables;
 
 /**
- * Adds `variables` to the other names. A variable is evaluated when an expression first
- * uses it, and reduces `budget`.
+ * Adds `variables` to the CEL variables in `values`. A variable is evaluated when an expression first uses
+ * it, and reduces `budget`.
  */
 export function withVariables(
   variables: readonly Variable[],
@@ -45,8 +45,8 @@ export function withVariables(
 }
 
 /**
- * The returned function keeps the value or error, because a chain of variables that use each other
- * twice would take exponential time.
+ * The returned function caches the value or error, because a chain of variables that use each other twice
+ * would take exponential time.
  */
 function evaluatedOnce(name: string, evaluate: () => Value): () => Value {
   let outcome: Value | EvaluationError | undefined;
@@ -87,8 +87,8 @@ export function evaluateNamed(
 }
 
 /**
- * Returns whether all conditions of a policy or webhook are met. Throws ExpressionError if some
- * fail and no other one is false.
+ * Returns whether all conditions of a policy or webhook are met. Throws ExpressionError if a condition cannot
+ * be evaluated and no condition is false.
  */
 export function meetsConditions(
   conditions: readonly MatchCondition[],

@@ -4,8 +4,8 @@ import { applyDefaults, fieldErrors, type KindInfo, type KubeObject, statusError
 const identity = ['namespace', 'creationTimestamp', 'resourceVersion'] as const;
 
 /**
- * Replaces the content of an object in place by that of `next`, with defaults. Only a new object can be
- * renamed.
+ * Overwrites `object` in place with `next`, the result of a mutating webhook or policy, and applies defaults.
+ * Only a new object can be renamed.
  */
 export function replaceContent(kind: KindInfo, object: KubeObject, next: KubeObject): void {
   const { metadata } = object;
@@ -16,7 +16,7 @@ export function replaceContent(kind: KindInfo, object: KubeObject, next: KubeObj
     );
   if (metadata.resourceVersion !== undefined && name !== metadata.name) {
     const error = fieldErrors.invalid('metadata.name', name, 'field is immutable');
-    // Kubernetes validates an update's metadata twice.
+    // Kubernetes validates an update's metadata twice, so it reports this error twice.
     throw statusErrors.invalid(kind, name, [error, error]);
   }
   applyDefaults(kind, next);

@@ -16,7 +16,7 @@ const userType = record('kubernetes.UserInfo', {
   extra: mapOf(text, listOf(text)),
 });
 
-/** The type of the variable `request` in expressions. */
+/** The CEL type of the `request` variable in admission policies and webhook matchConditions. */
 export const requestType = record('kubernetes.AdmissionRequest', {
   kind: kindType,
   resource: resourceType,

@@ -24,7 +24,10 @@ interface ReviewRequest {
   readonly isMutating: boolean;
 }
 
-/** Throws an Error with the reason if the response is invalid. The version v1beta1 has hardly any rules. */
+/**
+ * Validates an admission webhook's response and decodes its patch. Throws an Error if the response is
+ * invalid. Most checks apply only to v1 responses, not to v1beta1.
+ */
 export function verifyResponse(review: DecodedReview, query: ReviewRequest): ReviewResponse {
   const invalid = (why: string) => new Error(`received invalid webhook response: ${why}`);
   if (review.response === undefined) throw invalid('webhook response was absent');
@@ -63,7 +66,10 @@ function decodePatch(text: string): unknown[] | undefined {
   return patch.length === 0 ? undefined : patch;
 }
 
-/** Passes the webhook's Status on. Codes below 400 are raised, because they would mean success. */
+/**
+ * Turns a webhook's denial into the error for the client. Status codes below 400 become 400, because they
+ * would not indicate an error.
+ */
 export function refusal(
   name: string,
   { status, code = 0, message, reason, details }: Partial<Status> = {},
@@ -77,7 +83,7 @@ export function refusal(
     message: `admission webhook "${name}" denied the request${why ? `: ${why}` : ' without explanation'}`,
     ...(reason ? { reason } : {}),
     ...(details === undefined ? {} : { details }),
-    // HTTP/2 has no higher codes.
+    // HTTP/2 does not allow status codes above 599.
     code: code > 599 ? 500 : Math.max(400, code),
   });
 }

@@ -10,8 +10,8 @@ export const reviewGroup = 'admission.k8s.io';
 const optionKinds = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions' } as const;
 
 /**
- * The request of an AdmissionReview without its objects. Expressions use it too. `as` is the
- * version that the matching rule names.
+ * Builds the `request` of an AdmissionReview, without `object` and `oldObject`. CEL expressions get the same
+ * value. `as` is the version that the matching rule names.
  */
 export function requestOf(attributes: ReviewedAttributes, as: KindInfo): Record<string, unknown> {
   const { scope, operation, kind, bodyKind, subresource, object } = attributes;
@@ -66,7 +66,7 @@ function isNamespace({ group, kind }: KindInfo): boolean {
   return group === '' && kind === 'Namespace';
 }
 
-/** The objects of the request in the version `as`. */
+/** Returns the request's new and old objects, converted to `as`. */
 export async function objectsOf(
   { operation, object, old, kind, bodyKind }: ReviewedAttributes,
   as: KindInfo,
@@ -87,6 +87,7 @@ export async function objectsOf(
   };
 }
 
+/** Returns the JSON of the AdmissionReview that is sent to a webhook. */
 export async function reviewOf(
   attributes: ReviewedAttributes,
   as: KindInfo,
@@ -102,7 +103,7 @@ export async function reviewOf(
   return jsonText({ kind: 'AdmissionReview', apiVersion: `${reviewGroup}/${version}`, request });
 }
 
-/** Omits an empty name. It occurs because mutating webhooks run before a name is generated. */
+/** Omits an empty name. The name can be empty because mutating webhooks run before a name is generated. */
 function withoutEmptyName(object: object | null): object | null {
   if (!isKubeObject(object) || object.metadata.name !== '') return object;
   return { ...object, metadata: { ...object.metadata, name: undefined } };

@@ -74,8 +74,8 @@ function compile(environment: CelEnvironment, expression: string): Type | Compil
 }
 
 /**
- * Adds `variables`, whose fields have the types of their expressions. A variable can use only
- * those that are declared before it.
+ * Adds `variables`, whose fields have the types of their expressions. A variable can refer only to variables
+ * that are declared before it.
  */
 function withVariables(
   known: Readonly<Record<string, Type>>,
@@ -130,7 +130,7 @@ const scalarTypes: Readonly<Record<Scalar, Type>> = {
   any: types.dyn,
 };
 
-/** Derives the types of expressions from the schemas of kinds. */
+/** Derives CEL types from the schemas of kinds. */
 class SchemaTypes {
   readonly #known = new Map<string, Type>();
 

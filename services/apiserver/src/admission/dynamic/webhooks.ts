@@ -51,7 +51,7 @@ interface MatchedWebhook {
   readonly auditKey: string;
 }
 
-/** Calls the webhooks of one kind of configuration. */
+/** Matches and calls either the mutating or the validating admission webhooks, depending on `kind`. */
 class Webhooks {
   readonly #caller: WebhookDependencies;
   readonly #authorizer: Authorizer;
@@ -70,8 +70,8 @@ class Webhooks {
   }
 
   /**
-   * Yields the webhooks that match a request, by the names of their configurations. Each is matched against
-   * the object as the earlier ones have left it.
+   * Yields the webhooks that match a request, sorted by configuration name. Each webhook is matched against
+   * the object after the earlier webhooks' mutations.
    */
   async *concerned(attributes: ReviewedAttributes): AsyncGenerator<MatchedWebhook> {
     // Configurations of webhooks and policies are exempt, so that broken ones can be repaired.
@@ -272,7 +272,8 @@ function annotateMutation(
 }
 
 /**
- * Returns whether the patch changed the object. It applies to the version `as`. Unknown fields are dropped.
+ * Returns whether the patch changed the object. The patch is applied after the object is converted to `as`.
+ * Unknown fields are dropped.
  */
 async function patchInPlace(
   kind: KindInfo,
@@ -293,5 +294,5 @@ async function patchInPlace(
   return !deepEqual(object, before);
 }
 
-/** Both kinds of configuration have the same structure for the check of expressions. */
+/** Either kind of webhook configuration. Their matchConditions are validated in the same way. */
 export type WebhookConfiguration = ValidatingWebhookConfiguration | MutatingWebhookConfiguration;

@@ -34,7 +34,7 @@ function forbiddenError({ kind, object }: Attributes, verb: string): Error {
   return statusErrors.forbidden(kind, object.metadata.name, why);
 }
 
-/** To approve a request, a user needs the verb `approve` for its signer. */
+/** To approve a CertificateSigningRequest, a user needs the verb `approve` for its signer. */
 export function certificateApproval(dependencies: PluginDependencies): AdmissionPlugin {
   return {
     name: 'CertificateApproval',
@@ -66,7 +66,8 @@ export function certificateSigning(dependencies: PluginDependencies): AdmissionP
 
 /** To write a signer's trust bundle, a user needs the verb `attest` for the signer. */
 export function clusterTrustBundleAttest(dependencies: PluginDependencies): AdmissionPlugin {
-  // Pods select bundles by their labels, so those count as content. The garbage collector changes neither.
+  // Pods select bundles by their labels, so a label change needs permission, like a spec change. Other
+  // updates, such as those by the garbage collector, do not.
   const contentOf = ({ spec, metadata }: KubeObject) => [spec, metadata.labels];
   return {
     name: 'ClusterTrustBundleAttest',
@@ -90,10 +91,10 @@ export function clusterTrustBundleAttest(dependencies: PluginDependencies): Admi
 const isReserved = (group: string) => group === masters || group.startsWith('kubelab:');
 
 /**
- * Users of kubelab's components that are administrators in effect. `dashboard-0` can impersonate every user.
- * Without --proxy-client-cert-file, extension servers trust the identity headers of `apiserver-N`. As in
- * Kubernetes, names such as `system:kube-scheduler` are not reserved: the approver of a request has to check
- * for them.
+ * User names of kubelab components that effectively have admin privileges. `dashboard-0` can impersonate
+ * every user. Without --proxy-client-cert-file, extension servers trust the identity headers of
+ * `apiserver-N`. As in Kubernetes, names such as `system:kube-scheduler` are not reserved: the approver of a
+ * request has to check for them.
  */
 const isReservedUser = (name: string) => /^(dashboard-0|apiserver-\d+|kubelab:.*)$/s.test(name);
 

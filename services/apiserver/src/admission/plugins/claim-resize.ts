@@ -3,7 +3,7 @@ import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { persistentVolumeClaimKind, storageClassKind } from '../kinds.js';
 
-/** A claim can grow only if its StorageClass allows expansion. */
+/** Admission plugin that allows a PVC to grow only if it is bound and its StorageClass allows expansion. */
 export function persistentVolumeClaimResize({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
   return {

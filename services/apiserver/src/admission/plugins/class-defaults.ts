@@ -6,7 +6,10 @@ import { ingressClassKind, ingressKind, persistentVolumeClaimKind, storageClassK
 const betaClassAnnotation = 'volume.beta.kubernetes.io/storage-class';
 const ingressAnnotation = 'kubernetes.io/ingress.class';
 
-/** Returns the newest class that one of the annotations marks. Within a second, the first name wins. */
+/**
+ * Returns the newest class that is annotated as the default. Ties in creationTimestamp are broken
+ * alphabetically by name.
+ */
 function defaultOf(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {
   const createdMs = ({ metadata }: KubeObject) => Date.parse(metadata.creationTimestamp ?? '');
   return classes
@@ -15,7 +18,7 @@ function defaultOf(classes: readonly KubeObject[], annotations: readonly string[
     .name;
 }
 
-/** Claims without a class get the default class. */
+/** Admission plugin that sets the default StorageClass on PVCs that specify none. */
 export function defaultStorageClass({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
   const markers = [
@@ -37,7 +40,7 @@ export function defaultStorageClass({ storage }: PluginDependencies): AdmissionP
   };
 }
 
-/** Ingresses without a class get the default class. */
+/** Admission plugin that sets the default IngressClass on Ingresses that specify none. */
 export function defaultIngressClass({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
   return {

@@ -2,8 +2,9 @@ import { type Pod, podKind, type Toleration } from '@kubelab/api';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 
 /**
- * Also runs for updates, because an applied list of tolerations replaces the stored list, including the
- * default tolerations.
+ * Admission plugin that gives pods tolerations for the not-ready and unreachable taints. It also runs for
+ * updates, because an applied list of tolerations replaces the stored list, including the default
+ * tolerations.
  */
 export function defaultTolerationSeconds(dependencies: PluginDependencies): AdmissionPlugin {
   const defaults = new Map([

@@ -29,7 +29,7 @@ import { podTopologyLabels } from './topology-labels.js';
 
 const offByDefault = ['DenyPrivileged', 'OwnerReferencesPermissionEnforcement'];
 
-/** The plugins that are on, in Kubernetes' order. */
+/** Returns the enabled admission plugins, in the order in which Kubernetes runs them. */
 export function admissionPlugins(dependencies: PluginDependencies): readonly AdmissionPlugin[] {
   return [
     denyPrivileged,

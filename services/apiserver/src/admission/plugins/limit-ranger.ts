@@ -19,7 +19,7 @@ import { limitRangeKind, persistentVolumeClaimKind } from '../kinds.js';
 const annotation = 'kubernetes.io/limit-ranger';
 
 /**
- * Applies a namespace's defaults and limits to containers, pods and claims
+ * Applies a namespace's defaults and limits to containers, pods and PVCs
  * (https://kubernetes.io/docs/concepts/policy/limit-range/).
  */
 export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
@@ -40,7 +40,7 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
       const { kind, operation, subresource, object } = attributes;
       const isPod = kind === podKind && (subresource === 'resize' || operation === 'CREATE');
       const isClaim = kind === persistentVolumeClaimKind && subresource === '';
-      // A deleted claim must be able to lose its finalizers.
+      // Terminating objects are skipped, so that a PVC's finalizers can always be removed.
       if ((!isPod && !isClaim) || object.metadata.deletionTimestamp !== undefined) return;
       for (const range of await rangesOf(attributes)) {
         const limits = range.spec?.limits ?? [];
@@ -56,7 +56,7 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
   };
 }
 
-/** Adds missing requests and limits of containers. An annotation lists them. */
+/** Adds missing requests and limits of containers. The added defaults are recorded in an annotation. */
 function applyDefaultResources(pod: Pod, limits: readonly LimitRangeItem[]): void {
   const { spec, metadata } = pod;
   const ofContainers = limits.filter(({ type }) => type === 'Container');
@@ -111,7 +111,10 @@ function podViolations({ spec }: Pod, items: readonly LimitRangeItem[]): string[
   });
 }
 
-/** The pod's own amounts, or else those of its containers. The overhead does not count. */
+/**
+ * Returns the pod-level resources where they are set, and otherwise the totals of the containers. The
+ * overhead does not count.
+ */
 function podAmounts(spec: PodSpec): Amounts {
   const total = (list: 'requests' | 'limits') => ({
     ...containerResources(spec, list),
@@ -152,10 +155,12 @@ function violations(item: LimitRangeItem, { requests, limits }: Amounts): string
   ];
 }
 
-/** Whole numbers keep a ratio exact: 0.27 / 0.09 is more than 3. */
+/**
+ * Converts to integer thousandths to avoid rounding errors: in floating point, 0.27 / 0.09 is greater than 3.
+ */
 const millis = (quantity: string | undefined) => Math.round(quantityValue(quantity) * 1_000);
 
-/** Checks claims, which have requests but no limits. */
+/** Checks PVCs, which have requests but no limits. */
 function claimViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRangeItem[]): string[] {
   const requests = spec?.resources?.requests ?? {};
   return items

@@ -3,8 +3,8 @@ import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contrac
 
 /**
  * An owner reference makes the garbage collector delete an object, and `blockOwnerDeletion` delays its
- * owner's deletion. So changing the references needs the right to delete the object, and blocking needs the
- * right to update the owner's finalizers.
+ * owner's deletion. So changing the references needs permission to delete the object, and setting
+ * `blockOwnerDeletion` needs permission to update the owner's finalizers.
  */
 export function ownerReferencesPermissionEnforcement(dependencies: PluginDependencies): AdmissionPlugin {
   return {

@@ -11,10 +11,13 @@ import {
 } from '@kubelab/api';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 
-/** Messages count CPU in millicores and memory in bytes. */
+/** Error messages report CPU in millicores and memory in bytes. */
 const scales = { cpu: 1_000, memory: 1 };
 
-/** Rejects a resize that can never fit the pod's node. Before 1.36, the kubelet marks it Infeasible. */
+/**
+ * Rejects a resize that can never fit the pod's node. Before Kubernetes 1.36, such a resize is accepted, and
+ * the kubelet marks it Infeasible.
+ */
 export function podResizeValidator({ authorizer }: PluginDependencies): AdmissionPlugin {
   return {
     name: 'PodResizeValidator',

@@ -79,9 +79,9 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
 }
 
 /**
- * Evaluates the policy, plus one rule of kubelab: only the level `privileged` allows a RuntimeClass that runs
- * the pod as a process of the node, with the kubelet's user and files. Windows' host processes have the same
- * rule.
+ * Evaluates the policy, plus one kubelab-specific rule: only the level `privileged` allows a RuntimeClass
+ * that runs the pod as a process of the node, with the kubelet's user and files. Kubernetes has the same rule
+ * for Windows HostProcess pods.
  */
 async function violations(
   lookup: Lookup,
@@ -112,8 +112,8 @@ function fieldAt(object: KubeObject, path: readonly string[]): unknown {
 }
 
 /**
- * Updates are checked only if they change relevant fields, so that pods from before a
- * stricter level can still be updated.
+ * Updates are checked only if they change container images, so that pods created before the level became
+ * stricter can still be updated.
  */
 function isSignificant({ object, old, subresource }: Attributes): boolean {
   if (subresource !== '' && subresource !== 'ephemeralcontainers') return false;

@@ -5,8 +5,8 @@ import { priorityClassKind } from '../kinds.js';
 import { shownName } from '../shown-name.js';
 
 /**
- * Copies the number of the PriorityClass into the pod, so that the scheduler need not look it
- * up. One class may be the default.
+ * Admission plugin that copies the value of the PriorityClass into the pod, so that the scheduler need not
+ * look it up. It also ensures that only one class is the global default.
  */
 export function priority({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);

@@ -29,11 +29,11 @@ const chargedOnUpdate = (kind: KindInfo) =>
   kind.group === '' && (kind.resource === 'services' || kind === persistentVolumeClaimKind);
 
 /**
- * Enforces the quotas of a namespace. The transaction that writes the object also writes the new usage
- * to the quota's status, on the condition that the quota has not changed. If another request uses the
- * quota at the same time, at this or another apiserver, the transaction fails and the request is checked
- * again. So the usage never exceeds the quota, and failed writes use none of it. Kubernetes increases
- * the usage first and corrects it later.
+ * Enforces the quotas of a namespace. The transaction that writes the object also writes the new usage to the
+ * quota's status, on the condition that the quota has not changed. If another request uses the quota at the
+ * same time, at this or another apiserver, the transaction fails and the request is checked again. So the
+ * usage never exceeds the quota, and failed writes consume no quota. Kubernetes increases the usage first and
+ * corrects it later.
  *
  * The quota controller recalculates the usage after deletions.
  */
@@ -85,8 +85,8 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
 }
 
 /**
- * The resources of a quota that apply to a kind. They are in the spec, and in the status
- * once the controller has seen them.
+ * The resources of a quota that apply to a kind. Reads both spec.hard and status.hard, because the quota
+ * controller updates the status with a delay.
  */
 function trackedResources({ spec, status }: ResourceQuota, kind: KindInfo): string[] {
   const names = Object.keys({ ...spec?.hard, ...status?.hard });

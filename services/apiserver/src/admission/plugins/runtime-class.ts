@@ -75,10 +75,13 @@ function isSame(a: Resources, b: Resources): boolean {
   );
 }
 
-/** A longer list keeps its needless entries, because the search takes quadratic time. */
+/**
+ * Above this many tolerations, only exact duplicates are removed, because comparing all pairs takes quadratic
+ * time.
+ */
 const comparedMax = 500;
 
-/** Leaves out repeated tolerations, and those that a wider one covers. */
+/** Removes duplicate tolerations, and tolerations that a broader toleration makes redundant. */
 function withoutCovered(all: readonly Toleration[]): Toleration[] {
   const distinct = [...new Map(all.map((toleration) => [equalityText(toleration), toleration])).values()];
   if (distinct.length > comparedMax) return distinct;

@@ -27,8 +27,8 @@ const mirrorAnnotation = 'kubernetes.io/config.mirror';
 const enforceAnnotation = 'kubernetes.io/enforce-mountable-secrets';
 
 /**
- * Sets the pod's service account, which must exist, with its pull secrets (unless
- * the pod has its own) and a token.
+ * Admission plugin that defaults a pod's ServiceAccount, checks that it exists, and mounts its token. A pod
+ * without imagePullSecrets gets those of the ServiceAccount.
  */
 export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin {
   const lookup = new Lookup(storage);
@@ -51,7 +51,7 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
     const [why] = limitsSecrets(account)
       ? unlistedInEnvironment('ephemeral container', pod.spec.ephemeralContainers, account)
       : [];
-    // Kubernetes gives this refusal the code 500.
+    // Kubernetes returns status 500 for this error.
     if (why !== undefined) throw apiError('', why);
   };
   return {

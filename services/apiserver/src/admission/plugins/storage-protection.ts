@@ -9,7 +9,7 @@ const finalizers = new Map([
 ]);
 
 /**
- * Adds finalizers that protect claims, volumes and VolumeAttributesClasses while they are in use. Controllers
+ * Adds finalizers that protect PVCs, PVs and VolumeAttributesClasses while they are in use. Controllers
  * remove the finalizers.
  */
 export const storageObjectInUseProtection: AdmissionPlugin = {

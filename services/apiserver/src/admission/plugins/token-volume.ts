@@ -11,8 +11,9 @@ const namePrefix = 'kube-api-access-';
 const fieldRef = { apiVersion: 'v1', fieldPath: 'metadata.namespace' };
 
 /**
- * Mounts a token, the cluster's CA and the namespace (KEP-2907) into all containers that mount nothing at
- * this path, unless the pod or account disables it. Changes the pod in place, before its validation.
+ * Adds the projected volume with the ServiceAccount token, the cluster CA and the namespace, and mounts it in
+ * every container that does not already use `mountPath`. Does nothing if automountServiceAccountToken is
+ * false. Changes the pod in place, before the pod is validated.
  */
 export function mountToken(spec: PodSpec, account: ServiceAccount, random: Random): void {
   if ((spec.automountServiceAccountToken ?? account.automountServiceAccountToken) === false) return;

@@ -15,8 +15,8 @@ export function podTopologyLabels({ authorizer }: PluginDependencies): Admission
       const ofNode = authorizer.graph.node(spec.nodeName)?.metadata.labels;
       for (const key of copiedLabels) {
         const value = ofNode?.[key];
-        // A pod that has its own value keeps it, because its owner's selector may use it, unless
-        // --kubernetes-version is set.
+        // By default, an existing pod label is not overwritten, because the selector of the pod's owner may
+        // use it. With --kubernetes-version, the node's value always wins.
         const mayWrite =
           metadata.labels?.[key] === undefined || isEnforced(scope.world, 'PodTopologyLabelsAdmission');
         if (value !== undefined && mayWrite) metadata.labels = { ...metadata.labels, [key]: value };

@@ -211,7 +211,7 @@ const defaultProcMount: Check = ({ spec }) => {
   };
 };
 
-/** With its own user namespace, a pod of the level baseline may have an unmasked /proc (KEP-4265). */
+/** With its own user namespace, a pod at the baseline level may have an unmasked /proc (KEP-4265). */
 const procMount: Check = (pod) =>
   pod.minor >= 35 && pod.spec.hostUsers === false ? undefined : defaultProcMount(pod);
 
@@ -361,7 +361,7 @@ const runAsUser: Check = ({ spec, minor }) => {
     : { reason: 'runAsUser=0', detail: `${violators} must not set runAsUser=0` };
 };
 
-/** In the order in which messages list them. */
+/** The checks of the baseline level, in the order in which error messages list them. */
 export const baselineChecks: readonly Check[] = [
   appArmorProfile,
   capabilitiesBaseline,
@@ -378,7 +378,8 @@ export const baselineChecks: readonly Check[] = [
 ];
 
 /**
- * The checks of the level restricted. They include baseline's, except those that a stricter check replaces.
+ * The checks of the restricted level. They include the baseline checks, except those that a stricter check
+ * replaces.
  */
 export const restrictedChecks: readonly Check[] = [
   ...baselineChecks

@@ -24,8 +24,8 @@ const levels: Readonly<Record<string, readonly Check[]>> = {
 type Labels = Readonly<Record<string, string>> | undefined;
 
 /**
- * Like in Kubernetes, an unknown level counts as restricted, so that a typing
- * error does not disable the checks. Without a level of its own, `warn` follows a valid `enforce`.
+ * Like in Kubernetes, an unknown level counts as restricted, so that a typing error does not disable the
+ * checks. If the `warn` label is missing, it defaults to the `enforce` level, provided that level is valid.
  */
 export function policyOf(labels: Labels, mode: Mode): Policy {
   const isEnforced = Object.hasOwn(levels, labels?.[`${labelPrefix}enforce`] ?? '');

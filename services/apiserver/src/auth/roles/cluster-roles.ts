@@ -3,7 +3,8 @@ import { type RoleTable, writesEvents } from './rules.js';
 /*
  * Kubernetes' default ClusterRoles
  * (https://kubernetes.io/docs/reference/access-authn-authz/rbac/#default-roles-and-role-bindings), which
- * clients and operators use by name. controller-roles.ts contains those of controllers.
+ * clients and operators use by name. controller-roles.ts contains the controllers' roles. Each rule is `verbs
+ * | API groups | resources | names`, where `-` is the core group (see rules.ts).
  */
 
 const publicInfoPaths = '/healthz /livez /readyz /version /version/';
@@ -21,10 +22,7 @@ const reviewRules = [
   'create | authorization.k8s.io | subjectaccessreviews',
 ];
 
-/**
- * The parts of the roles admin, edit and view. Their labels select the role
- * that includes them (bootstrap.ts).
- */
+/** The roles that are aggregated into admin, edit and view. bootstrap.ts adds their aggregation labels. */
 export const aggregatedRoles: RoleTable = {
   'system:aggregate-to-admin': [
     'create | authorization.k8s.io | localsubjectaccessreviews',
@@ -70,7 +68,7 @@ export const aggregatedRoles: RoleTable = {
   ],
 };
 
-/** The rules that the role `system:node`, which is not bound, shares with the Node authorizer. */
+/** Rules shared by the Node authorizer and the `system:node` role, which has no subjects by default. */
 const kubeletRules = [
   'create | authentication.k8s.io | tokenreviews',
   'create | authorization.k8s.io | localsubjectaccessreviews subjectaccessreviews',

@@ -3,6 +3,7 @@ import { type RoleTable, writesEvents } from './rules.js';
 /**
  * The roles `system:controller:NAME` of Kubernetes' controllers. Each is bound to the service account NAME in
  * kube-system, with which a controller-manager with `--use-service-account-credentials` runs the controller.
+ * Each rule is `verbs | API groups | resources | names`, where `-` is the core group (see rules.ts).
  */
 export const controllerRoles: RoleTable = {
   'attachdetach-controller': [

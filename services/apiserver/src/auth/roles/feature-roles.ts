@@ -3,7 +3,11 @@ import { type RoleTable, writesEvents } from './rules.js';
 
 export const readsTrustBundles = 'read | certificates.k8s.io | clustertrustbundles';
 
-/** The rules that features add to ClusterRoles. A role that is named only here comes with its feature. */
+/**
+ * The rules that feature gates add to the default ClusterRoles. A role that appears only here exists only if
+ * its feature is enabled. Each rule is `verbs | API groups | resources | names`, where `-` is the core group
+ * (see rules.ts).
+ */
 export const featureRoles: readonly (readonly [FeatureName, RoleTable])[] = [
   ['ComponentFlagz', { 'system:monitoring': ['get | /flagz'] }],
   ['ComponentStatusz', { 'system:monitoring': ['get | /statusz'] }],

@@ -1,6 +1,9 @@
 import type { RoleTable } from './rules.js';
 
-/** Roles by the namespace to which they belong. */
+/**
+ * The default Roles of a new cluster, by namespace. Each rule is `verbs | API groups | resources | names`,
+ * where `-` is the core group (see rules.ts).
+ */
 export const namespaceRoles: Readonly<Record<string, RoleTable>> = {
   'kube-system': {
     'kubelab:ingress': [
@@ -40,7 +43,9 @@ export const namespaceRoles: Readonly<Record<string, RoleTable>> = {
   },
 };
 
-/** Bindings of these roles. Subjects are `User:NAME` or `ServiceAccount:NAME` (in kube-system). */
+/**
+ * The default RoleBindings, by namespace. Subjects are `User:NAME` or `ServiceAccount:NAME` (in kube-system).
+ */
 export const namespaceRoleBindings: Readonly<
   Record<string, readonly (readonly [name: string, role: string, subjects: readonly string[]])[]>
 > = {

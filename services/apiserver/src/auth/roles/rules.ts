@@ -22,7 +22,7 @@ export function parseRule(line: string): PolicyRule {
   return names === undefined ? rule : { ...rule, resourceNames: [...names].sort() };
 }
 
-/** Lines of rules by the name of their role. */
+/** Maps a role name to its rules, in the notation of `parseRule`. */
 export type RoleTable = Readonly<Record<string, readonly string[]>>;
 
 export const writesEvents = 'create patch update | - events.k8s.io | events';

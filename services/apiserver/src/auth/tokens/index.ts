@@ -18,7 +18,10 @@ export const defaultIssuer = 'https://kubernetes.default.svc.cluster.local';
 
 export interface TokenConfig {
   readonly keys: ServiceAccountKeys;
-  /** A cluster in a browser tab has no key. Its tokens show their claims, but authenticate nobody. */
+  /**
+   * A cluster in a browser tab has no key. It issues unsigned tokens, which can be inspected but not used to
+   * authenticate.
+   */
   readonly signer?: 'unsigned';
   /** Issuer of tokens (`iss`): `--service-account-issuer`. */
   readonly issuer: string;
@@ -65,8 +68,8 @@ export class Tokens implements TokenAuthenticator {
   }
 
   /**
-   * Content of `/.well-known/openid-configuration`, with which others verify these tokens
-   * (OpenID Connect Discovery 1.0).
+   * Content of `/.well-known/openid-configuration`, which external systems use to verify ServiceAccount
+   * tokens (OpenID Connect Discovery 1.0).
    */
   openIdConfiguration(host: string): object {
     const { issuer, keys } = this.config;

@@ -50,9 +50,9 @@ const deletionLeewayMs = 60_000;
 const extraKeyDomain = 'authentication.kubernetes.io';
 
 /**
- * Tokens of service accounts. A valid token is signed by a key of the cluster, has not expired, is intended
- * for one of the audiences, and is bound to objects that still exist with the same uid (KEP-1205, KEP-2799).
- * Deleting such an object revokes the token as soon as this server's cache contains the deletion.
+ * Verifies ServiceAccount tokens. A valid token is signed by a key of the cluster, has not expired, is
+ * intended for one of the audiences, and is bound to objects that still exist with the same uid (KEP-1205,
+ * KEP-2799). Deleting such an object revokes the token as soon as this server's cache contains the deletion.
  */
 export function serviceAccountTokens(dependencies: ServiceAccountTokenDependencies): TokenVerifier {
   const verified = new Map<string, JwtClaims>();
@@ -106,7 +106,7 @@ async function boundObjectError(
     { what: 'service account', kind: serviceAccountKind, namespace, bound: serviceAccount },
     { what: 'secret', kind: secretKind, namespace, bound: secret },
     { what: 'pod', kind: podKind, namespace, bound: pod },
-    // A token with a pod also contains its node, which is not checked: such a token is valid as long as the
+    // A pod-bound token also names the pod's node, which is not checked: such a token is valid as long as the
     // pod exists.
     { what: 'node', kind: nodeKind, namespace: '', bound: pod === undefined ? node : undefined },
   ] as const;
@@ -160,7 +160,10 @@ function accountUser(namespace: string, { name, uid }: BoundObject): UserInfo {
   return { name: subjectOf(namespace, name), uid, groups };
 }
 
-/** Adds the pod and node of the token to the user, so that their requests can be distinguished. */
+/**
+ * Adds the pod and node of the token to the user's extra fields, so that requests from different pods can be
+ * distinguished.
+ */
 function boundUser(claims: TokenClaims): UserInfo {
   const { namespace, serviceAccount, pod, node, id } = claims;
   const facts = {

@@ -1,18 +1,19 @@
 import type { UserInfo } from '../../request/scope.js';
 
 /**
- * The result of authenticating a token. `holds` says whether it is valid. It has the token's user and
- * audiences, or the reason for its rejection (which never contains the token).
+ * The result of authenticating a token. It has the token's user and audiences, or the reason for its
+ * rejection (which never contains the token).
  */
 export type TokenResult =
   | { readonly holds: true; readonly user: UserInfo; readonly audiences: readonly string[] }
   | { readonly holds: false; readonly why: string };
 
-/** Returns undefined if the token is of another kind, so that the next one is tried. */
+/** Returns undefined if the token is of another kind, so that the next verifier is tried. */
 export type TokenVerifier = (token: string, audiences: readonly string[]) => Promise<TokenResult | undefined>;
 
 export const refused = (why: string): TokenResult => ({ holds: false, why });
 
+/** Formats audiences as Go does, `["a" "b"]`, to match Kubernetes' error messages. */
 export function audiencesText(audiences: readonly string[]): string {
   return `[${audiences.map((audience) => JSON.stringify(audience)).join(' ')}]`;
 }

@@ -43,8 +43,8 @@ export class RuleCosts {
   #total = 0;
 
   /**
-   * `count` is how often the rule can be evaluated for an object. Without a limit,
-   * the size of requests limits it.
+   * `count` is how often the rule can be evaluated for an object. If it is undefined, the maximum request
+   * size gives the upper bound.
    */
   add(
     what: 'rule' | 'messageExpression',
@@ -70,7 +70,7 @@ export class RuleCosts {
     if (all >= schemaCostMax / 100) this.#costly.push({ field, cost: all });
   }
 
-  /** Returns all errors, also that of the whole schema. */
+  /** Returns all errors, including an error if the schema's total cost exceeds its limit. */
   finish(field: string): FieldError[] {
     if (this.#total <= schemaCostMax) return this.errors;
     const why = 'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema';

@@ -62,7 +62,9 @@ interface RuleNode {
 export interface CompiledRules {
   /** Errors in the rules themselves. A CRD with such errors is rejected. */
   readonly errors: readonly FieldError[];
-  /** Errors about rules that could take too long. Only new rules are rejected for them. */
+  /**
+   * Errors about rules that could take too long. These errors apply only to new rules, not to stored ones.
+   */
   readonly costErrors: readonly FieldError[];
   /** Evaluates the rules for the schema's defaults. */
   defaultErrors(): FieldError[];
@@ -106,11 +108,17 @@ interface SchemaLocation {
   /** How often the schema's values can occur in an object. Undefined if there is no limit. */
   readonly count: number | undefined;
   readonly isResource: boolean;
-  /** The path of the outermost list without keys around the schema. Values in it have no earlier state. */
+  /**
+   * The path of the outermost list without keys around the schema. Its items cannot be correlated with the
+   * old object, so they have no `oldSelf`.
+   */
   readonly keylessList?: string | undefined;
 }
 
-/** Adds the schemas that have rules, or contain one with rules. Most schemas of a large CRD do not. */
+/**
+ * Collects the schemas that have rules, directly or in a nested schema, so that the compiler can skip the
+ * rest of a large CRD.
+ */
 function findSchemasWithRules(schema: Schema, found: Set<Schema>): boolean {
   let hasRules = (schema['x-kubernetes-validations'] ?? []).length > 0;
   const { properties = {} } = schema;
@@ -285,7 +293,10 @@ interface Position {
   readonly parent?: Position;
 }
 
-/** The items of a list without keys have no earlier state. They are unchanged if the whole list is. */
+/**
+ * The items of a list without keys cannot be correlated with old items. They count as unchanged if the whole
+ * list is unchanged.
+ */
 function isUnchanged({ schema, value, old, parent }: Position): boolean {
   return old === undefined
     ? parent !== undefined && isUnchanged(parent)

@@ -18,13 +18,13 @@ import {
   types,
 } from '@kubelab/api/cel';
 
-/** The type of a schema's values in rules, and the size of the shortest one as JSON. */
+/** The CEL type of a CRD schema, and the minimum size of a value as JSON, which cost estimation needs. */
 export interface SchemaType {
   readonly type: Type;
   readonly bytesMin: number;
 }
 
-/** Objects in requests are no larger than this, so neither are their strings and lists. */
+/** The maximum request size, which also bounds the size of every string and list in an object. */
 export const requestBytesMax = 3 * 2 ** 20;
 
 /** String formats that have their own CEL type, and the shortest and longest value as JSON. */
@@ -36,8 +36,8 @@ const formats: Readonly<Record<string, readonly [Type, bytesMin: number, sizeMax
 };
 
 /**
- * Derives the types of schemas, with the largest sizes that they allow. Types of nested schemas are shared by
- * all rules of a CRD, so each schema must always be passed with the same name.
+ * Derives CEL types from CRD schemas, with the largest sizes that they allow. Types of nested schemas are
+ * shared by all rules of a CRD, so each schema must always be passed with the same name.
  */
 export class SchemaTypes {
   readonly #known = new Map<Schema, SchemaType | undefined>();

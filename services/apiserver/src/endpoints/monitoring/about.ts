@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
 import { jsonForm, reply, textReply } from '../negotiate.js';
 
-/** The pages on which the server describes itself, by their paths. */
+/** The handlers of /version, /statusz and /flagz, by path. */
 export type AboutPages = ReadonlyMap<string, (call: ApiCall) => ApiReply>;
 
 const paths = ['/flagz', '/healthz', '/livez', '/metrics', '/readyz', '/version'];
@@ -41,7 +41,10 @@ function flagText(value: unknown): string {
   return isObject(value) ? `${value.host}:${value.port}` : String(value);
 }
 
-/** As in Kubernetes, a client gets text unless it requests the kind by name (KEP-4827, KEP-4828). */
+/**
+ * As in Kubernetes, a client gets text unless it requests JSON with `as=Statusz` or `as=Flagz` in its Accept
+ * header (KEP-4827, KEP-4828).
+ */
 function page(
   call: ApiCall,
   kind: string,

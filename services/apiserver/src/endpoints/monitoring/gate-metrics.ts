@@ -17,6 +17,7 @@ export class GateMetrics {
   readonly #decisions;
   /** Measures the admission plugins. */
   readonly admission: AdmissionObserver;
+  /** Measures the CEL validation rules of CRDs. */
   readonly timeRules: TimeRules;
 
   constructor({ clock }: Pick<World, 'clock'>, metrics: Metrics) {

@@ -214,7 +214,7 @@ function quantities({ cpuNanoCores, memoryBytes }: Usage) {
   return { cpu: `${Math.round(cpuNanoCores)}n`, memory: `${Math.floor(memoryBytes / 1024)}Ki` };
 }
 
-/** Skips unknown parts, because a kubelet of another version may report more or less. */
+/** Skips unknown parts, because a kubelet of another version may report different fields. */
 function readReport(value: unknown): Report | undefined {
   if (!isObject(value) || typeof value.timeMs !== 'number' || typeof value.windowMs !== 'number')
     return undefined;

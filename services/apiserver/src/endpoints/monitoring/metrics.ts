@@ -92,7 +92,7 @@ export class ApiMetrics {
     this.#requests.add(Object.assign(labels, { code: String(code) }));
   }
 
-  /** Measures a long list while it is read. */
+  /** Passes a streamed list through, and records its total size at the end. */
   async *measured(request: MeasuredRequest, body: AsyncIterable<StreamChunk>): AsyncGenerator<StreamChunk> {
     let size = 0;
     for await (const chunk of body) {

@@ -4,15 +4,17 @@ import { objectKeyText } from '../../storage/keys.js';
 import type { ObjectCall } from '../objects.js';
 
 /**
- * Custom schedulers send no trace context, so the trace of a pod would end before its binding. Begins a span
- * for such a request in the trace of the pod's latest write. Returns undefined if that trace is not sampled.
+ * Starts a span for a binding request that has no trace context, as part of the trace of the pod's latest
+ * write. Custom schedulers send no trace context, so without this span a pod's trace would stop before the
+ * binding. Returns undefined if that trace is not sampled.
  */
 export async function continuePodTrace(request: ObjectCall, name: string): Promise<Span | undefined> {
   const { call, scope, namespace, apiObjects } = request;
   if (call.parent !== undefined) return undefined;
   const key = objectKeyText(podKind, namespace, name);
   const { storage } = apiObjects;
-  // If the pod is missing, waits for the cache: the scheduler may have got it from another apiserver.
+  // If the pod is not cached yet, waits for the cache to catch up. The scheduler may have seen the pod
+  // through another apiserver.
   const pod = storage.cache(podKind).get(key) ?? (await storage.fresh(podKind, call.signal)).get(key);
   const span = scope.tracer?.start('POST pods/binding', 'server', pod?.trace);
   if (span === undefined) return undefined;

@@ -2,8 +2,8 @@ import { readBoolean, splitProxyPath } from '../../request/request-info.js';
 import type { ObjectCall } from '../objects.js';
 
 /**
- * The options of a connection, like Kubernetes' PodExecOptions, PodAttachOptions, PodPortForwardOptions and
- * those of proxies. Webhooks and policies see them. Returns undefined for other subresources.
+ * Builds the options object that admission webhooks and policies receive for an exec, attach, portforward or
+ * proxy request, such as PodExecOptions. Returns undefined for other subresources.
  */
 export function connectOptions({ call, kind, subresource }: ObjectCall): Record<string, unknown> | undefined {
   const { query, path } = call;

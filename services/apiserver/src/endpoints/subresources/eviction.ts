@@ -100,9 +100,9 @@ function checkOptions({ name, scope }: ObjectCall, options: JsonObject): void {
 }
 
 /**
- * Adds the condition DisruptionTarget before the deletion, because a Job's podFailurePolicy may refer
- * to it (KEP-3329). The preconditions of the deletion are checked first, and the returned ones refer
- * to the pod with that condition.
+ * Adds the condition DisruptionTarget before the deletion, because a Job's podFailurePolicy may refer to it
+ * (KEP-3329). Checks the delete preconditions first, and returns options whose resourceVersion precondition
+ * matches the updated pod.
  */
 async function markDisrupted(
   { apiObjects, scope, world }: ObjectCall,
@@ -141,7 +141,7 @@ async function chargeBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptio
     disruptionBudgetKind,
     pod.metadata.namespace ?? '',
   );
-  // An empty selector matches all pods of the namespace, an absent one none (policy/v1).
+  // An empty selector matches all pods of the namespace, and a missing selector matches no pods (policy/v1).
   const budgets = all.filter(({ spec }) => matchesSelector(spec?.selector, pod.metadata.labels));
   const [budget] = budgets;
   if (budgets.length > 1) {

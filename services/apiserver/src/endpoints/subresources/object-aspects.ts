@@ -1,3 +1,6 @@
+// An Aspect defines which fields an update through a subresource may change. `merge` combines the stored
+// object with the one in the request.
+
 import { isObject } from '@kubelab/api';
 import type { Aspect } from '../../objects/aspects.js';
 

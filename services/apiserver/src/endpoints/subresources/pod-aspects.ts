@@ -1,3 +1,6 @@
+// An Aspect defines which fields an update through a subresource may change. `merge` combines the stored pod
+// with the one in the request.
+
 import {
   applyDefaults,
   type Container,

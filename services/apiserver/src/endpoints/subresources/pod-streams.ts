@@ -25,7 +25,7 @@ export async function podCommand(
   const container = containerName(pod, call.query.container?.[0]);
   const isEnabled = (parameter: string) => readBoolean(call.query, parameter);
   const tty = isEnabled('tty');
-  // A terminal has a single output. kubectl requests no stderr with it, and other clients get none either.
+  // A TTY merges stderr into stdout, so a request for a separate stderr stream is ignored.
   const wanted: CommandStreamsWanted = {
     stdin: isEnabled('stdin'),
     stdout: isEnabled('stdout'),
@@ -50,7 +50,7 @@ export async function podCommand(
     if (!(error instanceof WireError)) throw error;
     if (error.code === 'unavailable' || error.code === 'internal')
       throw statusErrors.internal(`error dialing backend: ${error.message}`);
-    // Plain text, because kubectl puts "unable to upgrade connection" before it.
+    // Plain text, because kubectl puts "unable to upgrade connection" before the response body.
     return textReply(error.code === 'notFound' ? 404 : 500, error.message);
   }
   return { ...upgraded, upgrade: { type: 'command', wanted, stream, close } };

@@ -111,7 +111,10 @@ function bindingConflict({ metadata, spec }: Pod): string | undefined {
 const logParameters = ['sinceSeconds', 'sinceTime', 'tailLines', 'limitBytes'] as const;
 const logSwitches = ['follow', 'previous', 'timestamps'] as const;
 
-/** Rejects invalid log options before the kubelet is called, with the errors of an invalid object. */
+/**
+ * Rejects invalid log options before the kubelet is called, with the same errors as Kubernetes' PodLogOptions
+ * validation.
+ */
 function checkLogOptions({ call, name }: ObjectCall): void {
   const findings: FieldError[] = [];
   const value = (field: string): string => call.query[field]?.[0] ?? '';
@@ -172,6 +175,10 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
   };
 }
 
+/**
+ * Returns the container that a log, exec or attach request targets. The name is optional if the pod has one
+ * container.
+ */
 export function containerName(pod: Pod, wanted: string | undefined): string {
   const names = (containers: readonly { readonly name: string }[] | undefined) =>
     (containers ?? []).map((container) => container.name);

@@ -145,7 +145,8 @@ export async function serviceTarget(
 }
 
 /**
- * Requires a name. A reference without one identifies no pod, so the endpoint's raw address would be used.
+ * Whether an endpoint's targetRef is a pod in the namespace. The name must be set, because otherwise the
+ * proxy would dial the endpoint's raw address.
  */
 function isPodIn(namespace: string, reference: ObjectReference | undefined): boolean {
   const { kind, name = '', namespace: wanted = namespace } = reference ?? {};
@@ -153,7 +154,8 @@ function isPodIn(namespace: string, reference: ObjectReference | undefined): boo
 }
 
 /**
- * Serves the kubelet's own pages. With another port, forwards to the program that listens on it on the node.
+ * Proxies to the kubelet's HTTP endpoints. If the request names another port, forwards to that port on the
+ * node.
  */
 async function nodeTarget(
   request: ObjectCall,

@@ -38,7 +38,7 @@ const builtInPaths: ScalePaths = {
   selector: ['spec', 'selector'],
 };
 
-/** Returns the paths that the definition of a custom resource names for one of its versions. */
+/** Returns the /scale field paths that a CRD defines for this kind and version. */
 type CustomPaths = (kind: KindInfo) => ScalePaths | undefined;
 
 /** GET, PUT and PATCH of /scale. */

@@ -35,7 +35,7 @@ const extendedSeconds = 365 * 86_400;
 
 interface Spec {
   readonly audiences: readonly string[];
-  /** The audiences in the request. If there are none, the token is for this API. */
+  /** The audiences in the request. If there are none, the token is for the apiserver. */
   readonly asked: readonly string[];
   readonly seconds: number;
   readonly bound: { apiVersion: string; kind: string; name: string; uid: string } | undefined;

@@ -10,7 +10,10 @@ import {
 import type { Strategy } from '../strategy.js';
 import { keyPairError } from './key-pair.js';
 
-/** The signer relies on the requester's identity, so the server writes it, and the spec is immutable. */
+/**
+ * The strategy for CertificateSigningRequests. Signers trust the requester's identity in the spec, so the
+ * server fills in those fields and makes the spec immutable.
+ */
 export const certificateStrategy: Strategy = {
   prepareCreate: (object, { name, uid, groups, extra }) => {
     if (!isObject(object.spec)) return;
@@ -59,7 +62,7 @@ function issuedErrors({ status }: Request, old: Request): FieldError[] {
   return fault === undefined ? [] : [fieldErrors.invalid('status.certificate', '<certificate data>', fault)];
 }
 
-/** Only the subresource `approval` changes a decision. */
+/** Only the `approval` subresource may change the Approved and Denied conditions. */
 function keepApprovalConditions({ status }: Request, old: Request): void {
   if (status?.conditions === undefined) return;
   const decisions = old.status?.conditions?.filter(({ type }) => type === 'Approved' || type === 'Denied');

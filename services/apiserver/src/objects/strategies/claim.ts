@@ -1,7 +1,10 @@
 import { deepEqual, type PersistentVolumeClaim, type PersistentVolumeClaimSpec } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
-/** `dataSource` and its successor `dataSourceRef` have the same content (KEP-1495). */
+/**
+ * The strategy for PersistentVolumeClaims. Keeps `dataSource` and its successor `dataSourceRef` in sync
+ * (KEP-1495).
+ */
 export const claimStrategy: Strategy = {
   defaultStatus: (claim: PersistentVolumeClaim) => {
     claim.status = { ...claim.status, phase: claim.status?.phase || 'Pending' };
@@ -18,7 +21,10 @@ export const claimStrategy: Strategy = {
   },
 };
 
-/** Sources in other namespaces are disabled, and `dataSource` alone names only claims and snapshots. */
+/**
+ * Cross-namespace data sources are not supported. Without `dataSourceRef`, `dataSource` may refer only to a
+ * PVC or a VolumeSnapshot.
+ */
 function dropUnusedSources(spec: PersistentVolumeClaimSpec): void {
   if (spec.dataSourceRef?.namespace) delete spec.dataSourceRef;
   const { apiGroup = '', kind } = spec.dataSource ?? {};

@@ -12,7 +12,10 @@ function setGeneration({ metadata }: KubeObject, generation: number): void {
   metadata.annotations = { ...metadata.annotations, [templateGenerationAnnotation]: String(generation) };
 }
 
-/** Maintains the template generation. A DaemonSet stored without one gets it at the next template change. */
+/**
+ * Increments a DaemonSet's template generation annotation whenever its pod template changes. A DaemonSet
+ * stored without the annotation gets it at the next template change.
+ */
 export const daemonSetStrategy: Strategy = {
   defaultCreate: (object) => setGeneration(object, Math.max(1, generationOf(object))),
   prepareUpdate: (object, old) => {

@@ -1,3 +1,5 @@
+// Strategies for the kinds of Dynamic Resource Allocation (resource.k8s.io).
+
 import {
   type DeviceClaim,
   type DeviceClass,
@@ -26,7 +28,7 @@ export const deviceClassStrategy: Strategy = {
     deepEqual(spec.selectors, old?.spec.selectors) ? [] : selectorErrors(spec.selectors, 'spec'),
 };
 
-/** Gives taints the time from which `tolerationSeconds` count. */
+/** Defaults `timeAdded` on device taints. `tolerationSeconds` counts from that time. */
 function taintTimestampStrategy<T extends KubeObject>(taintsOf: (object: T) => DeviceTaint[]): Strategy {
   const setTimeAdded = (object: T, now: string | undefined) => {
     for (const taint of taintsOf(object)) taint.timeAdded ??= now;
@@ -84,7 +86,7 @@ async function requestErrors(
   ];
 }
 
-/** Admin access reaches devices that others use, so the namespace must allow it (KEP-5018). */
+/** Admin access includes devices that other claims are using, so the namespace must allow it (KEP-5018). */
 async function adminErrors(
   { metadata }: KubeObject,
   uses: readonly { readonly adminAccess?: boolean }[],

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
-/* Strategies that adjust a single field. */
+/* Small per-kind strategies, each of which adjusts a field when an object is created or updated. */
 
 function keepSecretNames(account: ServiceAccount): void {
   if (account.secrets !== undefined) account.secrets = account.secrets.map(({ name = '' }) => ({ name }));
@@ -29,8 +29,8 @@ export const limitRangeStrategy: Strategy = {
 };
 
 /**
- * Keeps `Delete` if an update has an empty reclaimPolicy. Charts render empty ones, which earlier releases
- * stored as `Delete`.
+ * Keeps `Delete` if an update has an empty reclaimPolicy. Helm charts often render an empty value, which
+ * earlier kubelab releases stored as `Delete`.
  */
 export const storageClassStrategy: Strategy = {
   prepareUpdate: (object: StorageClass, old: StorageClass) => {
@@ -42,7 +42,7 @@ function countSpecChange({ metadata, spec }: KubeObject, old: KubeObject): void 
   if (!deepEqual(spec, old.spec)) metadata.generation = (old.metadata.generation ?? 0) + 1;
 }
 
-/** A new CSIDriver has no generation, but each change of its spec increments it. */
+/** A new CSIDriver has no generation, but each change of its spec increments the generation. */
 export const csiDriverStrategy: Strategy = { prepareUpdate: countSpecChange };
 
 /** Makes the stored version's default metric visible in `autoscaling/v1`. */

@@ -16,7 +16,10 @@ export const priorityClassStrategy: Strategy = {
   },
 };
 
-/** An object that an earlier release let users change may keep its spec. */
+/**
+ * Rejects changes to the spec of the mandatory flow control objects in `names`. An unchanged spec is always
+ * accepted, because earlier kubelab releases allowed users to edit these objects.
+ */
 export function fixedSpecStrategy(kind: KindInfo, names: readonly string[]): Strategy {
   return {
     validate: ({ metadata: { name }, spec }, old) => {

@@ -10,7 +10,7 @@ import { type CheckDependencies, CheckOnChange } from '../check-on-change.js';
 import { assignIdentity } from '../identity.js';
 import { trackCreate } from '../track-create.js';
 
-/** Different texts of one IPv6 address have the same result. */
+/** Normalizes an IP address, so that different spellings of one IPv6 address compare equal. */
 export function canonicalAddress(address: string): string {
   const parsed = parseIp(address);
   return parsed === undefined ? address : formatIp(parsed);
@@ -60,7 +60,10 @@ function putIpAddress(world: World, { metadata: { namespace, name } }: Service, 
   return { type: 'put', key: keyOf(address), value: encodeStored(ipAddressKind, object) };
 }
 
-/** Creates the IPAddresses that a client has deleted, and those for the Services of earlier releases. */
+/**
+ * Creates missing IPAddress objects. A client may have deleted one, or an earlier kubelab release may have
+ * created the Service without one.
+ */
 export function ipAddressRepairController(dependencies: CheckDependencies): CheckOnChange {
   const { world, storage } = dependencies;
   const run = async () => {

@@ -10,9 +10,9 @@ export interface FamilyContext {
 const multiple = "must be 'RequireDualStack' or 'PreferDualStack' when multiple";
 
 /**
- * Completes `ipFamilyPolicy` and `ipFamilies` of a well-formed Service, in place, and returns the requests
- * that the cluster cannot fulfil. Only an update that changes a policy, a family or an address adds or
- * removes a family: Services stay as they are when a cluster gets a second service range or loses it.
+ * Completes `ipFamilyPolicy` and `ipFamilies` of a well-formed Service, in place, and returns errors for
+ * settings that the cluster does not support. Only an update that changes a policy, a family or an address
+ * adds or removes a family: Services stay as they are when a cluster gets a second service range or loses it.
  */
 export function completeFamilies(spec: ServiceSpec, { before, families }: FamilyContext): FieldError[] {
   if (spec.type === 'ExternalName' || familiesAreUnchanged(spec, before)) return [];

@@ -2,8 +2,8 @@ import { generatedJobLabels, type Job } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
 /**
- * A job selects its pods by its own uid, unless manualSelector is set. The labels without a prefix are older
- * than those of batch.kubernetes.io and are still written.
+ * Generates a new Job's selector and pod labels from its UID, unless manualSelector is set. Both the
+ * batch.kubernetes.io labels and their legacy unprefixed forms are written.
  */
 export const jobStrategy: Strategy = {
   prepareCreate: (object) => {
@@ -14,7 +14,7 @@ export const jobStrategy: Strategy = {
     const hasOwnLabels =
       metadata.labels !== spec.template.metadata?.labels && Object.keys(metadata.labels ?? {}).length > 0;
     spec.template.metadata = Object.assign({}, spec.template.metadata, { labels });
-    // A job without labels gets those of its pods.
+    // A Job without labels inherits the labels of its pod template.
     if (!hasOwnLabels) metadata.labels = { ...labels };
     spec.selector = {
       ...spec.selector,

@@ -2,8 +2,8 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { PemBlock } from '@kubelab/api';
 
 /**
- * Returns Go's message if the certificate is malformed, or if the key is malformed or belongs to another
- * one.
+ * Checks that a certificate parses and, if `key` is given, that the key parses and matches the certificate.
+ * Returns the same error message as Go's crypto packages, or undefined.
  */
 export function keyPairError(certificate: PemBlock, key?: PemBlock): string | undefined {
   let leaf: X509Certificate | undefined;
@@ -20,5 +20,8 @@ export function keyPairError(certificate: PemBlock, key?: PemBlock): string | un
   }
 }
 
-/** OpenSSL's errors have a code. A browser tab has no OpenSSL, so nothing is checked there. */
+/**
+ * OpenSSL's errors have a code. When the cluster runs in a browser, OpenSSL is unavailable and the errors
+ * have no code, so callers skip the check.
+ */
 export const isOpenSslError = (error: unknown): boolean => error instanceof Error && 'code' in error;

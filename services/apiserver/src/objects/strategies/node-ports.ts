@@ -5,14 +5,17 @@ const nodePortMin = 30_000;
 const nodePortMax = 32_767;
 export const nodePortRangeDefault = { first: nodePortMin, last: nodePortMax };
 
-/** Applies to Services that name no NodePort. A Service can request any free one by its number. */
+/**
+ * Controls how NodePorts are assigned automatically. A Service can still request any free NodePort
+ * explicitly.
+ */
 export interface NodePortPolicy {
   /**
-   * TCP ports get the first of these that is free. Ports of other protocols get them only when nothing else
-   * is left.
+   * NodePorts that are assigned first, in order, to TCP ports. Other protocols get a preferred NodePort only
+   * if no other is free.
    */
   readonly preferred: readonly number[];
-  /** These are never chosen. */
+  /** NodePorts that are never assigned automatically. */
   readonly reserved: readonly number[];
   /** The allowed range of all NodePorts, including explicit ones. Default: 30000 to 32767. */
   readonly range?: { readonly first: number; readonly last: number };

@@ -1,6 +1,10 @@
 import type { Node } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
+/**
+ * Unlike other kinds, a Node keeps the status that it is created with. `status.allocatable` defaults to
+ * `status.capacity`.
+ */
 export const nodeStrategy: Strategy = {
   keepsStatus: true,
   defaultStatus: ({ status }: Node) => {

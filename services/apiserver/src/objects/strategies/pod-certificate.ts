@@ -5,9 +5,12 @@ import { keyPairError } from './key-pair.js';
 
 const minuteMs = 60_000;
 const omitted = '<value omitted>';
+/** The allowed key types: Ed25519, named curves, and RSA key sizes in bits. */
 const keyTypes = ['ed25519', 'prime256v1', 'secp384r1', 'secp521r1', 3072, 4096];
 
-/** Checks the key of a new request, and the certificate that a signer issues for it. */
+/**
+ * Validates the public key of a new PodCertificateRequest, and the certificate that a signer issues for it.
+ */
 export async function requestErrors(
   request: PodCertificateRequest,
   old: PodCertificateRequest | undefined,

@@ -11,11 +11,14 @@ import {
 } from '@kubelab/api';
 
 /*
- * Changes of a new pod's spec, in place. They cannot be ordinary defaults, because the spec of a stored pod
- * is immutable.
+ * Functions that adjust a new pod's spec in place. They cannot be ordinary defaults, because the spec of a
+ * stored pod is immutable.
  */
 
-/** A pod with limits of its own requests as much as its containers do, or else its limits (KEP-2837). */
+/**
+ * If a pod has pod-level limits, its pod-level requests default to the total requests of its containers, or
+ * else to those limits (KEP-2837).
+ */
 export function defaultPodRequests(spec: PodSpec): void {
   const { resources } = spec;
   if (resources?.limits === undefined) return;

@@ -42,7 +42,7 @@ export const podStrategy: Strategy = {
     if (old.status?.qosClass !== undefined) status.qosClass ??= old.status.qosClass;
     if (old.status?.observedGeneration !== undefined)
       status.observedGeneration ??= old.status.observedGeneration;
-    // A binding replaces its condition as a whole.
+    // A binding replaces the whole PodScheduled condition, including its observedGeneration.
     if (subresource === 'binding') return;
     const observed = new Map(
       old.status?.conditions?.map(({ type, observedGeneration }) => [type, observedGeneration]),
@@ -55,7 +55,7 @@ export const podStrategy: Strategy = {
     const unscheduled = (spec?.nodeName ?? '') === '';
     const finished = status?.phase === 'Succeeded' || status?.phase === 'Failed';
     const wanted = requested ?? spec?.terminationGracePeriodSeconds ?? 30;
-    // No kubelet runs this pod, so no grace period is needed.
+    // An unscheduled or finished pod has no running containers, so it needs no grace period.
     return { graceSeconds: unscheduled || finished ? 0 : Math.max(0, wanted), held: false };
   },
 };

@@ -2,6 +2,7 @@ import { pemBlocks, type Secret } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 import { keyPairError } from './key-pair.js';
 
+/** Warns if a TLS Secret's certificate or key is malformed, or if they do not match. */
 export const secretStrategy: Strategy = {
   warnings: ({ type: secretType, data = {} }: Secret) => {
     if (secretType !== 'kubernetes.io/tls') return [];

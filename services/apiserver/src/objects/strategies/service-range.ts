@@ -10,17 +10,17 @@ import {
   sizeOfCidr,
 } from '@kubelab/api';
 
-/** Services that request no address get one among this many at the start of a range (like in Kubernetes). */
+/** Dynamic allocation uses at most this many addresses from the start of a range (like in Kubernetes). */
 const automaticMax = 65_536;
 /** The lowest addresses are reserved for Services that request a specific one (KEP-3070). */
 const staticBand = 16;
 
-/** A range of service addresses, one for each family of the cluster. */
+/** A CIDR from which Services get their ClusterIPs. A cluster has one range for each IP family. */
 export class ServiceRange {
   readonly text: string;
   readonly family: IpFamily;
   readonly #cidr: Cidr;
-  /** Number of addresses that Services may have automatically, with the network address. */
+  /** Number of addresses that dynamic allocation considers, counting the network address. */
   readonly #size: number;
 
   constructor(text: string) {
@@ -33,7 +33,7 @@ export class ServiceRange {
     this.#size = Math.min(sizeOfCidr(cidr) - (cidr.address.version === 4 ? 1 : 0), automaticMax);
   }
 
-  /** Returns the address at a position from 0, the network address. */
+  /** Returns the address at an offset. Offset 0 is the network address. */
   at(index: number): string {
     return addressInCidr(this.#cidr, index) ?? '';
   }

@@ -26,7 +26,10 @@ export function prepareServiceUpdate({ spec }: Service, { spec: before }: Servic
   dropInapplicableFields(spec, before);
 }
 
-/** An update without allocated values keeps them. Node ports are matched by the names of the ports. */
+/**
+ * Preserves the allocated ClusterIPs and NodePorts if an update omits them. Node ports are matched by the
+ * names of the ports.
+ */
 function keepAllocated(spec: ServiceSpec, before: ServiceSpec): void {
   if (spec.type === 'ExternalName' || before.type === 'ExternalName') return;
   if ((spec.clusterIP ?? '') === '') spec.clusterIP = before.clusterIP;
@@ -74,8 +77,8 @@ const typeFields: readonly TypeField[] = [
 ];
 
 /**
- * `kubectl patch` may change only the type. Fields that the new type lacks are removed,
- * unless the update changed them too.
+ * An update, such as a `kubectl patch`, may change a Service's type and nothing else. Fields that the new
+ * type lacks are removed, unless the update changed them too.
  */
 function dropInapplicableFields(spec: ServiceSpec, before: ServiceSpec): void {
   const inapplicable = typeFields.filter(({ belongs }) => belongs(before) && !belongs(spec));

@@ -66,7 +66,7 @@ export class ServiceAllocator {
     return this.#ranges[0]?.at(1) ?? '';
   }
 
-  /** The ranges, that of the default family first. */
+  /** The Service CIDRs, starting with the default IP family. */
   get cidrs(): readonly string[] {
     return this.#ranges.map(({ text }) => text);
   }
@@ -122,7 +122,7 @@ export class ServiceAllocator {
     );
   }
 
-  /** A dry run of Kubernetes has its own message for an address outside the ranges. */
+  /** In a dry run, Kubernetes returns a different message for an address outside the ranges. */
   async #checkDryRun({ metadata, spec }: Service, held: ReadonlySet<string>): Promise<void> {
     for (const address of spec?.clusterIPs ?? []) {
       if (address === 'None' || held.has(addressKey(address)) || (await this.#serves(address))) continue;
@@ -307,7 +307,7 @@ export class ServiceAllocator {
     return address;
   }
 
-  /** Returns the first free preferred port if `prefers` is set, and otherwise a random one of the others. */
+  /** Returns the first free preferred port if `prefers` is set, and otherwise a random free port. */
   async #findFreePort(chosen: ReadonlySet<number>, prefers: boolean): Promise<number> {
     const { preferred, reserved } = this.#nodePorts;
     const taken = await this.#allocatedKeys(portPrefix);

@@ -3,6 +3,7 @@ import { type ClusterTrustBundle, fieldErrors, type PemBlock, pemBlocks } from '
 import type { Strategy } from '../strategy.js';
 import { isOpenSslError } from './key-pair.js';
 
+/** Validates that a ClusterTrustBundle contains only distinct CA certificates. */
 export const trustBundleStrategy: Strategy = {
   validate: ({ spec }: ClusterTrustBundle) =>
     bundleErrors(pemBlocks(Buffer.from(spec.trustBundle).toString('base64'))).map((fault) =>

@@ -1,7 +1,10 @@
 import { type PersistentVolume, timestamp } from '@kubelab/api';
 import type { Strategy } from '../strategy.js';
 
-/** The server notes when a volume's phase changes, unless the client gives a new time (KEP-3762). */
+/**
+ * Sets `lastPhaseTransitionTime` when a PersistentVolume's phase changes, unless the client gives a new time
+ * (KEP-3762).
+ */
 export const volumeStrategy: Strategy = {
   prepareCreate: (object) => {
     object.status = { phase: 'Pending', lastPhaseTransitionTime: object.metadata.creationTimestamp };

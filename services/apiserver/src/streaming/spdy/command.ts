@@ -13,8 +13,8 @@ export const queuedBytesMax = 256 * 1024;
 const channelOf: Readonly<Record<string, number>> = channels;
 
 /**
- * Relays exec and attach. Each channel is a stream with the header `streamtype`. At the end,
- * the error stream gets a Status.
+ * Relays an exec or attach session between a SPDY client and the kubelet. Each channel is a stream with the
+ * header `streamtype`. At the end, the error stream gets a Status.
  */
 export async function commandOverSpdy(
   world: World,

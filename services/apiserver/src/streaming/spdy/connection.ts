@@ -13,12 +13,15 @@ import {
   synReplyFrame,
 } from '@kubelab/wire/spdy';
 
-/** Maximum of open streams per connection. Further ones are refused. A forwarded connection uses two. */
+/**
+ * Maximum of open streams per connection. Further streams are refused. Each port-forward connection uses two
+ * streams.
+ */
 const streamsMax = 1_000;
 
 /**
- * Handles events of the client. Returned promises delay all further frames, because SPDY connections
- * have one order for all streams.
+ * Handles events of the client. Returned promises delay all further frames, because the frames of all streams
+ * are processed in one sequence.
  */
 export interface SpdyHandlers {
   opened(stream: SpdyStream): void;

@@ -12,8 +12,9 @@ interface StreamPair {
 }
 
 /**
- * Relays forwarded ports. Each connection is a pair of streams, `data` and `error`, with the same `requestid`
- * and a `port`. An error of one connection is sent on its error stream and does not affect the others.
+ * Relays `kubectl port-forward` traffic between a SPDY client and the kubelet. Each connection is a pair of
+ * streams, `data` and `error`, with the same `requestid` and a `port`. An error of one connection is sent on
+ * its error stream and does not affect the others.
  */
 export async function portForwardOverSpdy(
   transport: ByteTransport,

@@ -12,16 +12,22 @@ export interface DiskOptions {
   readonly world: World;
   /** The folder that all nodes share. An absolute path. */
   readonly directory: string;
-  /** The name of this process. Each process has a socket of its own, because two leaders can overlap. */
+  /**
+   * The name of this process. Each process has a separate socket, because an old and a new leader can briefly
+   * run at the same time.
+   */
   readonly instance: string;
 }
 
-/** Serves the driver's controller at `.state/INSTANCE.sock` of the folder, and returns a client of it. */
+/**
+ * Starts the CSI controller service of the built-in disk driver on the socket
+ * `DIRECTORY/.state/INSTANCE.sock`, and returns a client for that service.
+ */
 export async function connectDisks(
   { world, directory, instance }: DiskOptions,
   { hasNode, signal }: Parameters<Disks['connect']>[0],
 ): ReturnType<Disks['connect']> {
-  // Every user of a pod may write to a disk, so their folder is closed to other users of the machine.
+  // Disks are world-writable, so that a pod can run with any UID. The parent directory is therefore private.
   await world.disk.makeDirectory(directory, { private: true });
   await world.disk.makeDirectory(`${directory}/.state`);
   const socket = `${directory}/.state/${instance}.sock`;

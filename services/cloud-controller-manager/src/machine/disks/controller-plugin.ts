@@ -16,7 +16,10 @@ const { invalidArgument, notFound, failedPrecondition, outOfRange } = grpcCode;
 /** The store of disks, which tests replace. */
 export type DiskStore = Pick<DiskFolder, keyof DiskFolder>;
 
-/** Returns the identity and controller services of the driver. The id of a node is its name. */
+/**
+ * Implements the CSI Identity and Controller services of the built-in disk driver, whose volumes are
+ * directories. The CSI node ID is the Node's name.
+ */
 export function diskController(disks: DiskStore, hasNode: (name: string) => boolean): ControllerPlugin {
   return {
     ...identityOf(diskDriver),
@@ -105,7 +108,7 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
   return { volume: { volumeId, capacityBytes, contentSource } };
 }
 
-/** A token is `after:ID`, which stays valid when that disk is deleted. */
+/** The pagination token has the form `after:ID`, so it stays valid when that disk is deleted. */
 async function listVolumes(disks: DiskStore, { maxEntries, startingToken }: RequestOf<'listVolumes'>) {
   if (startingToken !== '' && !startingToken.startsWith('after:'))
     throw new GrpcError(grpcCode.aborted, 'the starting token is not valid');

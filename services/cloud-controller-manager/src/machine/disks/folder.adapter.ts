@@ -13,15 +13,16 @@ const guardPollMs = 25;
 const guardWaitMs = 10_000;
 
 export interface DiskRecord {
-  /** 0: unknown. */
+  /** 0 if the size is unknown. */
   readonly capacityBytes: number;
   /** The disk that this one is a clone of. */
   readonly source?: string | undefined;
 }
 
 /**
- * The disks in a folder, whose layout `@kubelab/api/machine-disks` describes. Each change can be repeated
- * after a crash. A disk exists if its data does, so a backup needs nothing else.
+ * Stores the volumes ("disks") of the built-in CSI driver as directories. `@kubelab/api/machine-disks`
+ * describes the layout. Every operation can be repeated after a crash. A disk exists if its data directory
+ * exists, so a backup needs only the data directories.
  */
 export class DiskFolder {
   readonly #world: World;
@@ -50,7 +51,7 @@ export class DiskFolder {
     await this.#world.disk.writeFileAtomic(record, JSON.stringify(content));
   }
 
-  /** Creates the disk atomically. All users of a pod may write to a new disk. */
+  /** Creates the disk atomically. A new empty disk is world-writable, so that a pod can run with any UID. */
   async create(id: string, record: DiskRecord): Promise<void> {
     const { data, state } = diskPaths(this.#root, id);
     await this.save(id, record);
@@ -86,14 +87,14 @@ export class DiskFolder {
     for (const path of [data, state]) await this.#world.disk.remove(path);
   }
 
-  /** Returns the node that has the disk, also while it is being detached. */
+  /** Returns the node to which the disk is attached, even while a detach is in progress. */
   async holderOf(id: string): Promise<string | undefined> {
     return (await listDirectory(diskPaths(this.#root, id).attached))[0];
   }
 
   /**
-   * Returns false if another node has the disk. A folder can only be renamed onto a target that is absent or
-   * empty, so two leaders that overlap cannot both succeed.
+   * Returns false if the disk is attached to another node. A folder can only be renamed onto a target that is
+   * absent or empty, so two concurrent calls, even from different processes, cannot both succeed.
    */
   async attach(id: string, node: string): Promise<boolean> {
     const { data, state, attached, device } = diskPaths(this.#root, id);

@@ -92,7 +92,9 @@ function canSign(token: Secret, nowMs: number): boolean {
   );
 }
 
-/** Returns a JWS without its content (RFC 7515, appendix F). kubeadm compares it with its own. */
+/**
+ * Returns a JWS without its content (RFC 7515, appendix F). kubeadm verifies the signature by recomputing it.
+ */
 function signature(content: string, token: Secret): string {
   const encoded = (text: string) => Buffer.from(text).toString('base64url');
   const header = encoded(JSON.stringify({ alg: 'HS256', kid: fieldOf(token, 'token-id') }));

@@ -23,7 +23,7 @@ const hourMs = 3_600_000;
 const durationMaxMs = 365 * 24 * hourMs;
 const durationMinMs = 600_000;
 
-/** Decided requests are kept for an hour, pending ones for a day (csrcleaner). */
+/** Approved, denied and failed requests are kept for an hour, pending ones for a day (csrcleaner). */
 const retentionMs = { approved: hourMs, denied: hourMs, failed: hourMs, pending: 24 * hourMs };
 
 /** Reads the CA's files. Returns undefined if none are configured. Throws if they cannot be read. */
@@ -215,7 +215,10 @@ export const certificateSigner: Controller = {
 /** Deletes old requests (csrcleaner). */
 export const certificateCleaner = cleanerOf('csrcleaner', certificateRequestKind, expiresAtMs);
 
-/** A kubelet makes a new request if its own is deleted before a signer has responded. */
+/**
+ * Deletes PodCertificateRequests after 15 minutes. A kubelet creates a new request if its request is deleted
+ * before a signer has responded.
+ */
 export const podCertificateCleaner: Controller = {
   ...cleanerOf(
     'podcertificaterequest-cleaner',
@@ -250,8 +253,8 @@ function cleanerOf<T extends KubeObject>(
 }
 
 /**
- * Returns when a request is deleted: an hour after its decision, or a day after
- * its creation if there is none.
+ * Returns when a request is deleted: an hour after its decision, or a day after its creation if it is still
+ * pending.
  */
 export function expiresAtMs({ metadata, status }: Csr): number {
   const createdMs = Date.parse(metadata.creationTimestamp ?? '');

@@ -5,8 +5,8 @@ import type { Controller } from '../../controller.js';
 const fieldManager = 'clusterrole-aggregation-controller';
 
 /**
- * Fills ClusterRoles that have an aggregationRule (`admin`, `edit`, `view`, and users' own) with the rules of
- * all roles that match their selectors.
+ * Fills ClusterRoles that have an aggregationRule (`admin`, `edit`, `view`, and user-defined roles) with the
+ * rules of all roles that match their selectors.
  */
 export const clusterRoleAggregationController: Controller = {
   name: 'clusterrole-aggregation',

@@ -8,7 +8,7 @@ const tokenType = 'kubernetes.io/service-account-token';
 const nameAnnotation = 'kubernetes.io/service-account.name';
 const uidAnnotation = 'kubernetes.io/service-account.uid';
 
-/** Reads the signing key. '' means that there is none. Rejects if the file contains no valid key. */
+/** Reads the signing key. Returns undefined if `path` is empty. Rejects if the file contains no valid key. */
 export async function readTokenKey(
   world: Pick<World, 'disk'>,
   path: string,
@@ -83,8 +83,8 @@ async function reconcile(context: ControllerContext, secret: Secret, call: CallC
 }
 
 /**
- * If the informer does not know the account, ask the apiserver before its Secret is deleted,
- * because the account may be new.
+ * Looks up a ServiceAccount. On a cache miss it queries the apiserver, so that the Secret of a newly created
+ * account is not deleted by mistake.
  */
 async function accountOf(
   context: ControllerContext,
@@ -101,7 +101,7 @@ async function accountOf(
   }
 }
 
-/** Returns the Secret with its missing data, or undefined if nothing is missing. */
+/** Returns the Secret with the missing data filled in, or undefined if nothing is missing. */
 function withTokenData(
   { options: { tokenKey, caPem } }: ControllerContext,
   secret: Secret,

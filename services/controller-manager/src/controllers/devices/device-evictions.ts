@@ -30,7 +30,10 @@ const disruptionReason = {
   message: 'Device Taint manager: deleting due to NoExecute taint',
 };
 
-/** Evicts the pods whose tolerations have expired. Returns the time until the next toleration expires. */
+/**
+ * Evicts the pods that use a DRA device with a NoExecute taint, once their tolerations have expired. Returns
+ * the time until the next toleration expires.
+ */
 export async function evictFromDevices(
   context: ControllerContext,
   call: CallContext,
@@ -96,7 +99,10 @@ function toleratedUntilMs({ tolerations = [] }: DeviceRequestAllocationResult, t
   return (Date.parse(taint.timeAdded ?? '') || 0) + Math.max(0, ...seconds) * 1000;
 }
 
-/** For other effects than NoExecute, the condition previews the evictions. */
+/**
+ * Updates a rule's EvictionInProgress condition. If the rule's effect is not NoExecute, the condition says
+ * how many pods NoExecute would evict.
+ */
 async function reportProgress(
   { client, world }: ControllerContext,
   rule: DeviceTaintRule,

@@ -3,7 +3,10 @@ import type { Controller } from '../../controller.js';
 import { resourceClaimKind, resourceSliceKind, taintRuleKind } from '../../kinds.js';
 import { evictFromDevices } from './device-evictions.js';
 
-/** Deletes the pods whose devices have a NoExecute taint (KEP-5055). All changes share one key. */
+/**
+ * Deletes the pods whose devices have a NoExecute taint (KEP-5055). Any change triggers a check of all
+ * devices, so the work queue has a single key.
+ */
 export const deviceTaintController: Controller = {
   name: 'device-taint-eviction',
   feature: 'DRADeviceTaints',

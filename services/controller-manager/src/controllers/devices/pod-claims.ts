@@ -25,8 +25,8 @@ export function claimKeysOf(pod: Pod): string[] {
 }
 
 /**
- * Creates a pod's missing claims. For a pod that bypassed the scheduler, it also reserves the allocated
- * claims.
+ * Creates a pod's missing ResourceClaims from their templates. For a pod that bypassed the scheduler, it also
+ * reserves the allocated claims.
  */
 export async function provideClaims(context: ControllerContext, pod: Pod, call: CallContext): Promise<void> {
   const claims = context.informer<ResourceClaim>(resourceClaimKind);
@@ -53,8 +53,8 @@ async function createClaims(
   call: CallContext,
 ): Promise<void> {
   const { namespace, name, uid } = pod.metadata;
-  // Ask the apiserver: an earlier attempt may have made claims that neither the informer nor the pod's status
-  // has yet.
+  // Bypass the cache: an earlier attempt may have created claims that neither the informer nor the pod's
+  // status has yet.
   const { items } = await context.client.for(resourceClaimKind).list({ namespace }, call);
   const ownedClaims = items.filter((claim) => isOwnedBy(claim, pod));
   const statuses = new Map(pod.status?.resourceClaimStatuses?.map((known) => [known.name, known]));
@@ -107,7 +107,9 @@ async function createClaim(context: ControllerContext, pod: Pod, entry: PodResou
   }
 }
 
-/** If the joined names are too long, all are shortened in the same proportion. */
+/**
+ * Joins names into a `generateName` prefix. If the prefix is too long, each name is truncated proportionally.
+ */
 function prefixOf(names: readonly string[]): string {
   const whole = `${names.join('-')}-`;
   if (whole.length <= prefixLengthMax) return whole;

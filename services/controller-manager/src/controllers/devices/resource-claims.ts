@@ -57,7 +57,10 @@ export const resourceClaimController: Controller = {
   },
 };
 
-/** Removes the reservations of pods that are done. With the last one, the claim loses its devices. */
+/**
+ * Removes the reservations of pods that are done. When no reservation remains, the claim's devices are
+ * deallocated.
+ */
 async function release(context: ControllerContext, claim: ResourceClaim, call: CallContext): Promise<void> {
   const client = context.client.for<ResourceClaim>(resourceClaimKind);
   const { namespace, uid, finalizers = [], deletionTimestamp } = claim.metadata;

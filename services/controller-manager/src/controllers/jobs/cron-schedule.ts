@@ -6,7 +6,8 @@ import { type CronFields, parseCron, ScheduleError } from '@kubelab/api';
  */
 export interface Schedule {
   /**
-   * Returns the first time after `afterMs`, or undefined if there is none within five years (30 February).
+   * Returns the first time after `afterMs`, or undefined if there is none within five years (for example, for
+   * 30 February).
    */
   next(afterMs: number): number | undefined;
 }
@@ -22,7 +23,8 @@ export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
   if ('everyMs' in cron) return { next: (afterMs) => Math.floor(afterMs / 1_000) * 1_000 + cron.everyMs };
   const { fields } = cron;
   const zone = zoneOf(cron.timeZone ?? timeZone);
-  // The field `,` is valid and has no values. The search would visit each minute of five years.
+  // A field that is just `,` is valid but matches nothing. Return early, to avoid searching five years minute
+  // by minute.
   if (fields.minute.values.size === 0 || fields.hour.values.size === 0) return { next: () => undefined };
   return { next: (afterMs) => nextTime(fields, zone, afterMs) };
 }

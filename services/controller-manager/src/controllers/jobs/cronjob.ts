@@ -27,8 +27,8 @@ const graceMs = 100;
 const missedMax = 100;
 
 /**
- * Creates Jobs on a schedule (cronjob_controllerv2). A run's name contains its
- * time, so no run is created twice.
+ * Creates Jobs on a schedule (cronjob_controllerv2). Each Job's name contains its scheduled time, so no run
+ * is created twice.
  */
 export const cronJobController: Controller = {
   name: 'cronjob',
@@ -81,7 +81,10 @@ async function reconcile(
   return undefined;
 }
 
-/** Returns the CronJob's jobs. If the cache disagrees with `status.active`, the apiserver decides. */
+/**
+ * Returns the CronJob's jobs. If the cache disagrees with `status.active`, the Job is read from the
+ * apiserver.
+ */
 async function jobsOf(context: ControllerContext, cronJob: CronJob, call: CallContext): Promise<Job[]> {
   const { namespace } = cronJob.metadata;
   const unconfirmed = new Set(cronJob.status?.active?.map(({ name = '' }) => name));
@@ -159,7 +162,8 @@ function computeStatus(
     const { name, uid, annotations } = job.metadata;
     const type = finishedType(job);
     const listed = before.active?.find((reference) => reference.uid === uid);
-    // A run is missing from the status if the controller exited before the write. The annotation marks it.
+    // A Job is missing from `status.active` if the controller crashed before the status write. The annotation
+    // still identifies the Job as scheduled.
     const isRun = listed !== undefined || annotations?.[scheduledAnnotation] !== undefined;
     if (type === undefined && isRun) active.push(listed ?? referenceTo(job));
     else if (type === undefined) unexpected.push(job);

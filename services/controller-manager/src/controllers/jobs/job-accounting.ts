@@ -32,10 +32,10 @@ export type EndingCondition = 'FailureTarget' | 'SuccessCriteriaMet';
 export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.includes(trackingFinalizer) === true;
 
 /**
- * The first part of counting each pod exactly once (KEP-2307). The uids of terminated pods are added to
- * status.uncountedTerminatedPods, and the status is written. Then their finalizers are removed. Finally, the
- * uids of pods without a finalizer are removed from the list and added to the counts. After a crash at any
- * point, either the finalizer or the uid still exists. Pure.
+ * Computes a Job's pod counts so that each pod is counted exactly once (KEP-2307). The uids of terminated
+ * pods are added to status.uncountedTerminatedPods, and the status is written. Then their finalizers are
+ * removed. Finally, the uids of pods without a finalizer are removed from the list and added to the counts.
+ * After a crash at any point, either the finalizer or the uid still exists. Pure.
  */
 export function countPods(job: Job, pods: readonly Pod[], ending?: EndingCondition): PodAccounting {
   const before = job.status ?? {};
@@ -108,7 +108,10 @@ function countIndexes(
   return { status: { ...status, failedIndexes: formatIndexes(failed) }, retried };
 }
 
-/** The second part: removes the finalizers of pods that the written status contains. */
+/**
+ * Removes the tracking finalizer from pods. For finished pods, call this only after the status from
+ * `countPods` has been written.
+ */
 export async function releasePods(
   context: ControllerContext,
   pods: readonly Pod[],

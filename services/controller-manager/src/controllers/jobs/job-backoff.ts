@@ -3,7 +3,9 @@ import { readyCondition } from '../../pods.js';
 import { indexFailureKey, indexIgnoredKey } from './job-indexes.js';
 import { isSucceeded, judgeFailure } from './job-policy.js';
 
-/** The delay after the first failure, the second, and so on. Further ones have the last delay. */
+/**
+ * The delay after the first failure, the second, and so on. The last delay applies to all further failures.
+ */
 const delaysMs = [10, 20, 40, 80, 160, 320, 600].map((seconds) => seconds * 1000);
 const delayMsAfter = (failures: number): number => delaysMs[Math.min(failures, delaysMs.length) - 1] ?? 0;
 
@@ -23,9 +25,14 @@ function finishedAtMs(pod: Pod): number {
   return times.find(Number.isFinite) ?? Date.parse(creationTimestamp);
 }
 
-/** The failures of a Job since its last success. As in Kubernetes, a new leader starts without them. */
+/**
+ * Tracks a Job's pod failures since its last success, to delay replacement pods exponentially. As in
+ * Kubernetes, this state is lost when the leader changes.
+ */
 export class Backoff {
-  /** Times by uid, because a pod may be noted again until its finalizer is gone. */
+  /**
+   * Failure times, keyed by pod UID because a pod can be reported repeatedly until its finalizer is removed.
+   */
   readonly #failures = new Map<string | undefined, number>();
 
   note(finished: readonly Pod[]): void {
@@ -43,7 +50,10 @@ export class Backoff {
   }
 }
 
-/** With backoffLimitPerIndex, each pod has annotations with the earlier failures of its index. */
+/**
+ * Reads from a pod's annotations how often its index has failed before. The annotations exist only with
+ * backoffLimitPerIndex.
+ */
 export function earlierFailures({ metadata }: Pod): { counted: number; ignored: number; all: number } {
   const [counted = 0, ignored = 0] = [indexFailureKey, indexIgnoredKey].map((key) =>
     Math.max(0, Number(metadata.annotations?.[key]) || 0),

@@ -29,7 +29,10 @@ export function deadlineInMs({ spec }: Job, { startTime }: JobStatus, nowMs: num
   return Date.parse(startTime) + spec.activeDeadlineSeconds * 1000 - nowMs;
 }
 
-/** Returns whether and how the job ends. An earlier outcome stays, and failures come before successes. */
+/**
+ * Decides whether a Job has failed or succeeded, or returns undefined if it is still running. An outcome that
+ * is already in the status is final. Failure takes precedence over success.
+ */
 export function outcomeOf(
   job: Job,
   pods: readonly Pod[],
@@ -87,8 +90,8 @@ export function withSuspension({ spec }: Job, status: JobStatus, nowMs: number):
 }
 
 /**
- * Sets the conditions of a job that ends: first FailureTarget or SuccessCriteriaMet; then, after all pods
- * have terminated and been counted, Failed or Complete. The counts of a finished job never change.
+ * Sets the conditions of a Job that is finishing: first FailureTarget or SuccessCriteriaMet; then, after all
+ * pods have terminated and been counted, Failed or Complete. The counts of a finished job never change.
  */
 export function withOutcome(
   before: JobStatus,
@@ -96,7 +99,8 @@ export function withOutcome(
   isFinal: boolean,
   nowMs: number,
 ): JobStatus {
-  // A finished job needs a start that is not after its end, even if the former leader's clock was ahead.
+  // A finished Job must have a startTime that is not after its completionTime, even if the former leader's
+  // clock was ahead.
   const { startTime = timestamp(nowMs) } = before;
   const condition = { status: 'True', ...outcome };
   const status = withJobCondition({ ...before, startTime }, condition, nowMs);

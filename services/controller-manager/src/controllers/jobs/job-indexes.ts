@@ -2,7 +2,7 @@
 export const completionIndexKey = 'batch.kubernetes.io/job-completion-index';
 /** The annotation with the number of failures of the index before this pod. */
 export const indexFailureKey = 'batch.kubernetes.io/job-index-failure-count';
-/** The same for failures that the podFailurePolicy has ignored. */
+/** The annotation with the number of earlier failures that the podFailurePolicy has ignored. */
 export const indexIgnoredKey = 'batch.kubernetes.io/job-index-ignored-failure-count';
 
 /** Parses `1,3-5,7`. Ignores indexes that are not below `end`. */

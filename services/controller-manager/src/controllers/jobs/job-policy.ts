@@ -89,8 +89,8 @@ export function meetsSuccessPolicy(
 }
 
 /**
- * Counts restarts of containers within their pod. They count against the job's limit if its
- * pods have restartPolicy OnFailure.
+ * Counts restarts of containers within their pod. These restarts count against the job's limit if its pods
+ * have restartPolicy OnFailure.
  */
 export function restartsOf(pods: readonly Pod[]): number {
   return pods

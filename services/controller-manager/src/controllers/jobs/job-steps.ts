@@ -3,10 +3,13 @@ import { keyOf, podSubject } from '@kubelab/client';
 import type { Step } from '@kubelab/telemetry';
 import type { JobOutcome } from './job-conditions.js';
 
-/** Limit of the failed pods that a step names. The newest are kept. */
+/** At most this many failed pods, the newest, are listed as causes. */
 const causesMax = 3;
 
-/** Returns the incident step for a Job that has just failed after failures of its pods. */
+/**
+ * Returns the entry ("step") for kubelab's incident timeline when a Job fails because its pods failed.
+ * Returns undefined for other outcomes, and if the failure was already recorded.
+ */
 export function failureStep(job: Job, pods: readonly Pod[], { type, reason }: JobOutcome): Step | undefined {
   const isKnown = job.status?.conditions?.some((known) => known.type === 'FailureTarget');
   const createdMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');

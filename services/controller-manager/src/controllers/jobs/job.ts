@@ -86,7 +86,10 @@ class JobManager {
     this.#pods = context.informer<Pod>(podKind);
   }
 
-  /** The queue key `NAMESPACE/` stands for the abandoned pods of a namespace. */
+  /**
+   * Registers the event handlers. The special queue key `NAMESPACE/` removes the finalizer from that
+   * namespace's pods that no longer have a Job.
+   */
   watch(): void {
     const queue = this.#queue;
     this.#jobs.handle({
@@ -193,8 +196,8 @@ class JobManager {
   }
 
   /**
-   * Writes the verdict before it deletes the remaining pods, whose termination could lead to a different
-   * verdict.
+   * Finishes a Job. The outcome is written before the remaining pods are deleted, because their termination
+   * could otherwise change the outcome.
    */
   async #finish(
     snapshot: JobSnapshot,

@@ -37,7 +37,7 @@ export const ttlAfterFinishedController: Controller = {
       const leftMs = atMs - context.world.clock.nowMs();
       if (leftMs > 0) return { requeueAfterMs: leftMs };
       const { namespace, name, uid } = job.metadata;
-      // Read the current object, because the watch may be behind and the user may have extended the time.
+      // Read the current object, because the watch may be behind and the user may have extended the TTL.
       const live = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, call));
       const liveAtMs = expiresAtMs(live);
       if (live?.metadata.uid !== uid || liveAtMs === undefined) return undefined;

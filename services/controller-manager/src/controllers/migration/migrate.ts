@@ -29,8 +29,9 @@ interface Stage {
 const running: Stage = { type: 'Running', message: 'The migration is running' };
 
 /**
- * Writes all objects of a resource again, which stores them in its current storage version. Throws if the
- * attempt must be repeated. It then starts over, but the apiserver does not write an object twice.
+ * Runs a StorageVersionMigration: rewrites all objects of a resource, so that they are stored in the current
+ * storage version. Throws if the attempt must be repeated. A retry starts over, but the writes of objects
+ * that are already migrated are no-ops.
  */
 export async function migrate(
   context: ControllerContext,
@@ -108,7 +109,9 @@ function updateMigrationStatus(
   return client.for<StorageVersionMigration>(migrationKind).updateStatus({ ...migration, status }, call);
 }
 
-/** Old versions leave `storedVersions` only if the CRD has not changed since the migration started. */
+/**
+ * Old versions are removed from `storedVersions` only if the CRD has not changed since the migration started.
+ */
 async function updateCrdStatus(
   { client, world }: ControllerContext,
   { metadata: atStart }: CustomResourceDefinition,

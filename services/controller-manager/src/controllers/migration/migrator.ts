@@ -5,8 +5,8 @@ import { migrationKind } from '../../kinds.js';
 import { migrate } from './migrate.js';
 
 /**
- * Carries out StorageVersionMigrations (KEP-4192). One worker, so that two migrations of a resource never
- * overlap.
+ * Carries out StorageVersionMigrations (KEP-4192). There is only one worker, so that two migrations of a
+ * resource never overlap.
  */
 export const storageVersionMigrator: Controller = {
   name: 'storage-version-migrator',

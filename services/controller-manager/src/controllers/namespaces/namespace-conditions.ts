@@ -13,7 +13,10 @@ export interface NamespaceContent {
   readonly undiscovered?: readonly string[];
 }
 
-/** Kubernetes 1.34 does not count remaining pods. It reports a failure once they are overdue. */
+/**
+ * Returns what to report while a terminating namespace still has pods. As in Kubernetes 1.34, the pods are
+ * not counted, and a failure is reported only after their grace period.
+ */
 export function whilePodsRemain(namespace: string, areOverdue: boolean): NamespaceContent {
   const failure = new Error(
     `unexpected items still remain in namespace: ${namespace} for gvr: /v1, Resource=pods`,
@@ -21,7 +24,7 @@ export function whilePodsRemain(namespace: string, areOverdue: boolean): Namespa
   return { kinds: new Map(), finalizers: new Map(), failures: areOverdue ? [failure] : [] };
 }
 
-/** The conditions without problems, with Kubernetes' texts. */
+/** The reason and message of each condition when there is no problem, as in Kubernetes. */
 const okConditions: readonly (readonly [type: string, reason: string, message: string])[] = [
   ['NamespaceDeletionDiscoveryFailure', 'ResourcesDiscovered', 'All resources successfully discovered'],
   [
@@ -38,7 +41,10 @@ const okConditions: readonly (readonly [type: string, reason: string, message: s
   ['NamespaceFinalizersRemaining', 'ContentHasNoFinalizers', 'All content-preserving finalizers finished'],
 ];
 
-/** Explains why a namespace still exists, as shown by `kubectl describe namespace`. Pure. */
+/**
+ * Computes the conditions that explain why a terminating namespace still exists, as shown by `kubectl
+ * describe namespace`. Pure.
+ */
 export function namespaceConditions(
   known: Conditions | undefined,
   { kinds, finalizers, failures, undiscovered = [] }: NamespaceContent,

@@ -64,7 +64,8 @@ async function reconcile(
     (kind) => kind.namespaced && kind !== podKind && kind.verbs.includes('delete'),
   );
   const left: NamespaceContent = { kinds: new Map(), finalizers: new Map(), failures: [] };
-  // A create that was admitted before the deletion may arrive late, so the last round must find nothing.
+  // A create that was admitted before the deletion may arrive late, so repeat until a pass finds nothing to
+  // delete.
   let deleted = await deleteContent(context, name, others, left, call);
   while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, others, left, call);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
@@ -81,7 +82,7 @@ async function reconcile(
   if (failure !== undefined) throw failure;
   // An unavailable API may have objects in the namespace.
   if (!isEmpty(left) || aggregated.failed.length > 0) {
-    // Back off, so that namespaces that are stuck do not starve the others of workers.
+    // Back off, so that namespaces that are stuck do not occupy all workers.
     return { requeueAfterMs: Math.min(requeueMaxMs, Math.max(requeueMinMs, waitedMs / 10)) };
   }
   const finalizers = (namespace.spec?.finalizers ?? []).filter((entry) => entry !== finalizer);
@@ -90,7 +91,10 @@ async function reconcile(
   return undefined;
 }
 
-/** Whether pods remain that neither a finalizer nor their grace period explains, as on a lost node. */
+/**
+ * Whether the remaining pods are past their grace period although no finalizer holds them, for example on a
+ * failed node.
+ */
 function hasOverduePods(
   context: ControllerContext,
   namespace: string,
@@ -151,7 +155,10 @@ async function deleteKind(
   }
 }
 
-/** Some aggregated APIs delete objects only one by one. */
+/**
+ * Deletes the objects one by one if the API does not support deletecollection, as is the case for some
+ * aggregated APIs.
+ */
 async function deleteAll(
   client: KindClient<KubeObject>,
   namespace: string,
@@ -163,7 +170,10 @@ async function deleteAll(
     await ignoringNotFound(client.delete(metadata, { propagationPolicy: 'Background' }, call));
 }
 
-/** Whether a custom kind no longer exists. Its lists may also fail with 404 while its CRD changes. */
+/**
+ * Whether a custom kind no longer exists. A 404 from a list request does not prove that, because it can also
+ * occur while the CRD is being updated.
+ */
 async function isRemoved(
   { client }: ControllerContext,
   { resource, group }: KindInfo,

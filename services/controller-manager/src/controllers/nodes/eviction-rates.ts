@@ -2,7 +2,7 @@ import type { Node } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 
 /**
- * The number of nodes per second that a zone may lose (Kubernetes' --node-eviction-rate and
+ * How many nodes per second and zone may have their pods evicted (Kubernetes' --node-eviction-rate and
  * --secondary-node-eviction-rate).
  */
 const normalPerSecond = 0.1;
@@ -12,6 +12,7 @@ const largeClusterNodes = 50;
 const unhealthyFraction = 0.55;
 const zoneLabels = ['topology.kubernetes.io/region', 'topology.kubernetes.io/zone'];
 
+/** How disrupted a zone is: `partial` if most of its nodes are unhealthy, and `full` if all are. */
 export type ZoneState = 'normal' | 'partial' | 'full';
 
 const isHealthy = (node: Node): boolean =>
@@ -46,7 +47,7 @@ export function zoneStates(nodes: readonly Node[]): Map<string, ZoneState> {
  */
 export class EvictionRates {
   readonly #world: World;
-  /** The time when the zone may lose its next node. Past times are removed. */
+  /** The earliest time of the next node eviction, by zone. Past times are removed. */
   readonly #nextAtMs = new Map<string, number>();
 
   constructor(world: World) {

@@ -10,8 +10,8 @@ const nodeRestartGraceMsDefault = 5_000;
  */
 const twoRenewalsMs = 20_000;
 /**
- * Limit of kubelets whose process is watched. For others, only missing heartbeats count.
- * Hollow nodes share one kubelet.
+ * Limit of kubelets whose process is watched. Beyond the limit, a failure is detected only by missing
+ * heartbeats. Hollow nodes share one kubelet.
  */
 const watchesMax = 256;
 
@@ -46,9 +46,9 @@ interface WatchedKubelet {
 
 /**
  * Determines which nodes are lost, based only on what this controller could observe (docs/architecture.md,
- * "Failure detection"). A node's silence is the time between its last heartbeat and the last event of any
- * lease, including the controller's own leader lease. So no node appears unresponsive while the watch is
- * interrupted or this process does not run.
+ * "Failure detection"). The age of a node's heartbeat is measured up to the last event of any lease,
+ * including the controller's own leader lease. So no node appears unresponsive while the watch is interrupted
+ * or this process does not run.
  */
 export class NodeHeartbeats {
   readonly #context: Pick<ControllerContext, 'world' | 'watchProcess'>;
@@ -83,7 +83,7 @@ export class NodeHeartbeats {
     this.#lastLeaseEventMs = this.#time.look();
   }
 
-  /** Called for every sign of life of the node. */
+  /** Called whenever the node renews its Lease or posts its status. */
   noteHeartbeat(name: string): void {
     const heartbeat = { atMs: this.#context.world.clock.monotonicMs(), observedMs: this.#time.look() };
     this.#heartbeats.set(name, heartbeat);
@@ -91,8 +91,9 @@ export class NodeHeartbeats {
   }
 
   /**
-   * A kubelet's last heartbeat passes through the store, so it can arrive after its exit was detected. It is
-   * not from a new kubelet if the port is still closed.
+   * A kubelet's last heartbeat passes through the store, so it can arrive after its exit was detected. If the
+   * kubelet's port is still closed, the heartbeat is backdated to the exit, so that it is not mistaken for a
+   * restart.
    */
   async #backdateIfLate(name: string, heartbeat: Heartbeat): Promise<void> {
     const watch = this.#kubelets.get(this.#addresses.get(name) ?? '')?.watch;
@@ -103,7 +104,10 @@ export class NodeHeartbeats {
       this.#heartbeats.set(name, { ...heartbeat, atMs: endedAtMs });
   }
 
-  /** Returns why the node is lost, or undefined if it is not. */
+  /**
+   * Returns why the node is lost: its kubelet has exited ('ended') or sends no heartbeats ('silent'). Returns
+   * undefined for a healthy node.
+   */
   lossOf(node: Node): 'ended' | 'silent' | undefined {
     const { name } = node.metadata;
     this.#time.look();

@@ -44,7 +44,7 @@ const lacksCidr = ({ spec }: Node) => (spec?.podCIDR ?? '') === '';
 
 /**
  * Gives a pod CIDR to each node that has none. Kubernetes' kubelet registers its node without one. The
- * controller does nothing until `kubelab join-command` has named a range.
+ * controller does nothing until `kubelab join-command` has configured a pod IP range.
  */
 export const nodeIpamController: Controller = {
   name: 'node-ipam',

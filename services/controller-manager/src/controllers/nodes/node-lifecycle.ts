@@ -22,7 +22,7 @@ const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'
 
 /**
  * Handles lost nodes (node-heartbeats.ts): sets their conditions to Unknown, and keeps taints in line with
- * conditions. The controller taint-eviction removes pods because of NoExecute taints.
+ * conditions. The taint-eviction controller then evicts pods from nodes with a NoExecute taint.
  */
 export const nodeLifecycleController: Controller = {
   name: 'node-lifecycle',

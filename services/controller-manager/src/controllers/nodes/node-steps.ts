@@ -8,7 +8,10 @@ import { evictAtMs } from './taint-eviction.js';
 const gracePeriod = '50 s (--node-monitor-grace-period)';
 const unreachable: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' };
 
-/** Records what the controller does about lost nodes, and gives all of it one sampled trace. */
+/**
+ * Records each action that the node lifecycle controller takes for a lost node as a step in the incident
+ * timeline. The API writes for one lost node share a trace.
+ */
 export class NodeSteps {
   readonly #tracer: Tracer | undefined;
   readonly #limits: NodeLimits;
@@ -19,9 +22,7 @@ export class NodeSteps {
     this.#limits = limits;
   }
 
-  /**
-   * A step is recorded after its write succeeds, with the time that the caller read here before the write.
-   */
+  /** Callers read this time before an API write, and pass it as `timeMs` once the write has succeeded. */
   nowMs(): number | undefined {
     return this.#tracer?.nowMs();
   }
@@ -36,7 +37,10 @@ export class NodeSteps {
     });
   }
 
-  /** Returns the context for the writes that follow. Repeated calls continue the same trace. */
+  /**
+   * Records that a node is declared lost, and returns the traced context for the API writes that follow.
+   * Repeated calls continue the same trace.
+   */
   lost(node: string, reason: 'ended' | 'silent', call: CallContext): CallContext {
     const tracer = this.#tracer;
     if (tracer === undefined || this.#losses.has(node)) return this.callFor(node, call);
@@ -142,7 +146,7 @@ export class NodeSteps {
     });
   }
 
-  /** Call it when the node is ready, or has been deleted. */
+  /** Discards the state for a node that is ready again or was deleted. */
   forget(node: string): void {
     this.#losses.delete(node);
   }

@@ -4,7 +4,7 @@ export const unreachable = 'node.kubernetes.io/unreachable';
 const notReady = 'node.kubernetes.io/not-ready';
 const unschedulable = 'node.kubernetes.io/unschedulable';
 
-/** The taint for each state of a condition that keeps new pods away (KEP-382). */
+/** Maps each unhealthy node condition to its taint key (KEP-382). */
 const conditionTaints: ReadonlyMap<string, string> = new Map([
   ['Ready=False', notReady],
   ['Ready=Unknown', unreachable],
@@ -19,7 +19,10 @@ export function evictsForReadiness({ key, effect }: Taint): boolean {
   return effect === 'NoExecute' && (key === notReady || key === unreachable);
 }
 
-/** Returns the taints that a node keeps, followed by those derived from its conditions. Pure. */
+/**
+ * Returns the taints that a node should have: those derived from its conditions, plus any that this
+ * controller does not manage. Pure.
+ */
 export function taintsFor({ spec, status }: Node, mayEvict: boolean, timeAdded: string): Taint[] {
   const keys = (status?.conditions ?? []).flatMap(
     ({ type, status: state }) => conditionTaints.get(`${type}=${state}`) ?? [],

@@ -4,7 +4,10 @@ import type { Controller } from '../../controller.js';
 
 const ttlAnnotation = 'node.alpha.kubernetes.io/ttl';
 
-/** The ranges overlap, so that a cluster near a limit does not rewrite its nodes again and again. */
+/**
+ * The cache TTL by cluster size. The ranges overlap, so that the annotation does not flap when the node count
+ * is near a boundary.
+ */
 const ranges = [
   { nodesMin: 0, nodesMax: 100, seconds: '0' },
   { nodesMin: 90, nodesMax: 500, seconds: '15' },
@@ -29,7 +32,7 @@ export const nodeTtlController: Controller = {
       return undefined;
     };
 
-    /** Returns undefined if the node's value can stay. */
+    /** Returns undefined if the node's annotation needs no update. */
     function newTtlOf({ metadata }: Node): string | undefined {
       const fitting = ranges.filter(
         ({ nodesMin, nodesMax }) => nodesMin <= nodes.size && nodes.size <= nodesMax,

@@ -11,7 +11,7 @@ import { sweepTerminated } from './terminated-pods.js';
  * will start by itself (KEP-2268).
  */
 export const outOfServiceTaint = 'node.kubernetes.io/out-of-service';
-/** The queue key for the removal of surplus terminated pods. It names no pod. */
+/** The queue key for the removal of surplus terminated pods. All other keys identify a pod. */
 const sweepKey = '';
 
 /**

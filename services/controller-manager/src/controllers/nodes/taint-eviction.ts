@@ -47,7 +47,9 @@ export const taintEvictionController: Controller = {
     const byNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
     const noExecute = (node: Node | undefined) =>
       (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
-    /** For taints without a time, the time when they were first seen, by node. */
+    /**
+     * When each taint was first observed, by node name and taint key. Used for taints without `timeAdded`.
+     */
     const firstSeen = new Map<string, Map<string, number>>();
     /** The keys of pods whose eviction is planned. */
     const planned = new Set<string>();
@@ -132,7 +134,7 @@ async function evict(
   context.tracer?.step({ ...evictionStep(pod, taints), timeMs, trace: call.trace });
 }
 
-/** The end of the step's text, by the kind of the pod's controller. */
+/** A suffix for the eviction's entry in the incident timeline, by the kind of the pod's controller. */
 const consequences: Readonly<Record<string, string>> = {
   none: '. It has no controller, so nothing replaces it',
   StatefulSet: '. Its StatefulSet only replaces it once the node has confirmed its end',

@@ -9,7 +9,10 @@ const sweepEveryMs = 20_000;
 /** Limit of concurrent deletions. */
 const deletionsAtOnce = 16;
 
-/** Returns the terminated pods beyond the limit, evicted ones first, then the oldest. 0 keeps all. Pure. */
+/**
+ * Returns the terminated pods beyond the limit, evicted ones first, then the oldest. A limit of 0 disables
+ * the cleanup. Pure.
+ */
 export function surplusPods(pods: readonly Pod[], retained: number): Pod[] {
   if (retained <= 0) return [];
   const finished = pods.filter(({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed');
@@ -20,6 +23,9 @@ export function surplusPods(pods: readonly Pod[], retained: number): Pod[] {
     .slice(0, Math.max(0, finished.length - retained));
 }
 
+/**
+ * Deletes the terminated pods that exceed the threshold. The pod garbage collector calls this periodically.
+ */
 export async function sweepTerminated(
   context: ControllerContext,
   call: CallContext,

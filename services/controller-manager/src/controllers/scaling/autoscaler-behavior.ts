@@ -9,8 +9,9 @@ export interface TimedReplicas {
 export interface History {
   /** The sizes that the metrics recommended. */
   recommendations: TimedReplicas[];
-  /** The numbers of added replicas. `downs` contains the removed ones. */
+  /** The number of replicas that each recent scale-up added. */
   ups: TimedReplicas[];
+  /** The number of replicas that each recent scale-down removed. */
   downs: TimedReplicas[];
 }
 
@@ -34,10 +35,10 @@ export interface Decision {
 }
 
 /**
- * Turns the recommended size into the next size (KEP-853), in three steps: stabilization windows (the most
- * conservative of the recent recommendations), policies (the maximum change per period), then minimum and
- * maximum. Without `behavior`, each step may double the size, or raise it to four.
- * Adds the recommendation to the history.
+ * Applies an HPA's `behavior` to the recommended replica count (KEP-853), in three steps: stabilization
+ * windows (the most conservative of the recent recommendations), policies (the maximum change per period),
+ * then minimum and maximum. Without `behavior`, each scale-up may double the size, or raise it to four. Adds
+ * the recommendation to the history.
  */
 export function decideReplicas(
   spec: HorizontalPodAutoscalerSpec,

@@ -152,7 +152,8 @@ interface Groups {
 }
 
 /**
- * Groups the pods. Failed and terminating pods are ignored. CPU usage of young or unready pods is not used.
+ * Groups the pods by whether their metrics are usable. Failed and terminating pods are ignored. CPU usage of
+ * young or unready pods is not used.
  */
 function groupPods(
   { pods, usage, nowMs }: ScalingInput,
@@ -230,6 +231,7 @@ interface Load {
   readonly used: number;
   /** Returns the ratio to the target if these pods have this usage together. */
   readonly ratioOf: (total: number, pods: readonly Pod[]) => number;
+  /** The usage that is assumed for a pod without metrics when scaling down. */
   readonly busy: (pod: Pod) => number;
 }
 

@@ -91,7 +91,7 @@ async function byResource(
 }
 
 /**
- * For a metric of pods, of another object, or from outside the cluster
+ * Recommends a replica count for a Pods, Object or External metric
  * (https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#scaling-on-custom-metrics).
  */
 async function byCustomMetric(
@@ -133,7 +133,7 @@ async function byCustomMetric(
 const externalName = ({ name, selector }: MetricIdentifier): string =>
   `external metric ${name}(${goSelectorText(selector)})`;
 
-/** The beginning of Kubernetes' error messages. */
+/** Describes a metric for an "unable to get" error, in Kubernetes' wording. */
 function subjectOf({ pods, object, external }: MetricSpec, namespace: string): string {
   if (external !== undefined)
     return `external metric ${namespace}/${external.metric.name}/${goSelectorText(external.metric.selector)}: `;
@@ -162,7 +162,10 @@ async function byPods(
   return proposeReplicas({ ...input, usage });
 }
 
-/** For metrics that have one value for all pods. The target is a value for all of them or for each. */
+/**
+ * Computes the replicas for an Object or External metric, which has a single value. The target is a total
+ * (`value`) or per pod (`averageValue`).
+ */
 function byTotal(
   { pods, currentReplicas, tolerance }: Omit<ScalingInput, 'usage'>,
   target: MetricTarget,

@@ -89,7 +89,10 @@ class Reconciliation {
     this.#status = { desiredReplicas: 0, ...autoscaler.status, ...this.#observed };
   }
 
-  /** `selectors` has the pod selectors of all autoscalers, by key. This call adds that of its own target. */
+  /**
+   * `selectors` has the pod selectors of all autoscalers, by key. This call adds the selector of this
+   * autoscaler's target, so that overlapping autoscalers can be detected.
+   */
   async run(spec: Spec, selectors: Selectors): Promise<void> {
     const target = await this.#readTarget(spec);
     if (target !== undefined) {

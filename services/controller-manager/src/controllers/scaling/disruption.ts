@@ -24,7 +24,7 @@ import { resetStaleDisruption, staleAtMs } from './stale-disruption.js';
 
 /** A granted eviction counts for this long, unless the pod's deletion is seen earlier. */
 const deletionTimeoutMs = 120_000;
-/** Marks the keys of pods in the queue. */
+/** Distinguishes pod keys from PodDisruptionBudget keys in the work queue. */
 const podPrefix = 'pod:';
 type Budget = PodDisruptionBudget;
 
@@ -140,15 +140,16 @@ interface Expected {
 }
 
 /**
- * A minimum number of pods (not a percentage) needs no scale: all matching pods count, whoever created them.
+ * Whether `minAvailable` is an integer. Such a budget counts all matching pods, and does not need the scale
+ * of their controllers.
  */
 function countsPods({ spec }: Budget): boolean {
   return spec?.maxUnavailable === undefined && typeof spec?.minAvailable !== 'string';
 }
 
 /**
- * Percentages and maxUnavailable refer to the scale of the pods' controllers. Returns an error message if it
- * cannot be determined.
+ * Percentages and maxUnavailable refer to the scale of the pods' controllers. Returns an error message if
+ * that scale cannot be determined.
  */
 async function expectedPods(
   context: ControllerContext,
@@ -189,7 +190,8 @@ async function scaleOfOwners(
     const set =
       kind === replicaSetKind ? context.informer(kind).get(`${namespace}/${owner.name}`) : undefined;
     const setOwner = set && controllerOf(set);
-    // Use the Deployment instead of its ReplicaSet, because there are two of those during a rollout.
+    // Use the Deployment instead of its ReplicaSet, because a Deployment has several ReplicaSets during a
+    // rollout.
     const top = setOwner?.kind === 'Deployment' ? setOwner : owner;
     const found = await ignoringNotFound(getScale(context, { namespace, ...top }, call));
     if (found?.scale.metadata.uid !== top.uid) return `found no controllers for pod "${pod.metadata.name}"`;

@@ -4,18 +4,24 @@ import type { ControllerContext } from '../../controller.js';
 import { isActive } from '../../pods.js';
 
 const type = 'DisruptionTarget';
-/** If a pod with the condition is not deleted within this time, the component that set it has given up. */
+/**
+ * If a pod is not deleted within this time of getting the DisruptionTarget condition, the disruption was
+ * abandoned and the condition is stale.
+ */
 const staleAfterMs = 120_000;
 
 export function staleAtMs(pod: Pod): number | undefined {
   const condition = pod.status?.conditions?.find((candidate) => candidate.type === type);
-  // Keep a condition that the kubelet has set, because it terminates pods without deleting them.
+  // Keep a condition that the kubelet has set, because the kubelet terminates pods without deleting them.
   if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet' || !isActive(pod))
     return undefined;
   return Date.parse(condition.lastTransitionTime ?? '1970') + staleAfterMs;
 }
 
-/** Resets the condition, so that a podFailurePolicy does not take a later failure for a disruption. */
+/**
+ * Sets a stale DisruptionTarget condition to False, so that a Job's podFailurePolicy does not mistake a later
+ * failure for a disruption.
+ */
 export async function resetStaleDisruption(
   context: ControllerContext,
   key: string,

@@ -74,8 +74,8 @@ function selects(service: Service, pod: Pod): boolean {
 }
 
 /**
- * Whether the Service's endpoints are derived from pods. If not, the controllers leave them alone, even those
- * that they wrote earlier.
+ * Whether the Service's endpoints are derived from pods. If not, the controllers never modify its Endpoints
+ * or EndpointSlices.
  */
 export function followsPods({ spec }: Service): boolean {
   return Object.keys(spec?.selector ?? {}).length > 0 && spec?.type !== 'ExternalName';
@@ -166,6 +166,7 @@ export function targetRef(pod: Pod) {
   return { kind: 'Pod', name, namespace: namespace ?? '', uid: uid ?? '' };
 }
 
+/** Maintains the Endpoints object of each Service that has a selector. */
 export const endpointsController: Controller = {
   name: 'endpoints',
   eventSource: controllerName,
@@ -181,8 +182,9 @@ export const endpointsController: Controller = {
         // previous comparison used an old state and must be repeated.
         const hasNewSubsets = hasService && old !== undefined && !deepEqual(old.subsets, endpoints.subsets);
         // Endpoints without a Service remain if the Service was deleted while no controller ran, or during a
-        // write. At the start, all Endpoints except locks are checked. Later only this controller's own are,
-        // because others may be waiting for their Service.
+        // write. During the initial sync, all Endpoints except leader election locks are checked. Later, only
+        // Endpoints that this controller wrote are checked, because a user may create Endpoints before their
+        // Service.
         const isLock = endpoints.metadata.annotations?.[leaderAnnotation] !== undefined;
         const mayBeLeftover =
           (endpoints.metadata.labels?.[managedBy] === controllerName && !hasService) ||

@@ -85,7 +85,7 @@ export const endpointSliceController: Controller = {
   },
 };
 
-/** For Services that distribute endpoints by zones, a node's zone, size and readiness matter too. */
+/** Enqueues the Services with topology-aware routing when a node's zone, CPU or readiness changes. */
 function watchTopology(context: ControllerContext, add: (key: string) => void): void {
   const services = context.informer<Service>(serviceKind);
   const enqueueTopologyAware = () => {
@@ -128,7 +128,10 @@ function withoutOrphanedPods(
   return pods.filter((pod) => !isOrphaned(pod));
 }
 
-/** Each family of a Service has slices of its own, with the pods that have such an address. */
+/**
+ * Groups a Service's endpoints by IP family and ports, because each combination needs separate
+ * EndpointSlices.
+ */
 function groupsOf(
   context: ControllerContext,
   service: Service,

@@ -19,7 +19,7 @@ const manager = 'endpointslicemirroring-controller.k8s.io';
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror';
 const appliedAnnotation = 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** Mirrors Endpoints that users wrote for Services without a selector. */
+/** Creates EndpointSlices that mirror the Endpoints that users wrote for Services without a selector. */
 export const endpointSliceMirroringController: Controller = {
   name: 'endpointslicemirroring',
   workers: 1,

@@ -11,8 +11,8 @@ const goFields = {
 };
 
 /**
- * Sorts ports by a hash, as Kubernetes does. A client that expects the order of the Service is wrong, and
- * should fail here too.
+ * Sorts the ports of Endpoints or an EndpointSlice by the same hash as Kubernetes. A client that wrongly
+ * relies on the Service's port order then fails on kubelab as it would on Kubernetes.
  */
 export function inHashOrder<T extends Port>(kind: keyof typeof goFields, ports: readonly T[]): T[] {
   if (ports.length < 2) return [...ports];

@@ -21,7 +21,10 @@ const terminating = {
 
 const isLive = ({ metadata }: ServiceCIDR) => metadata.deletionTimestamp === undefined;
 
-/** Marks ServiceCIDRs as ready, and keeps a deleted one while an address has no other range (KEP-1880). */
+/**
+ * Marks ServiceCIDRs as ready, and blocks the deletion of a ServiceCIDR while it contains an allocated IP
+ * that no other ServiceCIDR covers (KEP-1880).
+ */
 export const serviceCidrController: Controller = {
   name: 'service-cidr',
   workers: 1,

@@ -22,9 +22,9 @@ import { inHashOrder } from './port-order.js';
 import { type EndpointGroup, planSlices } from './slices-plan.js';
 import { triggerTimeAnnotation } from './trigger-times.js';
 
-/** A change of a pod that is older than this is not taken as the reason for a change of endpoints. */
+/** An incident report names a pod change as the cause of an endpoint change only within this time. */
 const podChangeAgeMaxMs = 30_000;
-/** A write that the watch has not reported after this time is no longer waited for. */
+/** How long to wait for a write to appear in the informer cache. */
 const watchTimeoutMs = 2_000;
 const serviceLabel = 'kubernetes.io/service-name';
 const managedByLabel = 'endpointslice.kubernetes.io/managed-by';
@@ -42,20 +42,20 @@ interface DesiredSlices {
   readonly owner: KubeObject;
   readonly groups: readonly EndpointGroup[];
   readonly labels: MetadataMap;
-  /** Absent: slices keep their annotations. */
+  /** If not set, the slices keep their annotations. */
   readonly annotations?: MetadataMap;
   readonly triggerTime?: string | undefined;
 }
 
-/** Writes the EndpointSlices of one controller. Keys are those of Services. */
+/** Writes the EndpointSlices of one controller. Each `key` is a Service's `NAMESPACE/NAME`. */
 export class SliceWriter {
   readonly #context: ControllerContext;
   readonly #queue: WorkQueue;
   readonly #options: WriterOptions;
   readonly #slices: Index<EndpointSlice>;
   /**
-   * The last write for each key. `trace` is that of a reconcile which isBehind() has postponed. The key is
-   * queued with it when the informer reports the write.
+   * The last write for each key. `trace` is the trace context of a postponed reconciliation, which resumes
+   * when the informer reports the write.
    */
   readonly #written = new Map<string, { version: number; untilMs: number; trace?: CallContext['trace'] }>();
   #seenVersion = 0;
@@ -86,8 +86,8 @@ export class SliceWriter {
   }
 
   /**
-   * Whether the informer lacks the last write, so that a new plan would repeat it. The key is then queued
-   * again.
+   * Returns true, and requeues the key, if the informer has not seen the last write yet. Reconciling from
+   * that stale cache would repeat the write.
    */
   isBehind(key: string, { trace }: CallContext): boolean {
     const written = this.#written.get(key);
@@ -120,7 +120,7 @@ export class SliceWriter {
       (marks.annotations === undefined ||
         deepEqual(annotationsOf(slice.metadata.annotations), annotationsOf(marks.annotations)));
     const existing = this.slicesOf(key);
-    // The empty slice of an earlier Service with this name serves until there are endpoints.
+    // The empty slice of an earlier Service with this name is reused until there are endpoints.
     const owned = existing.filter(
       (slice) => isOwnedBy(slice, owner) || (isIdle(slice) && hasDesiredMetadata(slice)),
     );
@@ -147,8 +147,8 @@ export class SliceWriter {
     };
     for (const group of deletionTimestamp === undefined ? create : []) await save(undefined, group);
     for (const { slice, group } of update) await save(slice, group);
-    // Slices of another owner, or of none, are deleted. But not while the owner is being deleted: the policy
-    // Orphan removes its reference from slices that must stay.
+    // Delete the slices that this owner does not own, unless the owner is terminating: an orphaning deletion
+    // removes the owner reference from slices that must remain.
     const foreign = deletionTimestamp === undefined ? existing.filter((slice) => !owned.includes(slice)) : [];
     await this.remove(key, [...remove, ...foreign], call);
   }
@@ -174,14 +174,17 @@ export class SliceWriter {
   }
 }
 
-/** Call it before a write. The returned function records the pods that the write has added or removed. */
+/**
+ * Returns a function that records added and removed endpoints in the incident timeline. Create it before the
+ * write, because it captures the current time.
+ */
 function prepareSteps(
   { tracer }: ControllerContext,
   key: string,
   { trace }: CallContext,
   slice: EndpointSlice['metadata'],
 ) {
-  // A mirrored slice follows whoever writes the Endpoints object, and not the state of pods.
+  // A mirrored slice reflects a user-managed Endpoints object, so a pod change is only an inferred cause.
   const isMirrored = slice.ownerReferences?.some(({ kind }) => kind === 'Endpoints') === true;
   const timeMs = tracer?.nowMs();
   const { namespace, name: service } = splitKey(key);

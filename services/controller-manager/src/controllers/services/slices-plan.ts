@@ -71,7 +71,7 @@ export function planSlices(
     }
     while (rest.length > 0) create.push({ ...group, endpoints: rest.splice(0, endpointsMax) });
     const nonEmpty = states.filter(({ endpoints }) => endpoints.length > 0);
-    // A Service without endpoints keeps one empty slice, from which clients learn that there are none.
+    // A Service without endpoints keeps one empty slice, from which clients learn that it has no endpoints.
     const retained = group.endpoints.length === 0 ? states.slice(0, 1) : nonEmpty;
     remove.push(...states.filter((state) => !retained.includes(state)).map(({ slice }) => slice));
     update.push(

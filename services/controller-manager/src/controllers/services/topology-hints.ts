@@ -9,8 +9,8 @@ const controlPlaneLabels = ['node-role.kubernetes.io/control-plane', 'node-role.
 const overloadThreshold = 0.2;
 
 /**
- * Returns whether the hints depend on all nodes. The mode Auto distributes endpoints in
- * proportion to the zones' CPUs.
+ * Whether a Service uses the topology mode Auto, which distributes endpoints in proportion to the zones'
+ * CPUs.
  */
 export function isTopologyAware({ metadata }: Service): boolean {
   return modeAnnotations.some((name) => /^auto$/i.test(metadata.annotations?.[name] ?? ''));
@@ -94,7 +94,10 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
   };
 }
 
-/** Returns how many of `count` endpoints each zone deserves, or the reason why they cannot be shared out. */
+/**
+ * Returns how many of `count` endpoints each zone should get, or the reason why the endpoints cannot be
+ * distributed.
+ */
 function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | string {
   const parts = nodes.flatMap((node) => zoneAndCpuOf(node) ?? []);
   const cpus = new Map<string, number>();
@@ -118,7 +121,7 @@ function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | 
 
 const enabled = 'Topology Aware Hints has been enabled';
 
-/** Writes an Event when the mode Auto begins or ceases to give hints. */
+/** Writes an Event when topology-aware hints are enabled or disabled for a Service. */
 export class HintReports {
   readonly #events: EventRecorder;
   /** By the Service's key and the type of addresses. */

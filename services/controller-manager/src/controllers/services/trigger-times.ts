@@ -7,10 +7,13 @@ export const triggerTimeAnnotation = 'endpoints.kubernetes.io/last-change-trigge
 
 /** Finds the time of the earliest change that a Service's endpoints do not show yet. */
 export class TriggerTimes {
-  /** For each Service, the last transition of its pods' readiness, by their names. */
+  /** The time of each pod's last Ready transition, by Service key and pod name. */
   readonly #seen = new Map<string, ReadonlyMap<string, string>>();
 
-  /** Returns undefined if no change has a time, as after the deletion of a pod. */
+  /**
+   * Returns the earliest Ready transition since the previous call, or the Service's creation time on the
+   * first call. Returns undefined if there was no transition, for example if a pod was only deleted.
+   */
   next(service: Service, pods: readonly Pod[]): string | undefined {
     const before = this.#seen.get(keyOf(service));
     const now = new Map(

@@ -1,23 +1,28 @@
+// Pure helpers with which the attach/detach controller decides which volumes a node needs, and when a volume
+// may be detached.
+
 import type { ContainerStatus, Node, PersistentVolume, Pod, VolumeAttachment } from '@kubelab/api';
 import { attachmentName, parseUniqueVolumeName } from '@kubelab/api/csi-volumes';
 import { isTrue } from '../../common/conditions.js';
 import { outOfServiceTaint } from '../nodes/pod-garbage-collector.js';
 
-/** Kubernetes' limit for the wait until an unhealthy node has unmounted a volume. */
+/**
+ * How long to wait for an unhealthy node to unmount a volume before detaching it by force, as in Kubernetes.
+ */
 export const unmountWaitMs = 6 * 60_000;
 
 /** A volume that pods of one node need attached. */
 export interface WantedVolume {
   readonly volume: PersistentVolume;
   readonly driver: string;
-  /** Its name in the status of Nodes. */
+  /** The volume's name in a Node's `volumesAttached` and `volumesInUse`. */
   readonly uniqueName: string;
   readonly pods: Pod[];
 }
 
 /**
- * A pod on a lost node still counts as running while it is being deleted. It keeps its volumes until the
- * pod garbage collector or a person removes it.
+ * Whether a pod may still be using its volumes. A terminating pod on an unreachable node counts as running
+ * until it is force-deleted.
  */
 export function needsVolumes({ metadata, status }: Pod): boolean {
   if (status?.phase === 'Succeeded' || status?.phase === 'Failed') return false;
@@ -57,7 +62,10 @@ export function mayDetach(attachment: string, node: Node | undefined, unwantedMs
   return !isTrue(node.status?.conditions, 'Ready') && unwantedMs >= unmountWaitMs;
 }
 
-/** Kubernetes' text for a pod whose volume is on another node. It names no pods of other namespaces. */
+/**
+ * Returns Kubernetes' Event message for a pod whose volume is attached to another node. Pods in other
+ * namespaces are counted, but not named.
+ */
 export function multiAttachText(volume: string, pod: Pod, users: readonly Pod[]): string {
   const sameNamespace = users.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
   const otherCount = users.length - sameNamespace.length;

@@ -37,12 +37,13 @@ const attachTimeoutMs = 120_000;
 
 /**
  * Creates a VolumeAttachment for each CSI volume that a node's pods need, and deletes it when the node no
- * longer uses the volume. The volume's driver does the work. The keys are names of nodes. There is one
- * worker, so that two nodes cannot both find a volume free.
+ * longer uses the volume. The CSI driver performs the actual attach and detach. The queue keys are node
+ * names. A single worker prevents two nodes from racing for the same volume.
  *
- * A kubelet adds a volume to `volumesInUse`, and mounts it only if the same version of its Node has it in
- * `volumesAttached`. This controller removes it from `volumesAttached` in a version that does not have it in
- * `volumesInUse`, and only then detaches it.
+ * Mounts and detaches are serialized through the Node's resourceVersion. A kubelet first adds a volume to
+ * `volumesInUse`, and mounts only if that Node version lists the volume in `volumesAttached`. This controller
+ * first removes the volume from `volumesAttached`, provided that the volume is not in `volumesInUse`, and
+ * then detaches.
  */
 export const attachDetachController: Controller = {
   name: 'attachdetach',
@@ -59,9 +60,9 @@ export const attachDetachController: Controller = {
  * unmounts.
  */
 interface NodeState {
-  /** By the name of the attachment. */
+  /** Since when no pod has needed each attachment, by attachment name. */
   readonly unwantedSinceMs: Map<string, number>;
-  /** `UID MESSAGE` of the warnings that pods have got and that still hold. */
+  /** The warning Events that were recorded and still apply, as `POD-UID MESSAGE`. Prevents duplicates. */
   readonly warnings: Set<string>;
 }
 
@@ -276,7 +277,8 @@ class AttachDetach {
         .filter((holder) => holder !== nodeName);
     if (!allowsSeveralNodes(volume)) {
       const known = holdersIn(this.#attachmentsByVolume.get(persistentVolumeName));
-      // If the informer knows no holder, ask the apiserver: an attachment may just have been created.
+      // If the informer has no attachment to another node, ask the apiserver: an attachment may just have
+      // been created.
       const holders = known.length > 0 ? known : holdersIn((await client.list({}, call)).items);
       if (holders.length > 0) return holders;
     }

@@ -63,13 +63,13 @@ class ClaimBinder {
     const className = classOf(claim);
     const storageClass = this.#classes.get(className ?? '');
     const isDelayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
-    // For a delayed claim, the scheduler chooses among the free volumes.
+    // With WaitForFirstConsumer, the scheduler chooses among the free volumes.
     const volume = findVolume(
       this.#volumes.list().filter((other) => !isDelayed || isReservedFor(other, claim)),
       claim,
     );
     if (volume !== undefined) return this.#bind(volume);
-    // A claim gets a default class that was added after it (KEP-3333).
+    // A PVC without a class is assigned the default StorageClass retroactively (KEP-3333).
     const storageClassName = className === undefined ? this.#defaultClass() : undefined;
     if (storageClassName !== undefined)
       return this.#update({ ...claim, spec: { ...claim.spec, storageClassName } });
@@ -119,7 +119,7 @@ class ClaimBinder {
 
   /**
    * Writes the missing parts of a binding, first to the volume and then to the claim. An interrupted binding
-   * is completed later, because no other claim can have a volume that names a claim.
+   * can be completed later, because the PV's claimRef reserves it for this PVC.
    */
   async #bind(chosen: PersistentVolume): Promise<void> {
     const volume = await setPhase(this.#context, await this.#reserve(chosen), { phase: 'Bound' }, this.#call);
@@ -201,7 +201,7 @@ class ClaimBinder {
       );
   }
 
-  /** Returns the newest default class, and of equally old ones the first by name. */
+  /** Returns the newest default StorageClass. Ties are broken by name. */
   #defaultClass(): string | undefined {
     const defaults = this.#classes
       .list()

@@ -15,7 +15,7 @@ import { removeData } from './volume-provisioner.js';
 /** Marks a claimRef that the binder or the scheduler has set, as opposed to a user. */
 export const boundByController = 'pv.kubernetes.io/bound-by-controller';
 
-/** Keeps a volume's phase in line with its claim, and reclaims the volume when the claim is gone. */
+/** Updates a PV's phase from the state of its PVC, and reclaims the PV once the PVC is deleted. */
 export async function reconcileVolume(
   context: ControllerContext,
   volume: PersistentVolume,
@@ -28,9 +28,9 @@ export async function reconcileVolume(
   const claim = await claimOf(context, volume, call);
   if (claim === undefined) return reclaim(context, volume, call);
   if (!claim.spec?.volumeName) warnOfOtherMode(context, volume, claim);
-  // The claim's reconciliation completes a binding.
+  // Nothing to do here: any incomplete binding is finished when the PVC is reconciled.
   if (!claim.spec?.volumeName || claim.spec.volumeName === volume.metadata.name) return;
-  // The claim has got another volume in the meantime.
+  // The PVC was bound to another PV in the meantime.
   const isProvisioned = volume.metadata.annotations?.[provisionedByAnnotation] !== undefined;
   if (isProvisioned && volume.spec.persistentVolumeReclaimPolicy === 'Delete')
     return reclaim(context, volume, call);
@@ -53,7 +53,7 @@ function warnOfOtherMode(
   events.record(claim, mismatch(`"${volume.metadata.name}" to requested PersistentVolumeClaim`));
 }
 
-/** Returns the volume as it is afterwards. */
+/** Returns the updated PV. */
 export async function setPhase(
   { client }: ControllerContext,
   volume: PersistentVolume,
@@ -78,7 +78,10 @@ async function claimOf(context: ControllerContext, volume: PersistentVolume, cal
   return live?.metadata.uid === uid ? live : undefined;
 }
 
-/** A volume that a user has reserved stays reserved for the claim's name. */
+/**
+ * Returns the PV without its claimRef. If a user pre-bound the PV, only the UID is removed, so the PV stays
+ * reserved for that PVC name.
+ */
 function unbound(volume: PersistentVolume): PersistentVolume {
   const { [boundByController]: mark, ...annotations } = volume.metadata.annotations ?? {};
   const { claimRef: { uid, ...claimRef } = {}, ...spec } = volume.spec ?? {};

@@ -7,7 +7,7 @@ import { controllerReference, isOwnedBy } from '../../owners.js';
 const volumesOf = ({ spec }: Pod) => (spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral !== undefined);
 const claimKeyOf = (pod: Pod, volume: Volume) => `${keyOf(pod)}-${volume.name}`;
 
-/** Creates the claims of pods' ephemeral volumes, which are deleted together with their pod. */
+/** Creates the PVCs for pods' generic ephemeral volumes. The PVCs are deleted together with their pod. */
 export const ephemeralVolumeController: Controller = {
   name: 'ephemeral-volume',
   eventSource: 'ephemeral_volume',

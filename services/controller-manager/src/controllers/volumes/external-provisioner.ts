@@ -14,12 +14,12 @@ import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } fro
 import { classOf, provisionerAnnotation, selectedNodeAnnotation } from './volume-match.js';
 import { provision, removeData } from './volume-provisioner.js';
 
-/** A claim that still waits is tried again after this time, because a node may have become ready. */
+/** A pending PVC is retried after this time, because a node may have become ready. */
 const retryMs = 15_000;
 
 /**
- * Creates and deletes local volumes while the binder of another controller-manager works. For that binder,
- * kubelab.dev/local is an external provisioner. kubelab's own binder does both itself.
+ * Provisions and deletes kubelab.dev/local volumes as an external provisioner. It is needed only when another
+ * controller-manager runs the PV binder, because kubelab's binder handles these volumes directly.
  */
 export const externalLocalProvisioner: Controller = {
   name: 'local-provisioner',
@@ -43,7 +43,7 @@ export const externalLocalProvisioner: Controller = {
   },
 };
 
-/** Returns whether the claim waits for this provisioner. */
+/** Returns whether the PVC is still waiting for this provisioner. */
 async function provisionIfRequested(
   context: ControllerContext,
   key: string,

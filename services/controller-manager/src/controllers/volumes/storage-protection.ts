@@ -7,17 +7,21 @@ import { isOwnedBy } from '../../owners.js';
 
 const isShutDown = ({ metadata }: Pod) => metadata.deletionGracePeriodSeconds === 0;
 
-/** A pod with a node holds its PVCs until it is gone, also after it has terminated. */
+/**
+ * A scheduled pod counts as using its PVCs until the Pod object is removed, even after its containers have
+ * exited.
+ */
 function usesClaim(pod: Pod, claim: PersistentVolumeClaim): boolean {
   const { name } = claim.metadata;
   if (!pod.spec?.nodeName || !claimNamesOf(pod).includes(name)) return false;
   if (pod.spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === name))
     return true;
-  // A pod that is deleted in the foreground waits for its ephemeral claims, so they must not wait for it.
+  // A pod that is deleted in the foreground waits for its ephemeral PVCs. To avoid a deadlock, those PVCs are
+  // released once the pod has shut down.
   return isOwnedBy(claim, pod) && !isShutDown(pod);
 }
 
-/** Keeps a deleted claim until no pod uses it. */
+/** Blocks the deletion of a PVC while a pod uses it. */
 export const claimProtection: Controller = {
   name: 'persistentvolumeclaim-protection',
   workers: 1,
@@ -42,7 +46,7 @@ export const claimProtection: Controller = {
   },
 };
 
-/** Keeps a deleted volume while it is bound to a claim. */
+/** Blocks the deletion of a PV while it is bound to a PVC. */
 export const volumeProtection: Controller = {
   name: 'persistentvolume-protection',
   workers: 1,
@@ -54,7 +58,7 @@ export const volumeProtection: Controller = {
     }),
 };
 
-/** Keeps a deleted VolumeAttributesClass while a claim or a volume names it. */
+/** Blocks the deletion of a VolumeAttributesClass while a PVC or PV refers to it. */
 export const attributesClassProtection: Controller = {
   name: 'volumeattributesclass-protection',
   workers: 1,

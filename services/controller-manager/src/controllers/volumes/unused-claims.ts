@@ -23,7 +23,10 @@ const used = {
 
 const claimKeysOf = (pod: Pod) => claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`);
 
-/** Records in each claim since when no pod needs it (KEP-5541). Pods without a node count as users. */
+/**
+ * Maintains the Unused condition of each PVC, which shows since when no pod has used the PVC (KEP-5541).
+ * Unscheduled pods count as using their PVCs.
+ */
 export const unusedClaimController: Controller = {
   name: 'persistentvolumeclaim-unused',
   feature: 'PersistentVolumeClaimUnusedSinceTime',

@@ -13,10 +13,10 @@ import { reconcileClaim } from './binder-claims.js';
 import { reconcileVolume } from './binder-volumes.js';
 import { claimKeyOf, classOf, findVolume, isDefaultClass } from './volume-match.js';
 
-/** The interval of checks of waiting claims, as in Kubernetes. */
+/** How often pending PVCs are rechecked, as in Kubernetes. */
 const resyncMs = 15_000;
 
-/** Binds claims to volumes, asks provisioners for missing volumes, and reclaims released ones. */
+/** Binds PVCs to PVs, triggers dynamic provisioning, and reclaims released PVs. */
 export const volumeBinderController: Controller = {
   name: 'persistentvolume-binder',
   eventSource: 'persistentvolume-controller',

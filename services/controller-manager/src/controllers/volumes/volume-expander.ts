@@ -23,7 +23,10 @@ const refused = {
 const requestOf = (claim: PersistentVolumeClaim | undefined) =>
   quantityValue(claim?.spec?.resources?.requests?.storage);
 
-/** Records an Event that an enlarged claim waits for its volume's driver, which does the expansion. */
+/**
+ * Records an Event when a bound PVC requests more storage. The expansion itself is left to the volume's
+ * driver.
+ */
 export const volumeExpander: Controller = {
   name: 'persistentvolume-expander',
   eventSource: 'volume_expand',

@@ -1,3 +1,5 @@
+// The rules by which the PV binder matches PVCs to PVs.
+
 import {
   matchesSelector,
   type PersistentVolume,
@@ -22,7 +24,7 @@ export function isDefaultClass({ metadata }: StorageClass): boolean {
   );
 }
 
-/** Returns the key of the claim that the volume names, or '' if it names none. */
+/** Returns the key of the PVC in the PV's claimRef, or '' if there is no claimRef. */
 export function claimKeyOf({ spec }: PersistentVolume): string {
   return spec?.claimRef === undefined ? '' : `${spec.claimRef.namespace}/${spec.claimRef.name}`;
 }
@@ -34,7 +36,7 @@ export function isReservedFor(volume: PersistentVolume, claim: PersistentVolumeC
   return reference.uid === undefined || reference.uid === '' || reference.uid === uid;
 }
 
-/** Returns why a claim cannot have the free volume that it names, in Kubernetes' words. Pure. */
+/** Returns why a PV does not satisfy a PVC, in Kubernetes' wording, or undefined if the PV matches. Pure. */
 export function mismatchOf(
   { metadata, spec }: PersistentVolume,
   claim: PersistentVolumeClaim,

@@ -1,3 +1,5 @@
+// Reproduces how Kubernetes' PV binder treats in-tree volume plugins.
+
 import { type PersistentVolume, provisionedByAnnotation } from '@kubelab/api';
 
 /** The CSI drivers that do the work of Kubernetes' former built-in provisioners (KEP-625). */

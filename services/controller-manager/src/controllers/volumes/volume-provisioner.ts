@@ -1,3 +1,5 @@
+// The kubelab.dev/local provisioner, which backs each PVC with a hostPath directory.
+
 import {
   ApiError,
   inOwnFolderAnnotation,
@@ -45,8 +47,8 @@ function unsupportedReason({ spec }: PersistentVolumeClaim): string | undefined 
 }
 
 /**
- * Creates a volume for a claim. The node's kubelet creates the folder when a
- * pod mounts it for the first time.
+ * Creates a hostPath PV for a PVC. The node's kubelet creates the folder when a pod mounts it for the first
+ * time.
  */
 export async function provision(
   context: ControllerContext,
@@ -105,9 +107,9 @@ export async function provision(
 }
 
 /**
- * Deletes the data of a released volume. Only deletes a folder that is named after the volume, as this
- * provisioner names them. It works only if the nodes share this machine (docs/reference/differences.md).
- * Returns the reason if it is not possible.
+ * Deletes the data of a released volume. For safety, only a directory with the PV's generated name,
+ * `pvc-UID`, is deleted. This works only if the nodes share this machine (docs/reference/differences.md).
+ * Returns an error message if the directory has another name.
  */
 export async function removeData(
   context: ControllerContext,

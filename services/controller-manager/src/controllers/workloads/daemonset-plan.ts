@@ -1,3 +1,6 @@
+// Pure functions that decide which pods the DaemonSet controller creates and deletes, and compute the
+// DaemonSet's status.
+
 import type { DaemonSet, DaemonSetStatus, Node, Pod, Toleration } from '@kubelab/api';
 import { byAge } from '../../common/age.js';
 import { fitsNode, untolerated } from '../../common/node-match.js';
@@ -78,7 +81,7 @@ interface DaemonNode {
 }
 
 export interface DaemonPlan {
-  /** Names of nodes. */
+  /** The names of the nodes on which to create a pod. */
   readonly create: readonly string[];
   readonly remove: readonly Pod[];
 }
@@ -154,7 +157,10 @@ export function planDaemons(daemons: DaemonSetState): DaemonPlan & { readonly en
   return { create, remove, ended };
 }
 
-/** A node keeps its oldest updated pod, and until that is available also its oldest outdated one. */
+/**
+ * Returns the pods to delete from a node when maxSurge is set. The node keeps its oldest updated pod. Until
+ * that pod is available, the node also keeps its oldest outdated pod.
+ */
 function surplusOfSurge({ isUpdated, isAvailable }: DaemonSetState, running: readonly Pod[]): Pod[] {
   const fresh = running.find(isUpdated);
   const old = running.find((pod) => !isUpdated(pod));
@@ -192,8 +198,8 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
 }
 
 /**
- * Counts each node by its oldest bound pod. As in Kubernetes, the name decides between pods of the same
- * second, so a surge right after the start may count the new pod.
+ * Computes the status counts, in which each node is represented by its oldest scheduled pod. As in
+ * Kubernetes, pods that were created in the same second are ordered by name, so a surge pod may be chosen.
  */
 export function countDaemons({ nodes, isUpdated, isAvailable }: DaemonSetState): DaemonSetStatus {
   const desired = nodes.filter(({ shouldRun }) => shouldRun);

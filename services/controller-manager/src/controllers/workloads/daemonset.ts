@@ -30,7 +30,7 @@ import {
 } from './daemonset-plan.js';
 
 /**
- * Pods that end immediately are recreated with increasing delays: 1 s, 2 s, ...
+ * Failed pods are recreated with increasing delays: 1 s, 2 s, ...
  * (Kubernetes' failedPodsBackoff).
  */
 const failedBackoffMinMs = 1_000;

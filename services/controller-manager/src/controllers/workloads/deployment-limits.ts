@@ -14,11 +14,14 @@ export function maxUnavailableOf(deployment: Deployment): number {
   const { replicas = 1, strategy } = deployment.spec ?? {};
   if (strategy?.type === 'Recreate') return 0;
   const unavailable = resolvePercent(strategy?.rollingUpdate?.maxUnavailable ?? '25%', replicas, Math.floor);
-  // If both were zero, the rollout could never proceed.
+  // If both maxSurge and maxUnavailable were zero, the rollout could never proceed.
   return Math.min(replicas, unavailable === 0 && surgeOf(deployment) === 0 ? 1 : unavailable);
 }
 
-/** Each set has annotations with the numbers for which it was last resized. */
+/**
+ * Returns the annotations that record on a ReplicaSet the Deployment's desired and maximum replicas at the
+ * time of scaling.
+ */
 export function sizeAnnotations(deployment: Deployment): Record<string, string> {
   const replicas = deployment.spec?.replicas ?? 1;
   return { [desiredAnnotation]: String(replicas), [maxAnnotation]: String(replicas + surgeOf(deployment)) };

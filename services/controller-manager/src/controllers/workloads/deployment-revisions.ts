@@ -16,9 +16,10 @@ const revisionAnnotation = 'deployment.kubernetes.io/revision';
 const historyAnnotation = 'deployment.kubernetes.io/revision-history';
 export const rollbackAnnotation = 'deprecated.deployment.rollback.to';
 const hashLabel = 'pod-template-hash';
-/** A longer list of a set's previous revisions loses its oldest entries. */
+/** Maximum length of the revision history annotation. The oldest entries are dropped first. */
 const historyLengthMax = 2_000;
 const nameLengthMax = 253;
+/** Annotations that are never copied between a Deployment and its ReplicaSets. */
 const notCopied = new Set([
   revisionAnnotation,
   historyAnnotation,
@@ -28,7 +29,7 @@ const notCopied = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
 ]);
 
-/** Returns the set with the current template, or the oldest if there are several. */
+/** Returns the ReplicaSet with the Deployment's current template, or the oldest if there are several. */
 export function currentSetOf(deployment: Deployment, sets: readonly ReplicaSet[]): ReplicaSet | undefined {
   const template = withoutHash(deployment.spec?.template);
   return sets.filter((set) => isSameTemplate(withoutHash(set.spec?.template), template)).sort(byAge)[0];
@@ -43,7 +44,7 @@ function withLabels(template: PodTemplateSpec | undefined, labels: Record<string
   return { ...template, metadata: Object.assign({}, template?.metadata, { labels }) };
 }
 
-/** Returns the revision, an int64. A set without a valid one has revision 0. */
+/** Returns the revision, an int64. Returns 0 if the annotation is missing or invalid. */
 export function revisionOf(set: ReplicaSet): bigint {
   const text = set.metadata.annotations?.[revisionAnnotation] ?? '';
   const revision = /^[+-]?\d{1,19}$/.test(text) ? BigInt(text.replace('+', '')) : 0n;
@@ -60,7 +61,10 @@ export function byRevision(a: ReplicaSet, b: ReplicaSet): number {
   return Number(revisionOf(a) - revisionOf(b)) || byAge(a, b);
 }
 
-/** Returns the annotations that the current set lacks: the Deployment's own, and the highest revision. */
+/**
+ * Returns the annotations to add to the current ReplicaSet: those copied from the Deployment, and a revision
+ * above all old ReplicaSets.
+ */
 export function missingAnnotations(
   deployment: Deployment,
   current: ReplicaSet | undefined,
@@ -83,7 +87,10 @@ export function missingAnnotations(
   return missing;
 }
 
-/** Returns the Deployment's metadata with the revision of the set: the same object if nothing changes. */
+/**
+ * Returns the Deployment's metadata with the revision of the current ReplicaSet. Returns the same object if
+ * nothing changes.
+ */
 export function revisedMetadata(
   { metadata }: Deployment,
   current: ReplicaSet | undefined,
@@ -93,7 +100,7 @@ export function revisedMetadata(
   return { ...metadata, annotations: { ...metadata.annotations, [revisionAnnotation]: revision } };
 }
 
-/** Returns the set for the current template, with the size of the rollout's first step. */
+/** Builds the ReplicaSet for the current template, with the size of the rollout's first step. */
 export function newSet(deployment: Deployment, old: readonly ReplicaSet[]): ReplicaSet {
   const { spec, metadata } = deployment;
   const hash = stableHash(spec?.template, deployment.status?.collisionCount ?? 0);

@@ -4,8 +4,9 @@ import { byRevision, revertedTo, revisionOf, rollbackAnnotation } from './deploy
 import type { Sets } from './deployment-status.js';
 
 /**
- * Plans the rollback that a Deployment's annotation asks for, if there is one. Revision 0 is the previous
- * one. `kubectl rollout undo` does not use the annotation: it changes the template itself.
+ * Plans the rollback that the legacy annotation `deprecated.deployment.rollback.to` requests. Revision 0
+ * means the previous revision. `kubectl rollout undo` does not use the annotation: it changes the template
+ * itself.
  */
 export function planRollback(
   deployment: Deployment,

@@ -9,7 +9,10 @@ export interface ScaleStep {
 
 const sizeOf = (set: ReplicaSet): number => set.spec?.replicas ?? 0;
 const total = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + sizeOf(set), 0);
-/** Capped at the size, because the status of a set that has just shrunk still counts the removed pods. */
+/**
+ * A ReplicaSet's available pods, capped at `spec.replicas`, because the status of a ReplicaSet that has just
+ * shrunk still counts the removed pods.
+ */
 const available = (set: ReplicaSet): number => Math.min(sizeOf(set), set.status?.availableReplicas ?? 0);
 
 /** Returns the sizes that the ReplicaSets should have now, which are the next steps of a rollout. Pure. */
@@ -66,9 +69,9 @@ export function isScaling(deployment: Deployment, sets: readonly ReplicaSet[]): 
 }
 
 /**
- * Distributes a changed number of replicas. If only one set is in use, it gets the whole number. If the
- * rollout is complete, the new set keeps it and the others become empty. During a rollout each set gets a
- * share in proportion to its size, and the largest also gets the remainder. Pure.
+ * Distributes a Deployment's new replica count over its ReplicaSets. A single active ReplicaSet gets all
+ * replicas. If the current ReplicaSet is fully available, the old ReplicaSets are scaled to zero. During a
+ * rollout each set gets a share in proportion to its size, and the largest also gets the remainder. Pure.
  */
 export function scaleProportionally(
   deployment: Deployment,

@@ -1,3 +1,5 @@
+// The Deployment controller's writes to ReplicaSets: create, update, scale and delete.
+
 import {
   ApiError,
   type Deployment,
@@ -75,9 +77,9 @@ export async function syncCurrentSet(
 }
 
 /**
- * Changes the size only if it is still the one on which the plan was based. A request of a former leader that
- * was disconnected may arrive after its successor has already continued. (Kubernetes uses the resourceVersion
- * for this; here status writes would cause conflicts.)
+ * Scales a ReplicaSet, provided that `spec.replicas` still has the value that the plan assumed. This rejects
+ * a delayed request from a former leader. Kubernetes checks the resourceVersion instead, which would also
+ * conflict with status updates.
  */
 export async function scale(
   context: ControllerContext,
@@ -103,7 +105,8 @@ export async function scale(
   try {
     await context.client.for<ReplicaSet>(replicaSetKind).patch({ namespace, name }, 'json', patch, call);
   } catch (error) {
-    // Report a failed `test` of the patch as a conflict. Unlike a validation error, it has no causes.
+    // Report a failed `test` of the patch as a conflict. Such an error differs from a validation error by
+    // having no `details.causes`.
     if (error instanceof ApiError && error.reason === 'Invalid' && error.status.details?.causes === undefined)
       throw statusErrors.modified(replicaSetKind, name);
     throw error;

@@ -32,7 +32,7 @@ const unavailable = {
   message: 'Deployment does not have minimum availability.',
 };
 
-/** The largest int32 switches the deadline off, and with it the condition Progressing. */
+/** A progressDeadlineSeconds of MaxInt32 disables the deadline and the Progressing condition. */
 const hasDeadline = ({ spec }: Deployment): boolean => spec?.progressDeadlineSeconds !== 2 ** 31 - 1;
 const allOf = ({ current, old }: Sets): readonly ReplicaSet[] =>
   current === undefined ? old : [current, ...old];
@@ -61,7 +61,7 @@ function renewCondition(
   };
 }
 
-/** A condition with the same status and reason keeps its message, its times and its place. */
+/** Sets a condition, unless it already has the same status and reason. */
 function ensureCondition(
   status: DeploymentStatus,
   wanted: DeploymentCondition,
@@ -135,7 +135,7 @@ export function rolloutStatus(deployment: Deployment, sets: Sets, nowMs: number)
     : ensureCondition(status, failure, nowMs);
 }
 
-/** After a complete rollout, Progressing stays the same until the next one, even if pods come and go. */
+/** After a complete rollout, Progressing stays the same until the next rollout, even if pods come and go. */
 function updateProgressing(
   deployment: Deployment,
   current: ReplicaSet | undefined,

@@ -54,7 +54,7 @@ export const deploymentController: Controller = {
   },
 };
 
-/** Scales the sets or performs the next steps of the rollout, then updates the Deployment's status. */
+/** Scales the ReplicaSets or performs the next steps of the rollout, then updates the Deployment's status. */
 async function reconcile(
   context: ControllerContext,
   key: string,
@@ -149,7 +149,10 @@ async function advanceRollout(
   return { ...deployment, metadata: revisedMetadata(deployment, current), status };
 }
 
-/** Terminated pods no longer run anything, but terminating ones still do. */
+/**
+ * Whether any of these ReplicaSets may still have running pods. Terminating pods count; Succeeded and Failed
+ * pods do not.
+ */
 function mayHavePods(
   context: ControllerContext,
   { metadata }: Deployment,

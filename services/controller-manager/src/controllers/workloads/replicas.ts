@@ -36,7 +36,10 @@ interface ReplicaKind<T extends Replicated> {
   readonly selectorOf: (set: T) => SelectorLike;
 }
 
-/** A pod is cheap to delete if its annotation says so, or if its node has many related pods. */
+/**
+ * Ranks pods for a scale-down: first by the pod-deletion-cost annotation, then preferring nodes that run more
+ * related pods.
+ */
 function deletionCosts(related: readonly Pod[]): (pod: Pod) => number[] {
   const podsPerNode = new Map<string | undefined, number>();
   for (const { spec } of related) podsPerNode.set(spec?.nodeName, (podsPerNode.get(spec?.nodeName) ?? 0) + 1);
@@ -151,8 +154,8 @@ class ReplicaManager<T extends Replicated> {
   }
 
   /**
-   * Returns the active pods of all sets with the same owner, so that a rollout first removes
-   * pods from nodes with many of them.
+   * Returns the active pods of all sets with the same owner, so that a rollout first removes pods from the
+   * most crowded nodes.
    */
   #related(set: T): Pod[] {
     const { namespace } = set.metadata;

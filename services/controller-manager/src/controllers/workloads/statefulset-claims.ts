@@ -29,7 +29,10 @@ function existingClaims(
   );
 }
 
-/** Returns whether a claim still belongs to a pod that was scaled away. The garbage collector deletes it. */
+/**
+ * Whether a PVC of this ordinal is still owned by a pod that a scale-down removed. The garbage collector is
+ * about to delete such a PVC.
+ */
 export function hasStaleClaim(context: ControllerContext, set: StatefulSet, ordinal: number): boolean {
   if (set.spec?.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;
   return existingClaims(context, set, ordinal)
@@ -37,7 +40,10 @@ export function hasStaleClaim(context: ControllerContext, set: StatefulSet, ordi
     .some(({ kind, name }) => kind === 'Pod' && name === `${set.metadata.name}-${ordinal}`);
 }
 
-/** Creates missing claims of a pod. Throws while one is being deleted: the pod would lose its volume. */
+/**
+ * Creates the missing PVCs of a StatefulSet pod. Throws if a PVC is terminating, because the pod would lose
+ * that volume.
+ */
 export async function ensureClaims(
   context: ControllerContext,
   set: StatefulSet,
@@ -97,8 +103,9 @@ async function createClaim(
 }
 
 /**
- * Returns the owners of a claim (KEP-1847): the set, if claims are deleted with it, or the pod, if it is
- * removed by scaling down and its claims are deleted with it. Without a policy Delete there is no owner.
+ * Returns a PVC's owners under the retention policy (KEP-1847). With `whenScaled: Delete`, a pod that is
+ * being scaled down owns its PVCs. Otherwise, with `whenDeleted: Delete`, the StatefulSet owns them. In all
+ * other cases there is no owner.
  */
 function retentionOwners(set: StatefulSet, pod: Pod | undefined, condemned: boolean): OwnerReference[] {
   const { whenDeleted, whenScaled } = set.spec?.persistentVolumeClaimRetentionPolicy ?? {};

@@ -13,6 +13,7 @@ export function ordinalOf(set: StatefulSet, podName: string): number | undefined
   return /^(0|[1-9]\d*)$/.test(rest) ? Number(rest) : undefined;
 }
 
+/** One ordinal of a StatefulSet, and its pod if the pod exists. */
 export interface Slot {
   readonly ordinal: number;
   readonly pod: Pod | undefined;
@@ -57,8 +58,8 @@ export function isAvailable(set: StatefulSet, pod: Pod | undefined, nowMs: numbe
 
 /**
  * Plans the next steps (Kubernetes' stateful_set_control). With ordered pod management, one pod at a time is
- * created (in ascending order) or deleted (in descending order), and only after the others are ready.
- * Parallel changes all pods at once. Pure.
+ * created (in ascending order) or deleted (in descending order), and only after the other pods are ready. The
+ * Parallel policy changes all pods at once. Pure.
  */
 export function planStatefulSet(
   set: StatefulSet,

@@ -11,7 +11,7 @@ import type { FilledSlot } from './statefulset-plan.js';
 const podNameLabel = 'statefulset.kubernetes.io/pod-name';
 const podIndexLabel = 'apps.kubernetes.io/pod-index';
 
-/** Creates a pod with the identity of its ordinal: name, hostname, labels and claims. */
+/** Builds a StatefulSet pod with the identity of its ordinal: name, hostname, labels and claims. */
 export function podOfOrdinal(
   set: StatefulSet,
   ordinal: number,
@@ -46,7 +46,10 @@ export function podOfOrdinal(
   };
 }
 
-/** Runs an action on a pod and records its Event. Throws on failure, because the next pod must wait. */
+/**
+ * Runs an action on a pod and records its Event. Rethrows errors, so that the controller does not proceed to
+ * the next pod.
+ */
 async function withEvent(
   context: ControllerContext,
   {

@@ -29,8 +29,8 @@ import {
 import { createStatefulPod, deleteStatefulPod, podOfOrdinal, repairStatefulPod } from './statefulset-pods.js';
 
 /**
- * Manages pods with their own names, order and volumes. There are never two pods with the same identity,
- * because the name is the key in the API.
+ * Manages pods that have stable names, ordinals and volumes. Pod names are deterministic, so the apiserver
+ * rejects a second pod with the same identity.
  */
 export const statefulSetController: Controller = {
   name: 'statefulset',
@@ -132,7 +132,7 @@ async function repair(
   call: CallContext,
 ): Promise<void> {
   for (const { ordinal, pod } of layout.slots) {
-    // A pod whose claim was deleted before it was scheduled would wait forever.
+    // Recreate the missing PVCs of a Pending pod, which could otherwise never be scheduled.
     if (pod?.status?.phase === 'Pending') await ensureClaims(context, set, ordinal, call);
     if (set.spec?.podManagementPolicy !== 'Parallel' && !isAvailable(set, pod, nowMs)) return;
     if (pod !== undefined) await repairStatefulPod(context, set, { pod, ordinal }, call);
@@ -154,7 +154,7 @@ async function applySteps(
 ): Promise<void> {
   const { key, set, pods, current, update } = state;
   const informer = context.informer<Pod>(podKind);
-  // Skip pods that have changed since they were read. If one is already deleted, no event would confirm its
+  // Skip pods that have changed since they were read. If a pod is already deleted, no event would confirm its
   // deletion.
   const steps = planned.filter((step) =>
     step.do === 'create'
@@ -163,7 +163,7 @@ async function applySteps(
   );
   const deleted = steps.flatMap((step) => (step.do === 'delete' ? (step.pod.metadata.uid ?? '') : []));
   expectations.expect(key, steps.length - deleted.length, deleted, context.world.clock.monotonicMs());
-  // Count the pods here: status.currentReplicas may still include one that the update has deleted.
+  // Count the pods here: status.currentReplicas may still include a pod that the update has deleted.
   const currentReplicas = countOfRevision(pods, current.metadata.name);
   for (const step of steps) {
     if (step.do === 'delete') {

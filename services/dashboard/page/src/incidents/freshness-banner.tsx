@@ -6,10 +6,13 @@ import { nowMs } from '../objects/clock.js';
 import { tab } from '../tab/tab.js';
 import { Banner } from '../ui/banner.js';
 
-/** Incidents are polled every two seconds or more often. */
+/** Data older than this counts as stale. Incidents are normally polled at least every two seconds. */
 const overdueMs = 6_000;
 
-/** States the age of incident data if history-0 is behind, slow or unavailable, and what the data lacks. */
+/**
+ * Warns that incident data is stale or incomplete because the history service (history-0) is lagging, slow or
+ * down.
+ */
 export function FreshnessBanner(props: {
   readonly freshness: Freshness | undefined;
   /** When the data arrived. */
@@ -19,7 +22,8 @@ export function FreshnessBanner(props: {
   const { freshness, receivedMs, error } = props;
   if (receivedMs.value === undefined) return null;
   const waitedMs = nowMs.value - receivedMs.value;
-  // The clock of a cluster in a tab can run much faster than the polls.
+  // Skip the age check for an in-browser cluster: its clock can run fast, which would make fresh data look
+  // stale.
   if (error || (waitedMs > overdueMs && tab.value === undefined))
     return (
       <Banner tone="warn" title="Incidents are not up to date.">

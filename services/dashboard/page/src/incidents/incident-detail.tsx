@@ -12,10 +12,11 @@ import { Notice } from '../ui/notice.js';
 import { FreshnessBanner } from './freshness-banner.js';
 import { useHistoryQuery } from './use-history-query.js';
 
+/** The polling interval for each incident state. */
 const refreshMs = { ongoing: 500, recovered: 1_000, resolved: 2_000, unknown: 2_000 } as const;
 
-// These styles are shared with the saved file. They use a constructed sheet, because the dashboard's content
-// security policy forbids a style element.
+// These styles are shared with the "Save as HTML" export. They use a constructed sheet, because the
+// dashboard's content security policy forbids a style element.
 const sheet = new CSSStyleSheet();
 sheet.replaceSync(incidentStyles);
 document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];
@@ -101,6 +102,7 @@ function IncidentReport(props: {
   );
 }
 
+/** Returns links to the logs and the trace of a timeline step. */
 function linksOf({
   instance,
   kind,
@@ -110,7 +112,8 @@ function linksOf({
 }: IncidentStep): { text: string; href: string }[] {
   const period = paddedPeriod({ startMs: timeMs, lastMs: timeMs });
   const pod = podOf(subject);
-  // The supervisor and history-0 only observe a component's exit. The cause is in that component's own log.
+  // Link to the log of the affected component, which shows the cause. The reporting instance (supervisor or
+  // history-0) only observed the exit.
   const component = (kind.startsWith('component.') ? componentOf(subject) : undefined) ?? instance;
   const podLogLink =
     pod && viewLink('/logs', { ...pod, sinceMs: period.sinceMs - podLogMs, untilMs: period.untilMs });

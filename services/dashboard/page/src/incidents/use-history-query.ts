@@ -7,13 +7,16 @@ import { queryHistory } from '../past.js';
 const retryMs = 2_000;
 
 export interface QueryState<Result> {
-  /** The latest response. It stays while history-0 is down. */
+  /** The latest response. A failed poll does not clear it. */
   readonly answer: Result | undefined;
   readonly receivedMs: ReadonlySignal<number | undefined>;
   readonly error: ApiError | TypeError | undefined;
 }
 
-/** Polls history-0 while the page is visible. `pauseMs` computes the next delay from each response. */
+/**
+ * Polls the history service (history-0) while the browser tab is visible. `pauseMs` computes the next delay
+ * from each response.
+ */
 export function useHistoryQuery<Result>(
   method: string,
   request: object,

@@ -3,7 +3,10 @@ import './catalog.css';
 import TopologyView from '../live/topology/topology-view.js';
 import { isAtGuide } from './open-guide.js';
 
-/** The view of a list of guides. While one of them is open, the topology takes the place of the list. */
+/**
+ * The layout shared by the lists of chapters, labs and exercises. While a list item is open, shows the
+ * topology diagram instead.
+ */
 export function Catalog(props: {
   readonly title: string;
   readonly lead: string;
@@ -31,7 +34,7 @@ export interface Entry {
 
 export function Entries(props: {
   readonly entries: readonly Entry[];
-  /** Such as `read` or `solved`. */
+  /** The label of a completed entry, such as "read" or "solved". */
   readonly doneWord: string;
   readonly forget: () => void;
 }) {

@@ -8,7 +8,7 @@ import { markCompleted } from './progress.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
 import { useStage } from './stage.js';
 
-/** `/course/NAME/2` shows the second section of a chapter. */
+/** Shows a course chapter, one section per page. For example, `/course/NAME/2` shows the second section. */
 export default function ChapterGuide() {
   const [, name = '', pageText = '1'] = guideParts.value;
   const page = Number(pageText);

@@ -7,8 +7,8 @@ const files = import.meta.glob(['../../../../../docs/course/*.md', '!**/first-st
 });
 
 /**
- * The files of docs/course but the first steps, by name. They are part of the dashboard, so they can be read
- * while the cluster is broken.
+ * The parsed Markdown files in docs/course, except first-steps.md, by name. They are bundled with the
+ * dashboard, so they can be read while the cluster is broken.
  */
 export const courseTexts: ReadonlyMap<string, Chapter> = new Map(
   Object.entries(files).map(([path, markdown]) => {

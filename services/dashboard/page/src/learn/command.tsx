@@ -21,7 +21,10 @@ const actions: Readonly<Record<StepState, string>> = {
   missed: 'Try again',
 };
 
-/** A command of a guide. A click runs it in the tab's terminal. Without a terminal, a click copies it. */
+/**
+ * A shell command in a chapter, lab or exercise. A click runs it in the terminal of the in-browser cluster.
+ * Without a terminal, a click copies it.
+ */
 export function Command(props: {
   readonly text: string;
   readonly copyOnly?: boolean;
@@ -47,7 +50,10 @@ function CopyButton({ text }: { readonly text: string }) {
   );
 }
 
-/** A phone has no room for the terminal, and shows the output below the command. */
+/**
+ * Runs the command on click. Also renders the output below the button, for phone screens that have no room
+ * for the terminal.
+ */
 function RunButton({ page, text }: Step) {
   const step = useMemo(() => ({ page, text }), [page, text]);
   useLayoutEffect(() => {

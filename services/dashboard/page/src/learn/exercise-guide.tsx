@@ -31,6 +31,10 @@ import { Callout, Slide } from './slide.js';
 import { useStage } from './stage.js';
 import { tools } from './steps.js';
 
+/**
+ * The side panel of a troubleshooting exercise: its introduction or, once it has started, its hints, check
+ * and solution.
+ */
 export default function ExerciseGuide() {
   useEffect(followExercises, []);
   const [, name = ''] = guideParts.value;

@@ -1,7 +1,9 @@
 import type { ExerciseSummary } from '@kubelab/chaos';
 import type { ComponentChildren } from 'preact';
 
-/** Shows text in which backticks mark code. With `run`, its commands can be clicked. */
+/**
+ * Shows text in which backticks mark code. If `run` is given, kubectl and kubelab commands become buttons.
+ */
 export function WithCode(props: {
   readonly text: string;
   readonly run?: ((command: string) => void) | undefined;

@@ -1,3 +1,5 @@
+// The dashboard's state and actions for troubleshooting exercises, which the chaos service (chaos-0) runs.
+
 import {
   type ExerciseCaller,
   type ExerciseProgress,
@@ -16,7 +18,7 @@ const retryMs = 2_000;
 
 /** The exercise that is set up in the cluster, even if it was started from the command line. */
 export const openExercise = signal<OpenExercise | undefined>(undefined);
-/** The action that is under way, in words, or ''. */
+/** The label of the action in progress, or '' when idle. */
 export const activity = signal('');
 export const checking = 'Checking';
 /** Why the last action has failed. */
@@ -50,7 +52,7 @@ export function easiestFirst(exercises: readonly ExerciseSummary[]): ExerciseSum
   return exercises.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** Returns why this page cannot start the exercise, or undefined. */
+/** Returns why the dashboard cannot start the exercise, or undefined. */
 export function whyUnavailable({ runsInTab, needsCommandLine }: ExerciseSummary): string | undefined {
   if (tab.value !== undefined && !runsInTab) return 'needs a real cluster';
   return needsCommandLine ? 'must be started from the command line' : undefined;
@@ -70,13 +72,13 @@ const actions = {
   check: { text: checking, run: () => call(engine, exerciseMethods.check) },
   hint: { text: 'Fetching a hint', run: () => call(engine, exerciseMethods.hint) },
   solve: { text: 'Fetching the solution', run: () => call(engine, exerciseMethods.solve) },
-  // This stream has no messages, so its first result is its end.
+  // This stream sends no messages, so next() resolves when the stream closes.
   end: { text: 'Cleaning up', run: () => latestMessages(exerciseMethods.end, {}).next() },
 };
 
 export type ExerciseAction = keyof typeof actions;
 
-/** The result arrives in `openExercise` or `failure`. */
+/** Runs an action on the named exercise. The result is published in `openExercise` or `failure`. */
 export async function perform(action: ExerciseAction, name: string): Promise<void> {
   activity.value = actions[action].text;
   failure.value = undefined;
@@ -91,8 +93,8 @@ export async function perform(action: ExerciseAction, name: string): Promise<voi
 }
 
 /**
- * Yields the latest message of a stream, and skips those that it has superseded. After a reload, a tab
- * replays all events of a set-up, and only the last one can be a task that is still to do.
+ * Yields only the newest pending message of a stream. After a reload, an in-browser cluster replays all setup
+ * events, and only the last event can still need handling.
  */
 async function* latestMessages<Head>(method: string, head: object): AsyncGenerator<Head> {
   const inbox: { latest?: Head | undefined; end?: { error: string | undefined } } = {};
@@ -108,7 +110,8 @@ async function* latestMessages<Head>(method: string, head: object): AsyncGenerat
   try {
     while (inbox.latest !== undefined || inbox.end === undefined) {
       if (inbox.latest === undefined) await new Promise<void>((resolve) => (wake = resolve));
-      // A round trip to the worker, whose response arrives after all replayed events.
+      // Wait for the replayed events: the cluster's Web Worker responds to this call only after it has sent
+      // them.
       await tab.value?.openStreams();
       const { latest } = inbox;
       inbox.latest = undefined;

@@ -8,7 +8,10 @@ import { useStage } from './stage.js';
 
 const { sections } = parseChapter('first-steps', markdown);
 
-/** `/start` is the first page, and `/start/1` the second. The rest of the course is not loaded for them. */
+/**
+ * The introductory tutorial, which loads without the rest of the course. `/start` is its first page and
+ * `/start/1` its second.
+ */
 export default function FirstSteps() {
   const page = Math.max(
     0,

@@ -10,7 +10,7 @@ const guides = new Map<string, Lazy>([
   ['labs', { title: 'Labs', load: () => import('./lab-guide.js') }],
 ]);
 
-/** The open guide. */
+/** The side panel that shows the open guide: the first steps, a course chapter, an exercise or a lab. */
 export default function Guide() {
   const [kind = ''] = guideParts.value;
   const guide = guides.get(kind);

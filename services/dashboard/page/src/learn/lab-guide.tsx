@@ -14,6 +14,10 @@ import { guideParts } from './open-guide.js';
 import { Callout, Pager, Slide } from './slide.js';
 import { TextWithPartNames, useStage } from './stage.js';
 
+/**
+ * The side panel of a lab, a guided failure scenario. Shows the introduction or, once the lab has started,
+ * its slides.
+ */
 export default function LabGuide() {
   const [, name = ''] = guideParts.value;
   if (labRun.value?.lab.name === name) return <RunningLab run={labRun.value} />;
@@ -108,7 +112,10 @@ function RunningLab({ run }: { readonly run: LabRun }) {
   );
 }
 
-/** These commands are about the lab's objects, which do not exist before its start. */
+/**
+ * Suggests commands for watching the lab's objects. Shown only after the lab has started, because the objects
+ * do not exist earlier.
+ */
 function WatchCommands({ lab }: { readonly lab: LabSummary }) {
   return (
     <>
@@ -171,7 +178,7 @@ function Result({ run: { result, error } }: { readonly run: LabRun }) {
   );
 }
 
-/** A text from lab.yaml. Backticks mark code, and the names of parts highlight their boxes in the diagram. */
+/** A text from lab.yaml. Backticks mark code, and component names highlight their boxes in the diagram. */
 function LabText({ text }: { readonly text: string }) {
   return <WithCode text={text} prose={(words) => <TextWithPartNames text={words} />} />;
 }

@@ -9,7 +9,8 @@ import { type LabRun, slidesOf, withEvent } from './model/lab-slides.js';
 import { markCompleted } from './progress.js';
 
 /**
- * The lab that runs, or has run. Kept while the dashboard is open, because a lab continues in other views.
+ * The current or most recent lab run. This is module state, because a lab keeps running when the user
+ * switches views.
  */
 export const labRun = signal<LabRun | undefined>(undefined);
 export const runningLab = computed(() =>
@@ -22,7 +23,7 @@ runningLab.subscribe((lab) => {
 export const labPage = signal(0);
 
 const storedPage = storedList(sessionStorage, 'kubelab-lab-page');
-/** The slide to return to, while a rejoined lab repeats its events. */
+/** After a reload: the slide to restore once enough of the lab's events have been replayed. Otherwise 0. */
 let resumedPage = 0;
 labPage.subscribe((page) => {
   if (labRun.value !== undefined) storedPage.value = [String(page)];
@@ -30,6 +31,7 @@ labPage.subscribe((page) => {
 
 let endStream = () => {};
 
+/** The API calls that `grantTemporarily` uses to grant the permissions that a lab requests. */
 const grantor: Grantor = {
   call: (method, head) => call('chaos-0', method, head),
   patch: ({ path, ...options }) => request(path, { method: 'PATCH', ...options }),
@@ -78,7 +80,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
   };
 }
 
-/** chaos-0 ends a lab and heals its faults when its stream closes. */
+/** Closes the lab's event stream, which makes the chaos service stop the lab and heal its faults. */
 export function stopLab(): void {
   endStream();
   labRun.value = undefined;
@@ -86,7 +88,7 @@ export function stopLab(): void {
   resumedPage = 0;
 }
 
-/** Continues after the question at which the lab waits. */
+/** Records the learner's prediction for the current question and resumes the lab. */
 export async function proceed(expected: string): Promise<void> {
   updateRun((run) => ({
     ...run,
@@ -103,7 +105,10 @@ export async function proceed(expected: string): Promise<void> {
   }
 }
 
-/** Shows a lab that the cluster of a tab ran before a reload. Its stream repeats all events so far. */
+/**
+ * Reconnects to a lab that the in-browser cluster was running before a reload. The stream replays all earlier
+ * events.
+ */
 export async function rejoinLab(name: string, options: { readonly stepwise: boolean }): Promise<void> {
   const { labs } = await call<{ labs: LabSummary[] }>('chaos-0', 'lab.list');
   const lab = labs.find((candidate) => candidate.name === name);
@@ -118,7 +123,8 @@ function restorePage(): void {
   if (labPage.value === resumedPage) resumedPage = 0;
 }
 
-// The slide stays during a rewind. Afterwards the lab is rejoined, unless it did not run at that time.
+// After the cluster is rewound, reset the lab only if it was not running at the target time. Otherwise keep
+// the current slide.
 onRewind(async () => {
   const streams = await tab.value?.openStreams();
   if (!streams?.some(({ method }) => method === 'scenario.run')) stopLab();

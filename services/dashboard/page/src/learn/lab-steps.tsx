@@ -1,7 +1,10 @@
 import { useEffect, useRef } from 'preact/hooks';
 import { type LabRun, type StepRow, stepRowsOf } from './model/lab-slides.js';
 
-/** The steps of a slide, as one sentence each. Routine checks that have passed are folded. */
+/**
+ * Lists the lab steps with the given numbers, as one sentence each. Routine checks that have passed are
+ * collapsed.
+ */
 export function LabSteps({ numbers, run }: { readonly numbers: readonly number[]; readonly run: LabRun }) {
   const list = useRef<HTMLOListElement>(null);
   useEffect(() => {

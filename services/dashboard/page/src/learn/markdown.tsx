@@ -11,10 +11,13 @@ import { partNamed } from './model/part-names.js';
 import { highlightHandlers, PartName, TextWithPartNames } from './stage.js';
 import { tools } from './steps.js';
 
-/** Returns the chapter to which a link leads. The name is empty for the current one. */
+/** Provides the function that looks up a linked chapter by name. An empty name means the current chapter. */
 export const LinkedChapters = createContext((_name: string): Chapter | undefined => undefined);
 
-/** Shows Markdown as elements. HTML and everything unknown stay text, and no link leaves the page. */
+/**
+ * Renders course Markdown. HTML and unknown tokens are shown as plain text, and links never lead outside the
+ * dashboard.
+ */
 export function Markdown({ tokens }: { readonly tokens: readonly Token[] }) {
   return <>{tokens.map(elementOf)}</>;
 }
@@ -54,7 +57,8 @@ const tags = new Map<string, 'p' | 'h3' | 'li' | 'strong' | 'em' | 'blockquote' 
 ]);
 
 /**
- * Each line of an `sh` block is a command that works everywhere. Those of `bash` need an installed kubelab.
+ * Each line of an `sh` block is a command that works everywhere. Commands in a `bash` block need an installed
+ * kubelab.
  */
 function CodeBlock({ code: { lang, text } }: { readonly code: Tokens.Code }) {
   if (lang !== 'sh' && lang !== 'bash') return <pre>{text}</pre>;
@@ -129,7 +133,7 @@ function Link({ href, children }: { readonly href: string; readonly children: st
   );
 }
 
-/** A word of the glossary. A click shows its definition, so that the reader keeps the place. */
+/** A glossary term. A click shows the definition inline, without navigating away. */
 function Term({ definition, children }: { readonly definition: string; readonly children: string }) {
   const [isOpen, setOpen] = useState(false);
   return (

@@ -6,8 +6,8 @@ import { Notice } from '../ui/notice.js';
 const retryMs = 2_000;
 
 /**
- * Polls chaos-0 for labs or exercises until it responds, and shows the response with `children`. Give it a
- * `key` if the request can change.
+ * Loads labs or exercises from the chaos service, retrying on failure, and renders the response with
+ * `children`. Loads only on mount, so set a `key` if the request can change.
  */
 export function MaterialLoader<Result>(props: {
   readonly method: string;

@@ -3,8 +3,9 @@ import { go, route } from '../router.js';
 import { storedList } from '../ui/stored.js';
 
 /**
- * A guide is a lab, a chapter, an exercise or the first steps. Its path opens it next to the topology. It
- * stays open in the other views, because its text sends the reader there.
+ * A guide is a lab, a chapter, an exercise or the first steps. Navigating to a guide's route opens the guide
+ * next to the topology diagram. The guide stays open when the reader switches views, because guides refer to
+ * other views.
  */
 const guidePaths = /^\/(start(\/|$)|(labs|course|exercises)\/.)/;
 const listPaths = /^\/(labs|course|exercises)\/?$/;

@@ -1,6 +1,6 @@
 import { storedList } from '../ui/stored.js';
 
-/** The learner's progress, kept in this browser. */
+/** The learner's progress, stored in localStorage. */
 type ProgressKind = 'lab' | 'chapter' | 'exercise';
 
 const achievementsMax = 2_000;

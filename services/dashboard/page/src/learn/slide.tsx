@@ -3,7 +3,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { useKeys } from '../ui/use-keys.js';
 import { openSteps } from './steps.js';
 
-/** One page of a guide. Its text scrolls, and its buttons stay in sight. */
+/** One page of a guide. Its text scrolls, and its buttons stay visible. */
 export function Slide(props: {
   readonly title: string;
   /** A small line above the title. */
@@ -39,7 +39,10 @@ export function PageIndicator({ page, pages }: { readonly page: number; readonly
   );
 }
 
-/** Back and Next, also with the arrow keys, and with the page keys that a presenter's remote sends. */
+/**
+ * Back and Next buttons. Also handles the arrow keys, and Page Up and Page Down, which presentation remotes
+ * send.
+ */
 export function Pager(props: {
   readonly back: (() => void) | undefined;
   readonly next: (() => void) | undefined;
@@ -74,7 +77,8 @@ export function Pager(props: {
 }
 
 /**
- * A box that is added to a slide while it is shown. It scrolls into sight, and screen readers announce it.
+ * A message box that appears on an already open slide. The box scrolls into view, and screen readers announce
+ * it.
  */
 export function Callout(props: { readonly class?: string; readonly children: ComponentChildren }) {
   const box = useRef<HTMLDivElement>(null);

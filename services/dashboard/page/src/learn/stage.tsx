@@ -7,8 +7,8 @@ import { withPartNames } from './model/part-names.js';
 import { guidePath, isAtGuide } from './open-guide.js';
 
 /**
- * Lets a guide page control the diagram and open a view. The diagram opened from the menu still shows
- * everything.
+ * Applies a guide page's illustration: which parts the topology diagram shows and highlights, and which view
+ * opens. Outside the guide's route, the diagram is not filtered.
  */
 export function useStage({ show, highlight, view }: Illustration, page: string): void {
   const controlsDiagram = isAtGuide.value;
@@ -32,7 +32,7 @@ export function useStage({ show, highlight, view }: Illustration, page: string):
 export function highlightHandlers(part: string | undefined) {
   const point = () => (pointedPart.value = part ?? '');
   const leave = () => (pointedPart.value = '');
-  // A name that was tapped or clicked keeps its part lit until it loses the focus.
+  // A name that was tapped or clicked keeps its diagram box highlighted until the name loses focus.
   const onMouseLeave = ({ target }: Event) => target === document.activeElement || leave();
   return { onMouseEnter: point, onFocus: point, onMouseLeave, onBlur: leave };
 }
@@ -47,7 +47,7 @@ export function PartName(props: { readonly part: string | undefined; readonly ch
   );
 }
 
-/** Plain text in which the names of parts light up their boxes. */
+/** Plain text in which hovering over a name, such as "scheduler", highlights its box in the diagram. */
 export function TextWithPartNames({ text }: { readonly text: string }) {
   return (
     <>

@@ -1,13 +1,16 @@
+// Tracks which commands (steps) of a guide page the learner has run in the in-browser terminal, and whether
+// they had the expected result.
+
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
 import { storedList } from '../ui/stored.js';
 import { type CommandRun, commandsMax, isEndless } from '../workbench/model/transcript.js';
 
-/** The tools of a cluster in a tab, as guides use them. */
+/** The terminal and controls of the in-browser cluster that guides can use. */
 interface Tools {
   run(line: string): void;
   readonly transcript: ReadonlySignal<readonly CommandRun[]>;
-  /** The buttons that a text can have, by name. */
+  /** The buttons that a guide can embed, by name. */
   readonly buttons: ReadonlyMap<string, { readonly label: string; press(): void }>;
 }
 
@@ -17,15 +20,19 @@ export interface Step {
   readonly text: string;
 }
 
+/** `open`: not run yet. `missed`: the command exited without the expected result. */
 export type StepState = 'open' | 'running' | 'done' | 'missed';
 
-/** Set while the cluster of a tab is ready. */
+/** Set while the in-browser cluster is ready. */
 export const tools = signal<Tools | undefined>(undefined);
 /** The steps of the open page, from top to bottom. */
 export const shownSteps = signal<readonly Step[]>([]);
 /** Steps that were clicked, and whose commands have not started yet. */
 export const clickedSteps = new Set<Step>();
-/** Each entry ties a command of the transcript to its step, because the same line may occur in many. */
+/**
+ * Each entry ties a command of the transcript to its step, because several steps may have the same command
+ * line.
+ */
 const attempts = storedList(sessionStorage, 'kubelab-steps');
 
 function attemptKey({ page, text }: Step, { id, line }: CommandRun): string {
@@ -40,7 +47,10 @@ export function outputOf({ output }: CommandRun): string {
   return output.map(({ text }) => text).join('');
 }
 
-/** A step stays done, because many commands fail when they are repeated. */
+/**
+ * A step is done if any of its runs had the expected result. Later runs do not change that, because many
+ * commands fail when they are repeated.
+ */
 export function stateOf(step: Step): StepState {
   const states = runsOf(step).map((run) => stateAfter(step, run));
   return states.includes('done') ? 'done' : (states.at(-1) ?? 'open');
@@ -49,7 +59,7 @@ export function stateOf(step: Step): StepState {
 export const openSteps = computed(() => shownSteps.value.filter((step) => stateOf(step) !== 'done'));
 
 function stateAfter(step: Step, run: CommandRun): StepState {
-  // A watch never succeeds, so its output decides.
+  // A watch command never exits, so treat it as successful once it has written to stdout.
   const isWatching = isEndless(run.line) && run.output.some(({ stream }) => stream === 'stdout');
   const result = { code: isWatching ? 0 : run.code, output: outputOf(run) };
   if (hasExpectedResult(splitComment(step.text).comment, result)) return 'done';
@@ -63,7 +73,7 @@ function stateAfter(step: Step, run: CommandRun): StepState {
 export function registerTools(offered: Tools): () => void {
   tools.value = offered;
   let lastId = offered.transcript.peek().at(-1)?.id ?? -1;
-  // A rewind gives the numbers of undone commands to new ones.
+  // Drop attempts that a cluster rewind has undone, because new commands will reuse their IDs.
   attempts.value = attempts.value.filter((attempt) => Number.parseInt(attempt, 10) <= lastId);
   const unsubscribe = offered.transcript.subscribe((runs) => {
     const run = runs.at(-1);

@@ -6,10 +6,10 @@ import { Banner } from '../ui/banner.js';
 import { connection, statesAtMs } from './live.js';
 import { memberStates, raftChanges, raftHistory, raftNowMs } from './raft/history.js';
 
-/** The server sends the states every second. */
+/** Component states older than this count as stale. The server normally sends them every second. */
 const outdatedMs = 10_000;
 
-/** Reports a lost quorum in every view, or that the states of the components are outdated. */
+/** A banner above every view that warns when etcd has lost quorum or the dashboard's data is stale. */
 export function ClusterBanner() {
   const ageMs = nowMs.value - (statesAtMs ?? nowMs.value);
   const isClosed = connection.value === 'closed';
@@ -22,7 +22,7 @@ export function ClusterBanner() {
         The data shown is {ageText(ageMs)} old.
       </Banner>
     );
-  // Reading the signal redraws the banner after each report of the members.
+  // Reading the signal redraws the banner whenever an etcd member reports its state.
   void raftChanges.value;
   const members = memberStates.value;
   const { state, voters, needed, missing } = quorumAt(raftHistory, raftNowMs(), members);

@@ -1,3 +1,5 @@
+// Stores the connections to Services that the proxies report, for the dashboard's topology view.
+
 import { type Connection, lastHop } from '@kubelab/telemetry/connections';
 import { computed, signal } from '@preact/signals';
 import { clockSpeed, clusterNowMs } from '../cluster-clock.js';
@@ -5,11 +7,14 @@ import { Rates } from '../model/rates.js';
 import { lastSeenMs, RecentConnections, unresolvedFailures } from '../model/recent-connections.js';
 import { onRewind } from '../tab/tab.js';
 
-/** Older connections come from the components' memory, and do not count as current traffic. */
+/**
+ * A reported connection counts as current traffic only if it was last seen within this time. Components also
+ * report older, buffered connections.
+ */
 const liveMs = 4_000;
 const publishMs = 300;
 
-/** The latest connections to Services, oldest first. It changes a few times a second at most. */
+/** The latest connections to Services, oldest first. The signal updates at most once per `publishMs`. */
 export const connections = signal<readonly Connection[]>([]);
 export const failures = computed(() => unresolvedFailures(connections.value));
 /** The connections that have just been reported. */

@@ -5,7 +5,10 @@ import { ActivityLog } from '../model/happenings.js';
 import { onRewind } from '../tab/tab.js';
 import { components, onRaft } from './live.js';
 
-/** Events since the dashboard was opened, recorded in every view. Latest first. */
+/**
+ * The activity feed: changes to components, Raft and Services since the dashboard was opened, latest first.
+ * Recording continues whichever view is open.
+ */
 export const activityEntries = signal<readonly ActivityEntry[]>([]);
 
 let activity = new ActivityLog();

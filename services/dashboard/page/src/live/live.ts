@@ -9,16 +9,18 @@ import { type Socket, transport } from '../transport.js';
 import { addConnections } from './connections.js';
 
 /**
- * The dashboard's connection for live data. It reconnects after an interruption and keeps the previous data.
+ * The WebSocket over which the dashboard receives component states, traffic and Raft status. It reconnects
+ * after an interruption and keeps the previous data.
  */
 export interface ComponentState {
   readonly name: string;
   readonly component: string;
+  /** `silent` means that the component is not responding. */
   readonly state: 'running' | 'starting' | 'silent' | 'down';
-  /** When the component began or ceased to respond. */
+  /** When the component last started or stopped responding. */
   readonly sinceMs: number;
   readonly role: string;
-  /** The name of a program that runs in the component's place. */
+  /** The name of a custom program that replaces the built-in component. */
   readonly program?: string;
   readonly ready: boolean;
   readonly memoryBytes: number | null;
@@ -27,6 +29,7 @@ export interface ComponentState {
   readonly restarts: number;
 }
 
+/** One WebSocket message from the server. */
 interface Frame {
   readonly hello?: { readonly nowMs: number };
   readonly states?: readonly ComponentState[];
@@ -77,7 +80,10 @@ export function onRaft(listener: RaftListener): () => void {
   return () => void raftListeners.delete(listener);
 }
 
-/** Reports the latest messages of an edge, then each new one. Only one edge can be watched at a time. */
+/**
+ * Subscribes to the messages between two components (an edge): first the recent messages, then each new
+ * message. Only one edge can be watched at a time.
+ */
 export function watchEdge(edge: readonly [string, string], listener: MessagesListener): () => void {
   const subscription = { edge, listener };
   watched = subscription;
@@ -89,7 +95,7 @@ export function watchEdge(edge: readonly [string, string], listener: MessagesLis
   };
 }
 
-/** Asks the components to capture the contents of messages, or to stop that. */
+/** Turns the components' capture of message contents on or off. */
 export function requestContents(isWanted: boolean): void {
   if (isWanted === wantsContents) return;
   wantsContents = isWanted;
@@ -119,7 +125,7 @@ export function startLive(): void {
 }
 
 function handleFrame(frame: Frame): void {
-  // The worker of a tab sets the clock itself.
+  // Synchronize with the server's clock, except for an in-browser cluster, whose Web Worker sets the clock.
   if (frame.hello !== undefined && tab.peek() === undefined)
     setClusterClock({ nowMs: frame.hello.nowMs, speed: 1 });
   if (frame.states !== undefined) {

@@ -8,7 +8,10 @@ import { updateActivity } from './happenings.js';
 /** `NAMESPACE/NAME` of the Services that select pods, and have no ready endpoint. */
 export const emptyServices = signal<readonly string[]>([]);
 
-/** Follows the Services in every view, and counts those without endpoints below the cluster's health. */
+/**
+ * A navigation bar indicator that counts the Services without ready endpoints. Also records their changes in
+ * the activity feed.
+ */
 export function ServiceHealth() {
   const feed = useSlices();
   useEffect(() => {

@@ -1,3 +1,5 @@
+// The filter controls of the Logs view: search, time range and source.
+
 import { useState } from 'preact/hooks';
 import { clusterNowMs } from '../cluster-clock.js';
 import { components } from '../live/live.js';
@@ -135,7 +137,7 @@ function ComponentField({ address: { component = '' }, onChange }: Props) {
   );
 }
 
-/** Shows the filter conditions that have no input field. A click removes one. */
+/** Shows the filter conditions that have no input field. Clicking a condition removes it. */
 function Conditions({ address: { container, node, traceId, sinceMs, untilMs }, onChange }: Props) {
   const conditions = {
     container: container && `Container ${container}`,

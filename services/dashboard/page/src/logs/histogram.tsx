@@ -6,14 +6,14 @@ import { momentText } from './times.js';
 const height = 100;
 const arrowSteps: Readonly<Record<string, number>> = { ArrowLeft: -1, ArrowRight: 1 };
 
-/** Shows the number of lines over time. A click, a drag, or the arrow keys and Enter select a period. */
+/** Shows the number of log lines over time. A click, a drag, or the arrow keys and Enter select a period. */
 export function Histogram(props: {
   readonly histogram: Counts;
   readonly onSelect: (period: { readonly sinceMs: number; readonly untilMs: number }) => void;
 }) {
   const { histogram, onSelect } = props;
   const { counts, fromMs, bucketMs } = histogram;
-  /** The bucket under the pointer, and that at which a drag began. */
+  /** `at` is the bucket under the pointer, and `from` is the bucket where a drag began. */
   const [{ at, from }, setMarked] = useState<{ at?: number; from?: number | undefined }>({});
   const clamp = (bucket: number) => Math.max(0, Math.min(counts.length - 1, bucket));
   const bucketOf = (event: { clientX: number; currentTarget: Element }) => {
@@ -77,7 +77,10 @@ export function Histogram(props: {
   );
 }
 
-/** Draws the bars. A single line next to thousands still gets a visible bar. */
+/**
+ * Returns the SVG path of the bars. Non-empty buckets get a minimum height, so that small counts stay
+ * visible.
+ */
 function barsPath(counts: readonly number[]): string {
   const most = Math.max(...counts);
   return counts

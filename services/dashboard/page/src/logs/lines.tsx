@@ -13,7 +13,7 @@ import { formatLogLine, type LogRows } from './model/rows.js';
 /** The height of `.o-log-line`. */
 const linePixels = 19;
 const overscan = 20;
-/** A row shows this much of its line, and the details show all. */
+/** Longer lines are truncated in the list. The details panel shows the full line. */
 const rowCharactersMax = 1_000;
 const contextMs = 10_000;
 
@@ -21,7 +21,10 @@ const sourceOf = ({ component, namespace, pod }: LogLine): LogViewState =>
   component === undefined ? { namespace, pod } : { component };
 const nameOf = ({ component, namespace, pod }: LogLine) => component ?? `${namespace}/${pod}`;
 
-/** Draws only the visible rows. It stays at the newest line unless the user has scrolled up. */
+/**
+ * A virtualized list of log lines. The list stays scrolled to the newest line unless the user has scrolled
+ * up.
+ */
 export function Lines(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly address: LogViewState }) {
   const { rows, firstNumber, address } = props;
   const box = useRef<HTMLDivElement>(null);
@@ -127,7 +130,7 @@ function Row(props: {
   );
 }
 
-/** Only operators may see traces. Others get the lines of the trace. */
+/** Only operators may see traces. Other users get a link to the trace's log lines. */
 function traceLink(traceId: string): string {
   return session.value?.operator === true ? link('/traces', traceId) : logsLink({ traceId });
 }

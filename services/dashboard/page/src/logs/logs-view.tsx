@@ -16,14 +16,14 @@ import { useLog } from './use-log.js';
 const followsLog = ({ paused, untilMs }: LogViewState) => paused === undefined && untilMs === undefined;
 
 /**
- * Each change is a new URL, so the browser's Back undoes it. Reads location.hash instead of the route,
- * because two changes may happen before the view is redrawn.
+ * Applies filter changes by navigating to a new URL, so the browser's Back button undoes them. Reads
+ * location.hash instead of the route, because two changes may happen before the view is redrawn.
  */
 function change(changes: LogViewState): void {
   go(logsLink(changed(parseLogViewState(new URLSearchParams(location.hash.split('?')[1])), changes)));
 }
 
-/** Serves `#/logs`: the lines of pods and components that history-0 has stored. */
+/** Serves `#/logs`: the pod and component logs that the history service has stored. */
 export default function LogsView() {
   const address = parseLogViewState(route.value.query);
   return (
@@ -59,7 +59,8 @@ function Results({ address }: { readonly address: LogViewState }) {
   if (log === undefined)
     return error === undefined ? <Spinner what="the logs" /> : <ErrorNotice error={error} what="The logs" />;
   const showOlder = async () => {
-    // The view is full, so it moves to the period before its first line.
+    // The row limit has been reached, so switch to the time range before the first line instead of adding
+    // rows.
     if (log.before === undefined) return change({ untilMs: log.firstLineMs });
     setReading(true);
     await readOlder();

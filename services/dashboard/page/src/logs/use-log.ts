@@ -9,8 +9,8 @@ import { LogReader } from './model/log-reader.js';
 const pollMs = 1_000;
 
 /**
- * Reads the lines of a filter, which must stay the same. With `follows`, it also polls for new lines. After a
- * temporary failure, it tries again.
+ * Loads the log lines that match `filter`, which must not change between renders. If `follows` is true, also
+ * polls for new lines. Retries after temporary errors.
  */
 export function useLog(filter: LogFilter, follows: boolean) {
   const unmounted = useMemo(() => new AbortController(), []);

@@ -13,6 +13,6 @@ export interface ApiHealth {
 /** The response of `POST /dashboard/last-known/table`, without the fields of a Kubernetes Table. */
 export interface LastKnownFacts {
   readonly asOfMs?: number | undefined;
-  /** False if objects that have not changed for long may be missing. */
+  /** False if objects that have not changed recently may be missing. */
   readonly isComplete: boolean;
 }

@@ -1,3 +1,6 @@
+// Groups the user's Ingresses, Services and pods into the rows of the topology diagram. Each `Card` type
+// holds the fields of an API object that the diagram needs.
+
 import type { EndpointSlice, Ingress, IngressBackend, Service } from '@kubelab/api';
 import { shortKey, systemServices } from '@kubelab/telemetry/connections';
 import type { PodCell } from '../objects/model/pods.js';
@@ -26,13 +29,13 @@ export interface IngressCard {
   readonly isServed: boolean;
 }
 
-/** The card at the beginning of a row. A workload has one only if no Service selects its pods. */
+/** The card at the beginning of a row. A workload gets a header only if no Service selects its pods. */
 export interface RowHeader extends Partial<IngressCard> {
   readonly kind: 'ingress' | 'service' | 'workload';
   readonly key: string;
   /** For a Service without a selector: the pod name, or else the address, of each ready endpoint. */
   readonly endpoints?: readonly string[];
-  /** Undefined if it has no selector, and no pod among its endpoints. */
+  /** Undefined for a Service that has no selector and no pod among its endpoints. */
   readonly pods?: readonly PodCell[] | undefined;
 }
 
@@ -77,6 +80,7 @@ export function ingressCard({ metadata: { namespace, name }, spec, status }: Ing
   return { key: `${namespace}/${name}`, rules, isServed: Boolean(status?.loadBalancer?.ingress?.length) };
 }
 
+/** Returns the names by which a guide can show or highlight this pod. */
 export function partsOfPod({ name, workload }: PodCell): string[] {
   return ['pods', `pod/${name}`, `pod/${workload}`];
 }
@@ -86,7 +90,7 @@ export function partsOfHead({ kind, key }: RowHeader): string[] {
   return [kind === 'service' ? 'services' : 'ingresses', `${kind}/${key.split('/')[1]}`];
 }
 
-/** Returns the rows of a scene: Ingresses, then Services, then other pods. */
+/** Returns the rows that `show` selects: Ingresses, then Services, then other pods. */
 export function rowsOf(application: Application, show: Scene['show']): Row[] {
   const isShown = (head: RowHeader) => shows(show, partsOfHead(head));
   const system: readonly string[] = Object.values(systemServices);
@@ -120,7 +124,9 @@ export function rowsOf(application: Application, show: Scene['show']): Row[] {
   return [...rows, ...looseRows([...loose])];
 }
 
-/** Indexes pods by the values of their labels, so that a Service need not look at all of them. */
+/**
+ * Indexes pods by the values of their labels, so that matching a Service selector does not scan every pod.
+ */
 function podsByLabel(pods: readonly PodCell[]): Map<string, PodCell[]> {
   const byLabel = new Map<string, PodCell[]>();
   for (const pod of pods)
@@ -173,7 +179,10 @@ function looseRows(pods: readonly PodCell[]): Row[] {
   return rest.length === 0 ? rows : [...rows, { heads: [], pods: rest }];
 }
 
-/** Returns the rows with a name that contains `filter`, as far as the limits allow. */
+/**
+ * Returns the rows with a name that contains `filter`, truncated to `drawnMax`. `isCut` reports whether
+ * anything was dropped.
+ */
 export function drawnRows(all: readonly Row[], filter: string): { rows: Row[]; isCut: boolean } {
   const matches = ({ key }: { readonly key: string }) => shortKey(key).includes(filter.trim().toLowerCase());
   const isReady = ({ tone }: PodCell) => Number(tone === 'ready');

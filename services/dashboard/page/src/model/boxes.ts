@@ -1,4 +1,4 @@
-/** The shapes and measures that all parts of the layout share. */
+/** Geometry types and pixel sizes shared by the layout code of the topology diagram. */
 export interface Size {
   readonly width: number;
   readonly height: number;
@@ -10,17 +10,18 @@ export interface Box extends Size {
   readonly y: number;
 }
 
+/** The position of a component's card. */
 export interface Placed extends Box {
   readonly name: string;
   readonly zone: 'store' | 'api' | 'side' | 'machine';
-  /** The x of the vertical line by which links approach the card. */
+  /** The x coordinate of the vertical line (rail) along which links run to the card. */
   readonly railX: number;
 }
 
 export const cardHeight = 40;
 export const margin = 12;
 export const gap = 14;
-/** Wide enough for `cloud-controller-manager-0`. */
+/** The width of a card in the side columns, enough for `cloud-controller-manager-0`. */
 export const sideWidth = 208;
 
 export function bottomOf(boxes: readonly Box[]): number {

@@ -12,13 +12,13 @@ export interface ComponentReport {
   readonly restarts: number;
 }
 
-/** The latest Raft status of a member. It is more recent than the member's state. */
+/** The latest Raft status of an etcd member, which is more recent than the member's `ComponentReport`. */
 export interface MemberMoment {
   readonly name: string;
   readonly status: { readonly role: string; readonly term: number; readonly leader: string } | undefined;
 }
 
-/** The text and the style of a component's card. */
+/** The text and the style of a component's card in the topology diagram. */
 export interface Card {
   readonly title: string;
   /** The status line below the title. */
@@ -31,7 +31,10 @@ export interface Card {
 
 type CardStatus = Pick<Card, 'words' | 'look'> & { readonly leads?: boolean };
 
-/** The states of the dashboard and of the supervisor in which a component does not respond. */
+/**
+ * The card status for each state in which a component does not respond, as reported by the dashboard or the
+ * supervisor.
+ */
 const unavailableStates: Readonly<Record<string, CardStatus>> = {
   silent: { look: 'silent', words: 'no response' },
   unresponsive: { look: 'silent', words: 'no response' },

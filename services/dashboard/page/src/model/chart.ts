@@ -15,12 +15,15 @@ export interface PlacedHead extends Box {
   readonly band: Band;
 }
 
-/** A layout, filled with the present pods and Services. */
+/** The topology diagram's layout together with the position of each current pod and row header. */
 export interface Chart {
   readonly layout: Layout;
   /** By `NAMESPACE/NAME`. */
   readonly pods: ReadonlyMap<string, PlacedPod>;
-  /** A head appears once in each tier that has its row. */
+  /**
+   * The header cards of Services, Ingresses and workloads. When machines wrap onto several lines (tiers), a
+   * header is repeated in each tier that shows its row.
+   */
   readonly heads: readonly PlacedHead[];
   /** The machines whose kubelet does not respond. Connections are drawn around them. */
   readonly downMachines: readonly Machine[];
@@ -29,6 +32,7 @@ export interface Chart {
 /** Returns the name of the box in which a pod is drawn. */
 type MachineOf = (pod: PodCell) => string;
 
+/** Reduces a row to the counts on which the layout depends. */
 export function shapeOf({ heads, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowShape {
   const counts: Record<string, number> = Object.create(null);
   for (const name of pods.map(machineOf)) counts[name] = (counts[name] ?? 0) + 1;

@@ -14,21 +14,25 @@ import { headWidth, laneHeight, type Machine, railWidth, roomAbove } from './mac
 import { type Point, type Route, rounded } from './routes.js';
 
 /**
- * Computes the lines of connections. They enter a kube-proxy from the gap at its left, leave it downwards
- * along its machine's rail, and follow the lane of their Service's band to the pod. In a scene without
- * kube-proxies they pass through the Service's card instead.
+ * Computes the line that the topology diagram draws for a connection. The line enters a kube-proxy from the
+ * left, runs down the machine's left edge (the rail), and follows a horizontal lane in the Service's row to
+ * the pod. If kube-proxies are hidden, the line passes through the Service's card instead.
  */
 export interface ConnectionRoute {
   readonly route: Route;
   /** An SVG path with an arrowhead at each stop. */
   readonly arrowheads: string;
   readonly isFailed: boolean;
-  /** The centre of the mark of a failure. */
+  /** The centre of the failure marker. */
   readonly mark: Point;
 }
 
 const markRadius = 11;
 
+/**
+ * A box that a connection passes through. `entrance` is the external clients or the load balancer. `head` is
+ * the card of a Service or Ingress.
+ */
 type Stop =
   | { readonly kind: 'entrance'; readonly box: Box }
   | { readonly kind: 'proxy'; readonly box: Box; readonly machine: Machine }
@@ -65,7 +69,8 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
       const isLast = hop === lastHop(connection) && attempt === hop.attempts.at(-1);
       const isFailed = attempt.result !== 'connected' || (isLast && isBroken);
       const end = backendStop(chart, hop, attempt);
-      // The lines to a pod disappear with it. A failure then stays at its Service.
+      // If the pod is no longer drawn, a failed attempt ends at the Service's card, and a successful attempt
+      // gets no line.
       if (isFailed) add(end ?? (stops.includes(head) ? undefined : head), true);
       else if (isLast && (end !== undefined || (head && attempt.node === undefined))) add(end ?? head, false);
     }
@@ -74,7 +79,7 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   return routes;
 }
 
-/** A mark is next to its card, where it covers no text and no card covers it. */
+/** Places the failure marker next to its card, where it covers no text and no card covers it. */
 function markOf(stop: Stop): Point {
   const { x, y, width, height } = stop.box;
   if (stop.kind === 'proxy') return { x: railOf(stop.machine), y: y + height + markRadius };
@@ -168,7 +173,10 @@ function exitCorners(stop: Stop, gutterX: number): Point[] {
   ];
 }
 
-/** Returns the corners to a stop. The first is reached horizontally from the vertical line through `at`. */
+/**
+ * Returns the corners to a stop. The first corner is reached horizontally from the vertical line through
+ * `at`.
+ */
 function entryCorners(stop: Stop, at: Point, { from, gutterX }: { from: Stop; gutterX: number }): Point[] {
   const { box } = stop;
   const middle = middleOf(box);

@@ -7,9 +7,9 @@ import {
   shortKey,
 } from '@kubelab/telemetry/connections';
 
-/** One line of a connection's trace. */
+/** One line of the dashboard's timeline of a connection, from the DNS query through each proxy to the pod. */
 export interface ConnectionStep {
-  /** Since the first step. */
+  /** The time since the first step. */
   readonly afterMs: number;
   readonly actor: string;
   readonly text: string;
@@ -34,7 +34,8 @@ export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
     for (const attempt of hop.attempts) {
       const { result, policy, name } = attempt;
       const afterMs = hop.startMs + attempt.afterMs;
-      // The next hop names the component that has accepted.
+      // Skip a successful attempt if another hop follows, because that hop's step already shows who accepted
+      // the connection.
       if (result === 'connected' && hops[at + 1] !== undefined) continue;
       if (policy !== undefined && attempt === hop.attempts.at(-1))
         steps.push({

@@ -1,11 +1,14 @@
 import type { Box, Size } from './boxes.js';
 import type { Point } from './routes.js';
 
-/** The size of a member's card and the least space around it, in units of the font size. */
+/**
+ * The size of an etcd member's card in the Raft election diagram and the minimum space around it, in units of
+ * the font size.
+ */
 const card = { width: 14.4, height: 7 };
 const spacing = { edge: 0.5, between: 2.4 };
 const fontPixels = { min: 11, max: 22 };
-/** Up to the largest font, the cards take at most this share of the frame's width. */
+/** The font size is chosen so that two cards take at most this fraction of the frame's width. */
 const widthShareMax = 0.7;
 
 export interface ElectionLayout {
@@ -31,7 +34,7 @@ export function electionLayout(count: number, frame: Size): ElectionLayout {
     y: Math.min(height - size.height - 2 * spacing.edge * font, (rows - 1) * 2.2 * size.height),
   };
   const boxes = Array.from({ length: count }, (_, index) => {
-    // An odd number of members has one at the top, and an even number has two.
+    // The top row has one member if the count is odd, and two if it is even.
     const isEven = count % 2 === 0;
     const side = Math.sin((2 * Math.PI * (index + (isEven ? 0.5 : 0))) / count);
     const row = Math.min(index, count - index - (isEven ? 1 : 0));

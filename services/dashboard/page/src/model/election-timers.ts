@@ -2,7 +2,7 @@ import type { RaftElectionTimer } from '@kubelab/telemetry/recording';
 
 /** Enough for twenty minutes of five reports a second. */
 const reportsMax = 6_000;
-/** An older report says nothing about the timer, because the member may have been paused. */
+/** A report older than this is ignored, because the member may have been paused. */
 const validMs = 1_500;
 
 interface Report {
@@ -10,7 +10,10 @@ interface Report {
   readonly timer: RaftElectionTimer | undefined;
 }
 
-/** The reported election timers of one member, from which its timer at any moment follows. */
+/**
+ * Stores the election timer values that one etcd member has reported, and interpolates the timer between
+ * reports.
+ */
 export class ElectionTimers {
   readonly #reports: Report[] = [];
 
@@ -22,7 +25,7 @@ export class ElectionTimers {
 
   /**
    * Returns the timer at a moment. It counts down from the previous report, or from the reset that the next
-   * report shows. Undefined: the member has no timer at this moment, or it is not known.
+   * report shows. Returns undefined if the member has no timer at that time or there is no recent report.
    */
   at(atMs: number): RaftElectionTimer | undefined {
     const index = this.#reports.findLastIndex((report) => report.atMs <= atMs);

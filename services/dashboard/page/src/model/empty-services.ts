@@ -1,5 +1,6 @@
 import type { EndpointSlice } from '@kubelab/api';
 
+/** The summary of an EndpointSlice that the dashboard uses to find Services without ready endpoints. */
 export interface SliceState {
   readonly key: string;
   /** `NAMESPACE/NAME` */

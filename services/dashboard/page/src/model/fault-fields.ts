@@ -9,7 +9,10 @@ const duration: FaultField = {
   read: (typed) => ({ durationMs: Number(typed) * 1_000 }),
 };
 
-/** The form of each kind of fault. The two most common come first. */
+/**
+ * The fields of the dashboard's fault injection form for each kind of fault. The most common kinds, kill and
+ * pause, come first.
+ */
 export const faultChoices = [...new Set<FaultKind>(['kill', 'pause', ...faultKinds])].map((kind) => {
   const { form, isInstant } = faultTypeOf(kind);
   return { ...form, kind, fields: isInstant ? form.fields : [...form.fields, duration] };
@@ -38,12 +41,12 @@ export const faultGroupOf: Readonly<Record<FaultKind, (typeof faultGroups)[numbe
   api: 'Other',
 };
 
-/** A fault in any of the forms that parseFault reads. */
+/** A fault in any of the formats that parseFault reads. */
 export type FaultInput = Fault | { readonly kind: FaultKind; readonly [field: string]: unknown };
 
 type Values = Readonly<Record<string, string>>;
 
-/** Returns the fault that the form describes. The engine validates it. */
+/** Returns the fault that the form describes. The chaos service validates it. */
 export function faultOf(kind: FaultKind, values: Values): FaultInput {
   const filled = {};
   for (const { name, type, read } of [...faultTypeOf(kind).form.fields, duration]) {

@@ -1,4 +1,4 @@
-/** The messages of one kind on a link since the last frame. */
+/** Counts the messages of one kind that one component has sent to another since the last WebSocket frame. */
 export interface Flow {
   readonly from: string;
   readonly to: string;
@@ -9,7 +9,10 @@ export interface Flow {
 
 type Edge = readonly [string, string];
 
-/** Assigns names to consecutive numbers, starting at `first`. Assignments may be repeated, in any order. */
+/**
+ * An update to a lookup table: `names[i]` gets the ID `first + i`. Updates may repeat and may arrive in any
+ * order.
+ */
 interface Names<Name> {
   readonly first: number;
   readonly names: readonly Name[];
@@ -19,7 +22,7 @@ interface Names<Name> {
 export interface TrafficFrame {
   readonly edges: Names<Edge>;
   readonly kinds: Names<string>;
-  /** Groups of four numbers: edge, kind, messages, bytes. */
+  /** Groups of four numbers: edge ID, kind ID, message count, bytes. */
   readonly flow: readonly number[];
 }
 

@@ -1,10 +1,14 @@
+// Collapses repeated entries in the dashboard's activity feed and trace list.
+
 import type { TraceSummary } from '@kubelab/history/changes';
 import type { ActivityEntry } from './happening.js';
 
-/** For this long after a failure, it stays above the changes that users make. */
+/** How long a failure stays pinned above user changes in the activity feed. */
 const pinnedMs = 60_000;
 
-/** Merges equal events into the latest one, and counts them. Both lists are sorted latest first. */
+/**
+ * Merges equal events into the latest one, and counts them. The input and the result are sorted latest first.
+ */
 export function foldRepeats(entries: readonly ActivityEntry[]): ActivityEntry[] {
   const folded = new Map<string, ActivityEntry>();
   for (const entry of entries) {
@@ -17,7 +21,7 @@ export function foldRepeats(entries: readonly ActivityEntry[]): ActivityEntry[] 
 
 /**
  * Merges cluster events and user changes, latest first. A recent failure and the events after it are pinned
- * to the top. Only the latest change can precede them, unless it is a repetition.
+ * to the top. The latest user change is pinned too, if it came after the failure and is not a repeat.
  */
 export function eventLines(
   {

@@ -3,14 +3,15 @@ import type { IncidentStep } from '@kubelab/history/incidents';
 /** A line in the list of events below the topology. */
 export interface ActivityEntry {
   readonly atMs: number;
+  /** The subject of the line, such as a component, a Service or a user. */
   readonly name: string;
   readonly text: string;
   readonly tone: 'good' | 'warn' | 'bad' | 'accent';
-  /** How often it happened, if it stands for several equal events. */
+  /** The number of occurrences, if this entry merges several identical events. */
   readonly count?: number;
-  /** The step that the component `name` records for this event. */
+  /** The kind of incident timeline step that matches this event. Used to look up the event's exact time. */
   readonly step?: IncidentStep['kind'];
-  /** The page with details, which is linked instead of an incident report. */
+  /** The URL to which the entry links. By default, the entry links to a related incident report. */
   readonly target?: string;
   /** The scheduler that has bound the pods of this event. */
   readonly scheduler?: string | undefined;

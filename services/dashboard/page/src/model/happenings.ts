@@ -6,11 +6,13 @@ import type { ActivityEntry } from './happening.js';
 import { OverloadDetector } from './overload.js';
 
 const entriesMax = 100;
-/** The dashboard sees a change at most this long after the component has recorded it as a step. */
+/**
+ * The dashboard sees a change at most this long after the component has recorded it in the incident timeline.
+ */
 const lagMsMax = 3_000;
 /**
- * A member that asks for votes this long counts as cut off. One that merely lost an election or restarted
- * hears from the leader sooner.
+ * An etcd member that keeps requesting pre-votes this long counts as partitioned. A member that merely lost
+ * an election or restarted hears from the leader sooner.
  */
 const cutOffMs = 1_500;
 const replacementsMs = 10_000;
@@ -34,8 +36,8 @@ interface Member {
 }
 
 /**
- * Describes events of components, such as a crash and the recovery from it, as they happen. They are sorted
- * by the cluster's time, not by their arrival. Limited to the latest `entriesMax`.
+ * Builds the dashboard's activity feed (crashes, elections, recoveries) by comparing successive cluster
+ * states. Entries are sorted by cluster time, not by arrival. Limited to the latest `entriesMax`.
  */
 export class ActivityLog {
   #snapshots: ReadonlyMap<string, ComponentSnapshot> = new Map();
@@ -123,7 +125,9 @@ export class ActivityLog {
     this.#serving = serving;
   }
 
-  /** Reports once for each workload that its pods fail, although a crashing pod keeps changing its status. */
+  /**
+   * Adds only one entry per workload with failing pods, even though a crashing pod keeps changing its status.
+   */
   pods(pods: readonly Pick<PodCell, 'uid' | 'key' | 'owner' | 'tone' | 'status'>[], atMs: number): void {
     const failed = pods.filter(({ uid, tone }) => tone === 'failed' || this.#failedPods.has(uid));
     const owners = new Set(
@@ -143,7 +147,9 @@ export class ActivityLog {
     this.#failedPods = new Set(failed.map(({ uid }) => uid));
   }
 
-  /** Counts the replacement of a pod. Those that follow each other closely share a line. */
+  /**
+   * Counts the replacement of a pod. Replacements from the same node within `replacementsMs` share one entry.
+   */
   replaced(nodes: { readonly from: string; readonly to: string }, atMs: number): void {
     const last = this.#replacements.get(nodes.from);
     const earlier = last !== undefined && atMs - last.happening.atMs < replacementsMs ? last : undefined;
@@ -249,7 +255,10 @@ export class ActivityLog {
   }
 }
 
-/** Describes a user's write. It leads to its trace, or else to a search for the object's traces. */
+/**
+ * Describes a user's write. The entry links to the write's trace, or else to a search for the object's
+ * traces.
+ */
 export function activityEntryOf(change: Change, signedInUser: string | undefined): ActivityEntry {
   const { timeMs, user, kind, namespace, name, trace } = change;
   return {

@@ -2,7 +2,10 @@ import type { Effect, Interval } from '@kubelab/history/availability';
 
 const servicesMax = 3;
 
-/** Names what an incident has affected, for the list of incidents. Undefined if no outage was measured. */
+/**
+ * Summarizes an incident's impact for the incident list, such as "Affected: API writes, Service web".
+ * Undefined if no outage was measured.
+ */
 export function impactSummary({
   noWrites,
   services,

@@ -13,9 +13,9 @@ import {
 import { partsOfComponent, type Scene, shows } from './scene.js';
 
 /**
- * Computes the positions of components, like in a typical diagram of Kubernetes: the store at the top, the
+ * Computes the positions of components, like in a typical diagram of Kubernetes: etcd at the top, the
  * apiservers below it, their clients in two columns, and machines with their pods at the bottom. In a wide
- * plane the columns stand next to the store, in a narrow one below the apiservers.
+ * frame the columns are next to etcd. In a narrow frame they are below the apiservers.
  */
 export interface Caption {
   readonly text: string;
@@ -28,7 +28,7 @@ export interface Layout extends Size, Omit<MachineLayout, 'places'> {
   readonly captions: readonly Caption[];
   /** The strip below the apiservers, in which each of their clients has a horizontal lane. */
   readonly bus: { readonly y: number; readonly height: number };
-  /** No columns stand between the apiservers and the machines. */
+  /** True if the client columns are next to etcd rather than below the apiservers. */
   readonly isWide: boolean;
 }
 
@@ -37,9 +37,9 @@ export interface Contents {
   readonly show?: Scene['show'];
   /** Undefined in a recording, which has no pods. */
   readonly rows: readonly RowShape[] | undefined;
-  /** A Service or an Ingress is drawn, and so are their clients. */
+  /** Whether to draw the card for external clients, which is needed if a Service or Ingress is shown. */
   readonly hasVisitors?: boolean;
-  /** Some nodes have no component of their own, so they need the box `otherNodes`. */
+  /** Whether some nodes have no separate box and are grouped in the box `otherNodes`. */
   readonly hasOtherNodes: boolean;
   /** Nodes whose kubelet is not a component, and that get a box of their own. Default: none. */
   readonly foreignNodes?: readonly string[];
@@ -64,7 +64,7 @@ const inOneRowMax = 4;
 const busLaneHeight = 4;
 const busHeightMax = 52;
 const scaleMax = { withComponents: 1.5, onlyPods: 2 };
-/** Rows beyond the first ones shrink the diagram only down to this scale. Then they have to be scrolled. */
+/** To fit more than `count` rows, the diagram shrinks only to this scale, and then scrolls. */
 const firstRows = { count: 3, scaleMin: 0.8 };
 /** Pods are drawn large if the diagram retains at least this fraction of its scale. */
 const largeShareMin = 0.9;
@@ -87,14 +87,17 @@ const columns: readonly (readonly (readonly [Appearance['zone'], string])[])[] =
   ],
 ];
 
-/** The shown parts by their places. */
+/** The visible components, grouped by their zone in the diagram. */
 interface Parts extends MachineContents {
   readonly inZone: (zone: Appearance['zone']) => readonly string[];
   readonly sideCards: number;
   readonly hasControlPlane: boolean;
 }
 
-/** Returns the layout with the largest scale at which it fits into the frame. It is never too wide. */
+/**
+ * Returns the layout with the largest scale at which it fits into the frame. The layout may overflow
+ * vertically, but never horizontally.
+ */
 export function fittedLayout(contents: Contents, frame: Size): { layout: Layout; scale: number } {
   const isCompact =
     frame.width < compact.widthMax &&
@@ -115,7 +118,10 @@ export function fittedLayout(contents: Contents, frame: Size): { layout: Layout;
   return large.fits && large.scale >= Math.min(1, largeShareMin * plain.scale) ? large : plain;
 }
 
-/** A wide layout may be a little smaller, so that components keep their places when a panel opens. */
+/**
+ * Finds the largest scale that fits. Prefers the wide layout even at a slightly smaller scale, so that
+ * components keep their places when a panel opens.
+ */
 function fitToFrame(parts: Parts, frame: Size, minScale: number) {
   const shrunk = (largest: number) => {
     for (let scale = largest; ; scale = Math.max(minScale, scale - scaleStep)) {
@@ -189,7 +195,7 @@ function partsOf({
   const shown = [clientName, ...names].filter((name) => shows(show, partsOfComponent(name)));
   const cardsOf = new Map<string, string[]>();
   if (showsNodes(show)) {
-    // Guests come last, so that the boxes have the order of the nodes.
+    // Sort kubelets and kube-proxies first, so that the boxes appear in node order.
     const ordered = names.toSorted((a, b) => Number(isGuest(a)) - Number(isGuest(b)));
     const homes = new Map(ordered.map((name) => [name, machineNameOf(name, names)]));
     for (const machine of new Set([
@@ -240,7 +246,10 @@ function machineNameOf(name: string, names: readonly string[]): string | undefin
   return page.zone === 'machine' ? otherNodes : undefined;
 }
 
-/** Many members or apiservers alternate between two rows, so each takes half of a step. */
+/**
+ * Returns the width of a row in card slots. More than `inOneRowMax` cards are staggered in two rows, so each
+ * takes half a slot.
+ */
 function stepsOf(cards: number): number {
   return cards > inOneRowMax ? (cards + 1) / 2 : cards;
 }

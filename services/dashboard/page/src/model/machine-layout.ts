@@ -13,7 +13,10 @@ export interface Machine extends Box {
   readonly cardsHeight: number;
 }
 
-/** `containers`, `full` and `line` show a pod's name and state, `wide` its name, `named` the end of it. */
+/**
+ * `containers`, `full` and `line` show a pod's name and state, `wide` shows only the name, `named` only the
+ * name's suffix, and `small` no text.
+ */
 export type PodLook = 'containers' | 'full' | 'line' | 'wide' | 'named' | 'small';
 
 export interface RowShape {
@@ -37,11 +40,12 @@ export interface MachineContents {
   readonly cardsOf: ReadonlyMap<string, readonly string[]>;
   /** Undefined in a recording, which has no pods. */
   readonly rows: readonly RowShape[] | undefined;
+  /** Whether the card for external clients is drawn. */
   readonly hasVisitors: boolean;
   /** The load balancer, which stands between the external clients and the machines. */
   readonly balancer: string | undefined;
   readonly hasLargePods: boolean;
-  /** A small scene on a phone, which shrinks instead of scrolling. */
+  /** True for a diagram with few parts on a narrow screen, which shrinks instead of scrolling. */
   readonly isCompact: boolean;
 }
 
@@ -57,7 +61,10 @@ export interface MachineLayout {
 export const noMachine = 'no machine';
 /** The height of the space above each tier, in which links run. */
 export const channelHeight = 34;
-/** The space below the cards, and the least above a line of pods. Connections run along its middle. */
+/**
+ * The height of the gap below the cards, which is also the minimum gap above a line of pods. Connections run
+ * along its middle.
+ */
 export const laneHeight = 10;
 export const headWidth = 164;
 /** The space at a machine's left edge, where connections run from its kube-proxy to the bands. */
@@ -104,7 +111,7 @@ export function machinesWidth(contents: MachineContents, machinesMax: number): n
   return 2 * margin + gutterOf(contents) + count * (widthMinOf(contents) + gap);
 }
 
-/** The machines share the height that is left in the room. */
+/** Lays out the machines in the space below `top`. */
 export function machineLayout(contents: MachineContents, top: number, room: Size): MachineLayout {
   const { cardsOf, rows, hasVisitors, balancer } = contents;
   const { left, width, perTier } = columnsOf(contents, room.width);
@@ -161,7 +168,10 @@ function columnsOf(contents: MachineContents, roomWidth: number) {
   return { left: left + (width - used) / 2, width: used, perTier };
 }
 
-/** The first tier has all rows, and the others have those with pods in it. */
+/**
+ * Lays out the bands of one tier. The first tier also shows rows without pods. Later tiers show only rows
+ * that have pods in that tier.
+ */
 function bandShapes(
   { rows = [], hasLargePods }: MachineContents,
   { names, width, y, tier }: { names: readonly string[]; width: number; y: number; tier: number },
@@ -215,7 +225,7 @@ function perLine(pod: Size, machineWidth: number): number {
   return Math.max(1, Math.floor((machineWidth - railWidth - 4) / stepOf(pod).width));
 }
 
-/** Returns the place of the pod number `at` among those of a band in one machine. */
+/** Returns the box of the pod at index `at` in the cell where a band crosses a machine. */
 export function podBox({ pod, y }: Band, machine: Machine, at: number): Box {
   const [count, step] = [perLine(pod, machine.width), stepOf(pod)];
   const x = machine.x + railWidth + (at % count) * step.width;
@@ -229,7 +239,7 @@ export function isGuest(name: string): boolean {
 
 /**
  * Places cards relative to their box, with kube-proxy above the rail. A guest that does not fit next to the
- * others goes below them, where links reach it through the gap between the two.
+ * others goes below them, where links reach it through the gap between the kube-proxy and the kubelet.
  */
 function cardsInMachine(names: readonly string[], boxWidth: number): Placed[] {
   const inner = boxWidth - 2 * padding;

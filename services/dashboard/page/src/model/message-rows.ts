@@ -1,9 +1,14 @@
+// Builds the rows of the dashboard's list of messages between two components.
+
 import { isRoutineMessage, type ListedMessage, subjectOf } from '@kubelab/telemetry/contents';
 
 const retainedMax = 3_000;
 const rowsMax = 80;
 
-/** Adds new messages, latest first. Of leases and heartbeats, only the latest per kind and sender stay. */
+/**
+ * Adds new messages, latest first. For lease renewals and heartbeats, keeps only the latest message per kind
+ * and sender.
+ */
 export function withMessages(
   known: readonly ListedMessage[],
   more: readonly ListedMessage[],
@@ -18,7 +23,10 @@ export function withMessages(
     .slice(0, retainedMax);
 }
 
-/** Returns the messages that contain all words. A successful response is part of its request's row. */
+/**
+ * Returns the messages that contain every word of `filter`. Omits successful responses, which are shown with
+ * their request.
+ */
 export function messageRows(messages: readonly ListedMessage[], filter: string): ListedMessage[] {
   const words = filter.toLowerCase().split(' ');
   return messages

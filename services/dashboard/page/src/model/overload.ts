@@ -1,11 +1,11 @@
 import { durationText } from './format.js';
 import type { ActivityEntry } from './happening.js';
 
-/** A longer pause is an outage, and keeps its own lines. */
+/** A component that is unresponsive for longer than this has an outage, whose entries are never merged. */
 const delayMsMax = 20_000;
-/** An episode ends when no component has been late for this long. */
+/** An overload episode ends when no component has been late for this long. */
 const quietMs = 30_000;
-/** One paused node delays several components, so the components of nodes count as one source. */
+/** The number of independent sources (see `sourceOf`) that must be delayed to suggest overload. */
 const sourcesMin = 3;
 const delaysMax = 500;
 
@@ -15,12 +15,17 @@ interface Delay {
   readonly end: ActivityEntry;
 }
 
-/** Merges the short delays of unrelated components into one notice. */
+/**
+ * When several unrelated components briefly stop responding, replaces their activity feed entries with one
+ * notice that the machine may be overloaded.
+ */
 export class OverloadDetector {
   #delays: readonly Delay[] = [];
   #notice: ActivityEntry | undefined;
 
-  /** Records a delay whose lines are in `lines`, and returns the lines to show. */
+  /**
+   * Records a delay and returns the updated feed. `lines` already contains the delay's start and end entries.
+   */
   merge(delay: Delay, lines: readonly ActivityEntry[]): readonly ActivityEntry[] {
     if (lengthOf(delay) > delayMsMax) return lines;
     if (delay.start.atMs - (this.#delays.at(-1)?.end.atMs ?? 0) > quietMs) {
@@ -47,7 +52,10 @@ function lengthOf({ start, end }: Delay): number {
   return end.atMs - start.atMs;
 }
 
-/** Users also pause all instances of a kind together, such as the etcd members. */
+/**
+ * Groups components that users often pause together, so that they count once: all instances of a kind, and
+ * all components that run on nodes.
+ */
 function sourceOf(name: string): string {
   const kind = name.replace(/-\d+$/, '');
   return ['kube-proxy', 'cloud-controller-manager'].includes(kind) ? 'node' : kind;

@@ -2,7 +2,10 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import type { RecordedFault, RecordedStatus, Recording, RecordingEntry } from '@kubelab/telemetry/recording';
 import { RaftHistory } from './raft-history.js';
 
-/** A recording that can be viewed at any moment. Times are milliseconds since its start. */
+/**
+ * Indexes a cluster recording, so that the dashboard's player can look up the state at any time. `t` is in
+ * milliseconds since the start of the recording.
+ */
 export interface PlaybackFlow {
   readonly from: string;
   readonly to: string;
@@ -112,7 +115,10 @@ export class Playback {
     return this.#names.has(name) ? name : 'client';
   }
 
-  /** Counts each message once: as its sender recorded it or, if that is no component, as its receiver did. */
+  /**
+   * Counts each message once: uses the sender's record, or the receiver's record if the sender is not a
+   * component.
+   */
   #isCounted({ direction, from }: MessageRecord): boolean {
     return direction === 'send' || !this.#names.has(from);
   }

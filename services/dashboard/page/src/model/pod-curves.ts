@@ -1,3 +1,5 @@
+// Computes the curves that show pod-to-pod connections in the topology diagram.
+
 import { arrowheadOf } from './arrowhead.js';
 import type { Box } from './boxes.js';
 import type { Point } from './routes.js';
@@ -5,7 +7,7 @@ import type { Point } from './routes.js';
 /** A cubic Bézier curve: its start, two control points and its end. */
 type Curve = readonly [Point, Point, Point, Point];
 
-/** The places along a curve that are tried for its label, best first. */
+/** Candidate label positions along a curve, from 0 to 1, best first. */
 const labelPlaces = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8];
 const labelSize = { width: 56, height: 14 };
 
@@ -17,7 +19,9 @@ export interface DrawnCurve {
   readonly label: Point;
 }
 
-/** Joins two boxes. If possible, the label avoids the boxes in `taken`. It is then added to them. */
+/**
+ * Joins two boxes. If possible, the label avoids the boxes in `taken`. Appends the label's box to `taken`.
+ */
 export function drawCurve(ends: { readonly from: Box; readonly to: Box }, taken: Box[]): DrawnCurve {
   const curve = curveBetween(ends.from, ends.to);
   const isFree = (box: Box) => !taken.some((other) => overlap(box, other));
@@ -32,7 +36,7 @@ export function drawCurve(ends: { readonly from: Box; readonly to: Box }, taken:
   return { path: `M${start}C${rest.join(' ')}`, arrowheads, label };
 }
 
-/** Boxes in one line or column are joined by an arc, which passes the boxes between them. */
+/** Boxes in one line or column are joined by an arc, which bends around the boxes between them. */
 function curveBetween(a: Box, b: Box): Curve {
   const [upper, lower] = a.y <= b.y ? [a, b] : [b, a];
   const side = Math.sign(lower.x - upper.x);

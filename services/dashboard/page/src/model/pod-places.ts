@@ -1,6 +1,6 @@
 import type { PodCell } from '../objects/model/pods.js';
 
-/** A deleted pod can still get a replacement for this long. */
+/** How long after a pod's deletion a new pod can still count as its replacement. */
 const replaceableMs = 10_000;
 
 export interface PodMove {
@@ -9,14 +9,15 @@ export interface PodMove {
 }
 
 /**
- * Kubernetes never moves a pod: a controller creates another one. A new pod counts as the replacement of a
- * pod of the same controller that is being deleted, has failed, or was deleted a moment ago.
+ * Detects pods that were replaced on another node, so that the topology diagram can animate them as moves. A
+ * new pod counts as the replacement of a pod of the same controller that is being deleted, has failed, or was
+ * deleted a moment ago.
  */
 export class PodMoves {
   #known: ReadonlyMap<string, PodCell> | undefined;
   /** Lost pods without a replacement, by uid, with the time at which they were last seen. */
   readonly #lost = new Map<string, { readonly pod: PodCell; seenMs: number }>();
-  /** The lost pod of each replacement that has no node yet, by the replacement's uid. */
+  /** Maps the UID of each unscheduled replacement to the pod that it replaces. */
   readonly #waiting = new Map<string, PodCell>();
 
   /**

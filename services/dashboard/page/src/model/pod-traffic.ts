@@ -1,3 +1,6 @@
+// Turns observed pod connections (flows) and injected network faults (cuts) into the links and pod warnings
+// of the topology diagram.
+
 import type { PodCut } from '@kubelab/chaos';
 import type { FlowEnd, PodFlow } from '@kubelab/history/pod-flows';
 import type { Box } from './boxes.js';
@@ -7,7 +10,7 @@ import { type DrawnCurve, drawCurve } from './pod-curves.js';
 /** Limit of drawn links. Broken links are kept first, then busy ones. */
 const linksMax = 200;
 
-/** Why a pod is not drawn as healthy, whatever the API says about it. */
+/** A network problem that is shown instead of the pod's API status. */
 export interface PodProblem {
   readonly tone: 'cut' | 'stalled';
   readonly state: string;
@@ -26,7 +29,10 @@ const rateOf = (flow: PodFlow) => flow.sentBytesPerSecond + flow.receivedBytesPe
 const podsOf = ({ client, server }: PodFlow) =>
   [client, server].flatMap(({ kind, key }) => (kind === 'pod' ? key : []));
 
-/** A flow that still carries traffic is not shown as cut, even if a fault should block it. */
+/**
+ * Returns the fault that blocks a flow. A flow that still carries traffic is not shown as cut, even if a
+ * fault should block it.
+ */
 function cutOf(flow: PodFlow, cuts: readonly PodCut[]): PodCut | undefined {
   const [client, server] = podsOf(flow);
   if (client === undefined || server === undefined) return undefined;
@@ -65,7 +71,7 @@ export function podLinksOf(all: readonly PodFlow[], cuts: readonly PodCut[], cha
       ? chart.pods.get(key)
       : chart.heads.find(({ head }) => head.kind === kind && head.key === key);
   const pairs = new Map<string, { from: Box; to: Box; flows: PodFlow[] }>();
-  // A working connection to a Service is already drawn, through its kube-proxy or to its pod.
+  // Skip healthy connections to Services. They are already drawn, through its kube-proxy or to its pod.
   for (const flow of all.filter(({ server, stalled }) => server.kind === 'pod' || stalled > 0)) {
     const from = boxOf(flow.client);
     const to = boxOf(flow.server);

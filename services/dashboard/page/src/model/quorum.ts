@@ -25,7 +25,10 @@ export function allMembers(moments: readonly RaftMoment[], configured: readonly 
     .map((name) => moments.find((moment) => moment.name === name) ?? { name, status: undefined });
 }
 
-/** The member with the newest log knows the membership best. */
+/**
+ * Returns the voters according to the member with the highest applied index, whose configuration is the most
+ * recent.
+ */
 function votersOf(moments: readonly RaftMoment[]): readonly string[] {
   const [newest] = moments
     .flatMap(({ status }) => status ?? [])
@@ -35,8 +38,9 @@ function votersOf(moments: readonly RaftMoment[]): readonly string[] {
 }
 
 /**
- * Decides whether etcd has a quorum. A missing report alone proves nothing: either a majority is down, or the
- * responding members confirm that they have no leader. `configured` is empty for an earlier moment.
+ * Decides whether etcd has a quorum. Missing reports alone do not mean that quorum is lost. That requires a
+ * majority known to be down, or responding members that report no leader. `configured` is empty when `atMs`
+ * is in the past.
  */
 export function quorumAt(history: RaftHistory, atMs: number, configured: readonly MemberState[]): Quorum {
   const members = allMembers(history.at(atMs), configured);

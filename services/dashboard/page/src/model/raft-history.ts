@@ -19,6 +19,7 @@ export interface RaftEvent {
   readonly tone: 'leader' | 'candidate' | 'gone' | 'plain';
 }
 
+/** A member's status at one point in time. `status` is undefined if the member was not responding. */
 export interface RaftMoment {
   readonly name: string;
   readonly status: RaftMemberStatus | undefined;
@@ -39,15 +40,15 @@ export interface RoleSpan {
 }
 
 /**
- * The states that the etcd members reported over time. Returns the latest state of each at any stored
- * moment. Limited to the latest `samplesMax` changes per member.
+ * The states that the etcd members reported over time. The Raft view uses it to look up each member's state
+ * at any past time. Limited to the latest `samplesMax` changes per member.
  */
 export class RaftHistory {
   readonly #members = new Map<string, RaftSample[]>();
   readonly #timers = new Map<string, ElectionTimers>();
   #events: RaftEvent[] = [];
 
-  /** A time before the member's last sample counts as that sample's time. */
+  /** Records a status. `timeMs` is clamped, so that a member's samples stay in time order. */
   add(timeMs: number, name: string, status: RaftMemberStatus | undefined): void {
     const samples = this.#members.get(name) ?? [];
     const before = samples.at(-1);
@@ -103,7 +104,7 @@ export class RaftHistory {
     };
   }
 
-  /** Returns the members that the cluster had at the moment. */
+  /** Returns the members that the cluster had at `atMs`, with their statuses. */
   at(atMs: number): RaftMoment[] {
     return this.names.flatMap((name) => {
       const samples = this.#members.get(name) ?? [];
@@ -130,7 +131,7 @@ export class RaftHistory {
     });
   }
 
-  /** Returns for how long no responding member has known a leader, as far as the samples reach. */
+  /** Returns for how long no responding member has known a leader, within the stored history. */
   leaderlessMs(atMs: number): number {
     const endsMs = [...this.#members.values()].map((samples) => {
       const index = samples.findLastIndex((sample) => sample.atMs <= atMs && sample.status?.leader);
@@ -179,7 +180,7 @@ export function termAt(status: RaftMemberStatus | undefined, index: number): num
   return status.terms?.findLast((start) => start.index <= index)?.term;
 }
 
-/** Formats a role for people. */
+/** Formats a role for display. */
 export function roleText(role: string): string {
   return role === 'preCandidate' ? 'pre-candidate' : role;
 }

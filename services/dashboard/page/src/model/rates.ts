@@ -18,8 +18,8 @@ export function linkKey(end: string, otherEnd: string): string {
 }
 
 /**
- * The messages per second on each link, in both directions, over the last seconds. Old
- * counts are dropped second by second.
+ * Measures the messages per second between each pair of components, both directions combined, over a sliding
+ * window of `windowSeconds`.
  */
 export class Rates {
   readonly #links = new Map<string, Slot[]>();

@@ -3,7 +3,7 @@ import { type Connection, failedAttempts, hasFailed, resultOf } from '@kubelab/t
 /** Failed and stalled connections have a separate limit, so that successful ones do not evict them. */
 const retainedMax = { good: 1_000, troubled: 300 };
 
-/** The connection has failed or stalled, or an attempt on its way has failed. */
+/** Whether the connection has failed or stalled, or a proxy's attempt to reach a backend has failed. */
 export function hasProblem(connection: Connection): boolean {
   return hasFailed(connection) || resultOf(connection) === 'stalled' || failedAttempts(connection).length > 0;
 }
@@ -29,7 +29,10 @@ export function unresolvedFailures(oldestFirst: readonly Connection[]): Connecti
   return found.reverse();
 }
 
-/** Keeps the latest state of the latest connections. */
+/**
+ * A bounded store of recent connections to Services. A new report replaces the earlier report with the same
+ * ID.
+ */
 export class RecentConnections {
   readonly #retained = { good: new Map<string, Connection>(), troubled: new Map<string, Connection>() };
 

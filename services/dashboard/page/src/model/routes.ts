@@ -5,8 +5,10 @@ import { channelHeight } from './machine-layout.js';
 import { linkKey } from './rates.js';
 
 /**
- * Computes the line of each link. No line passes behind a third card. Each client of the apiservers has a
- * lane of its own, and its own port at each apiserver, so that a message can be followed to its sender.
+ * Routes the links between component cards in the topology diagram, so that no link passes behind another
+ * card. Links to the apiservers run through the bus, a horizontal strip below them. Each client has a
+ * separate lane in the bus and a separate attachment point on each apiserver, so that a message can be traced
+ * to its sender.
  */
 export interface Point {
   readonly x: number;
@@ -24,7 +26,9 @@ const gapLanesWidth = 12;
 const edgeX = 13;
 const rank: Readonly<Record<Placed['zone'], number>> = { store: 0, api: 1, side: 2, machine: 3 };
 
-/** Returns the keys of the links that the components' descriptions name, with or without traffic. */
+/**
+ * Returns the keys of the links that the components declare in `calls`, whether or not they carry traffic.
+ */
 export function plannedLinks(names: readonly string[]): Set<string> {
   const keys = new Set<string>();
   for (const name of [clientName, ...names]) {
@@ -54,7 +58,7 @@ export function routeOf(a: Placed, b: Placed, layout: Layout): Route {
   const isOnOneRail = a.zone === b.zone && (a.zone === 'machine' || a.x === b.x);
   const first = toBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
   const second = toBus(b, lane, layout);
-  // Two cards on one rail need not go as far as the bus.
+  // Drop the segments that both routes share, so that the link does not detour to the bus and back.
   while (first.length > 2 && second.length > 2 && isSame(first.at(-1), second.at(-1))) {
     first.pop();
     second.pop();
@@ -74,7 +78,7 @@ function isSame(a: Point | undefined, b: Point | undefined): boolean {
 interface Lane extends Point {
   /** The card's place among all clients, from -0.5 at the left to 0.5 at the right. */
   readonly share: number;
-  /** Its place among the cards in machines, from 0 for the outermost to 1. */
+  /** The card's position among the cards in machines, from 0 for the outermost to 1. */
   readonly depth: number;
 }
 
@@ -162,7 +166,7 @@ function toApiserver(member: Placed, api: Placed, layout: Layout): Route {
   return [...fromMember(member, { x: api.railX, y: top }, layout, startX), { x: api.railX, y: api.y }];
 }
 
-/** A member in the upper of two rows first goes down through the gap below it. */
+/** The link from an etcd member in the upper of two rows first goes down through the gap below it. */
 function fromMember(member: Placed, end: Point, layout: Layout, startX: number): Route {
   const bottom = member.y + member.height;
   const lowest = Math.max(...inZone(layout, 'store').map(({ y, height }) => y + height));

@@ -1,14 +1,14 @@
 import { instanceNamed } from '@kubelab/topology';
 
 /**
- * The parts that the diagram shows and highlights. Fewer parts are drawn larger. A part is one of:
- * - `pods`, `services`, `ingresses`: all of them. Services bring their clients and connections along.
+ * Selects what the topology diagram shows and highlights for a page of the course or a lab. A part is one of:
+ * - `pods`, `services`, `ingresses`: all of them. Services include their clients and connections.
  * - `pod/NAME`, `service/NAME`, `ingress/NAME`: in any namespace. `pod/web` also means the pods of the
  *   workload `web`.
  * - `containers`: each pod is a box with its containers and their images.
- * - `nodes`, `node/NAME`: the boxes around the pods. A kubelet or a kube-proxy brings all of them along.
+ * - `nodes`, `node/NAME`: the boxes around the pods. Showing a kubelet or kube-proxy shows all nodes.
  * - a kind of component (`scheduler`, `etcd-raft`, `kubelet`), or an instance (`apiserver-0`).
- * - `client`: the card of kubectl. `visitors`: the card of the Services' clients, only to highlight it.
+ * - `client`: the card of kubectl. `visitors`: the card of the Services' clients, valid only in `highlight`.
  *
  * Other words match nothing.
  */

@@ -1,14 +1,20 @@
+// Rewinding an in-browser cluster replays it from the start. To make rewinds fast, spare Web Workers replay
+// the cluster in advance and pause at likely rewind targets.
+
 import type { InputMark } from '../tab/contract.js';
 
-/** A spare worker starts when the cluster has this age. A younger cluster is replayed quickly enough. */
+/**
+ * The cluster ages at which the first and the second spare worker start. A younger cluster is replayed
+ * quickly enough.
+ */
 const startAgesMs = [15_000, 60_000];
-/** While the user only watches, a spare follows the present in steps of this size. */
+/** While the user is idle, the second spare worker catches up with the current time in steps of this size. */
 const strideMs = 30_000;
 
 /**
- * Returns the times at which spare workers should wait, the most important first. The first waits before the
- * last action. The second waits before the action before that, or follows the present, so that it is close to
- * the next action.
+ * Returns the times at which spare workers should wait, the most important first. The first worker pauses
+ * just before the user's last action. The second worker pauses before the second-to-last action or, if the
+ * user is idle, near the current time.
  */
 export function spareTimes(inputs: readonly InputMark[], nowMs: number): number[] {
   const actions = inputs.filter(({ isFollowUp }) => !isFollowUp).map(({ atMs }) => atMs);

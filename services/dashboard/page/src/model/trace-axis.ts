@@ -1,6 +1,8 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 
-/** Work counts as later work after a pause that is this long, and longer than the trace so far. */
+/**
+ * A trace's first burst of spans ends at a pause that is longer than both this value and the trace so far.
+ */
 const pauseMsMin = 30_000;
 const ticksMax = 4;
 const stepsMs = [
@@ -10,8 +12,8 @@ const stepsMs = [
 ];
 
 /**
- * Returns the end of the work that directly follows a request. An object keeps its trace ID, so a pod that is
- * replaced minutes later adds spans to the trace of its rollout.
+ * Returns the end of the spans that directly follow a request, which is where the trace's time axis ends. An
+ * object keeps its trace ID, so a pod that is replaced minutes later adds spans to the trace of its rollout.
  */
 export function endOfFirstBurst(spans: readonly Pick<SpanRecord, 'startMs' | 'endMs'>[]): number {
   const sorted = spans.toSorted((a, b) => a.startMs - b.startMs);
@@ -24,7 +26,7 @@ export function endOfFirstBurst(spans: readonly Pick<SpanRecord, 'startMs' | 'en
   return endMs;
 }
 
-/** Returns the multiples of a round step from 0 to `lengthMs`. */
+/** Returns labelled axis ticks at round intervals from 0 to `lengthMs`. */
 export function ticksOf(lengthMs: number): { readonly atMs: number; readonly text: string }[] {
   const stepMs = stepsMs.find((step) => lengthMs / step < ticksMax) ?? lengthMs;
   const units = [

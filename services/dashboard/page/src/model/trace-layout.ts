@@ -15,16 +15,16 @@ export interface TraceRow {
   readonly isLast: boolean;
 }
 
-/** A span without its details. */
+/** A span in the simplified tree that `essentialSpans` returns. */
 export interface TimelineNode extends TraceNode {
   readonly children: readonly TimelineNode[];
-  /** The etcd member that received a write. The members' own steps are details. */
+  /** The etcd member that received a write. Stored here because the Raft spans are removed. */
   readonly member?: string;
 }
 
 /**
- * Keeps the spans that lead from cause to effect. Leaves out the steps that every write
- * has, and those without any result.
+ * Keeps the spans that lead from cause to effect. Removes Raft, admission and Event spans, and watch and
+ * reconcile spans that caused nothing.
  */
 export function essentialSpans(nodes: readonly TraceNode[]): TimelineNode[] {
   return nodes.flatMap(({ span, children }) => {
@@ -38,10 +38,7 @@ export function essentialSpans(nodes: readonly TraceNode[]): TimelineNode[] {
   });
 }
 
-/**
- * Returns the longest chain of causes, including the components' own steps on the way,
- * which explains the last effect.
- */
+/** Returns the deepest chain of spans, plus the internal leaf spans along that chain. */
 export function mainPath(nodes: readonly TimelineNode[]): TimelineNode[] {
   const depths = nodes.map(depthOf);
   const next = nodes[depths.indexOf(Math.max(...depths))];
@@ -79,7 +76,7 @@ export interface SequenceArrow {
 
 /**
  * Returns the messages of a sequence diagram. There is an arrow wherever a span and its cause belong to
- * different components. A component's own step is an arrow to itself if nothing follows from it.
+ * different components. A leaf span within one component becomes an arrow from that component to itself.
  */
 export function sequenceOf(nodes: readonly TimelineNode[]): {
   readonly lanes: string[];

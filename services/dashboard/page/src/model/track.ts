@@ -3,8 +3,8 @@ import type { Route } from './routes.js';
 const spacing = 6;
 
 /**
- * A route as points at equal distances, so that the position after a number of pixels can
- * be looked up without a search.
+ * A line in the topology diagram along which messages are animated. The line is sampled at equal distances,
+ * so that the position after a number of pixels can be looked up without a search.
  */
 export interface Track {
   readonly length: number;
@@ -31,8 +31,9 @@ export function trackOf(route: Route): Track {
 }
 
 /**
- * Writes the position after `distance` into `out`, shifted by `aside` to the right of the direction. It does
- * not allocate memory, because it is called thousands of times per frame. `back`: starts from the end.
+ * Writes the position after `distance` into `out`, shifted by `aside` to the right of the direction of
+ * travel. It does not allocate memory, because it is called thousands of times per frame. A reversed position
+ * is measured from the end of the track.
  */
 export function moveAlong(
   { points, length }: Track,

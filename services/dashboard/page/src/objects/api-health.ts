@@ -5,11 +5,14 @@ import { transport } from '../transport.js';
 
 const reconnectMs = 1_000;
 
-/** Stays `current` for a cluster in a tab, whose objects come directly from the simulated store. */
+/**
+ * Whether the Kubernetes API can serve current data. Always `current` for an in-browser cluster, whose
+ * objects come directly from the simulated store.
+ */
 export const apiHealth = signal<ApiHealth>({ state: 'current' });
 export const apiState = computed(() => apiHealth.value.state);
 
-/** The open lists whose objects come from history-0. */
+/** The displayed lists that have fallen back to the last known objects from the history service. */
 export const lastKnownLists = signal<ReadonlyMap<object, LastKnownFacts>>(new Map());
 
 export function markLastKnown(list: object, facts: LastKnownFacts | undefined): void {
@@ -26,7 +29,10 @@ export function followApiHealth(): void {
   socket.addEventListener('close', () => setTimeout(followApiHealth, reconnectMs));
 }
 
-/** Whether the API has rejected the request itself, so that another source must not be tried. */
+/**
+ * Whether the error is a client error, such as 403, rather than an outage. Callers must then not fall back to
+ * the history service.
+ */
 export function isRejection(error: unknown): boolean {
   return error instanceof ApiError && error.code < 500 && error.code !== 429;
 }

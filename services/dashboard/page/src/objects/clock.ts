@@ -39,9 +39,9 @@ const waiting = new Set<() => void>();
 let drawnMs = Number.NEGATIVE_INFINITY;
 
 /**
- * Calls `work` once at the next render, however often this was called. At most ten renders a
- * second, because a thousand pods may change in that time. A hidden page has no frames, so
- * there it happens once a second.
+ * Schedules `work` for the next render. Repeated calls with the same function are merged. Renders are limited
+ * to ten per second, because pods can change far more often. A hidden tab gets no animation frames, so it
+ * uses a one-second timer.
  */
 export function atNextDraw(work: () => void): void {
   const isRequested = waiting.size > 0;

@@ -1,3 +1,6 @@
+// Hooks that list and watch pods, nodes and workloads for the dashboard's views. A `Feed` is a list that a
+// watch keeps up to date.
+
 import type {
   DaemonSet,
   Deployment,
@@ -33,8 +36,7 @@ import { useFeed } from './use-feed.js';
 const metricsMs = 10_000;
 
 /**
- * Returns the object of a row with its type. The type is not checked, because
- * the apiserver follows its schema.
+ * Casts the object in a Table row to `T`. The type is not checked, because the apiserver follows its schema.
  */
 function objectOf<T extends KubeObject>({ object }: RawRow): T {
   const value = object as T;
@@ -46,7 +48,7 @@ function statusOf(row: RawRow, columns: readonly Column[]): string {
   return typeof cell === 'string' ? cell : '';
 }
 
-/** Follows a list, and keeps what `project` returns for each object. */
+/** Watches a list, and stores what `project` returns for each object. */
 export function useObjects<T extends KubeObject, Item extends { readonly key: string }>(
   source: Pick<FeedOptions<Item>, 'path' | 'labelSelector' | 'fieldSelector'>,
   project: (object: T) => Item,

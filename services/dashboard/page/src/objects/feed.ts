@@ -17,11 +17,14 @@ const retryMinMs = 500;
 const retryMaxMs = 10_000;
 /** The interval for resources that cannot be watched (metrics). */
 const pollMs = 10_000;
-/** Without etcd, an apiserver cannot list a kind that it has not cached yet, and lets the request wait. */
+/**
+ * The timeout of a list request while etcd is down. The request hangs if the apiserver has not cached that
+ * kind yet.
+ */
 const cachedReadMs = 1_000;
-/** A list that takes longer shows the last known objects in the meantime. */
+/** If a list request takes longer than this, the last known objects are shown until it completes. */
 const slowReadMs = 3_000;
-/** A slow API must not occupy all six connections of the browser. */
+/** Limits concurrent list requests, so that a slow API cannot occupy all six of the browser's connections. */
 const listSlots = new RequestSlots(4);
 
 export interface FeedOptions<Item extends { readonly key: string }> {
@@ -43,14 +46,14 @@ export type FeedState =
   | { readonly kind: 'broken'; readonly error: ApiError | Error };
 
 /**
- * A list of the apiserver with the server's own columns, kept up to date by a watch. Changes are applied
+ * A list of API objects in the server-side Table format, kept up to date by a watch. Changes are applied
  * immediately and shown at the next render. An interrupted watch resumes at the last known revision. If that
  * has been compacted or the watch cannot be opened, the list is read again, with increasing delays.
  *
  * During an outage, the list comes from an apiserver's watch cache, or else from history-0.
  *
- * Watches use WebSockets, because browsers open at most six plain connections
- * per server for all tabs together.
+ * Watches use WebSockets, because browsers open at most six plain connections per server for all tabs
+ * together.
  */
 export class Feed<Item extends { readonly key: string }> {
   readonly items = new Collection<Item>(itemsMax);
@@ -59,7 +62,7 @@ export class Feed<Item extends { readonly key: string }> {
   readonly #columns = signal<readonly Column[]>([]);
   readonly #version: Signal<number> = signal(0);
   readonly #unsubscribe: () => void;
-  /** Cancels the requests and the watch that were started in one state of the API. */
+  /** Aborts the current requests and watch. Replaced when a change of `apiState` restarts the feed. */
   #attempt = new AbortController();
   #revision = '';
   #socket: Socket | undefined;
@@ -69,7 +72,7 @@ export class Feed<Item extends { readonly key: string }> {
   constructor(options: FeedOptions<Item>) {
     this.#options = options;
     this.#unsubscribe = apiState.subscribe(() => {
-      // An open watch continues by itself, and already has the last known objects.
+      // Do not restart an open watch: it resumes after the outage, and already has the last known objects.
       if (this.#socket?.readyState === WebSocket.OPEN) return;
       this.#stop();
       this.#attempt = new AbortController();
@@ -139,7 +142,7 @@ export class Feed<Item extends { readonly key: string }> {
       const table = await this.#readLastKnown(signal);
       if (isWaiting() && table.isComplete) this.#showLastKnown(table);
     } catch (error) {
-      // The request to the API is still pending, and reports the list or an error.
+      // Ignore a failed preview: the pending API request will deliver the list or an error.
       if (!signal.aborted && !(error instanceof ApiError || error instanceof TypeError)) throw error;
     }
   }
@@ -148,7 +151,7 @@ export class Feed<Item extends { readonly key: string }> {
   async #readApi(signal: AbortSignal): Promise<boolean> {
     const state = apiState.peek();
     if (state === 'unreachable') return false;
-    // Without history-0, a slow apiserver is the only source left.
+    // Wait longer after a failure: if history-0 is unavailable too, a slow apiserver is the only source left.
     const timeoutMs = this.#state.peek().kind === 'broken' ? retryMaxMs : cachedReadMs;
     try {
       if (state === 'current') await this.#readPages(signal, undefined);

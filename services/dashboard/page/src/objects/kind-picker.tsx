@@ -3,8 +3,8 @@ import { loadKinds } from './discovery.js';
 import { apiVersionOf, type Kind, kindKey, searchKinds } from './model/kinds.js';
 
 /**
- * A search field for kinds with the keys of an ARIA combobox: arrow keys select,
- * Enter confirms, Escape closes.
+ * A search field for resource kinds. It behaves as an ARIA combobox: arrow keys select, Enter confirms,
+ * Escape closes.
  */
 export function KindPicker(props: {
   readonly kinds: readonly Kind[];

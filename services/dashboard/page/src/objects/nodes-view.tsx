@@ -23,7 +23,7 @@ import { objectLink } from './places.js';
 
 /** Sorts `node-2` before `node-10`. */
 const byName = new Intl.Collator('en', { numeric: true });
-/** Limit of drawn nodes. Further ones can be found by name. */
+/** At most this many nodes are shown. The search field finds the remaining nodes. */
 const cardsMax = 200;
 
 /** Shows the capacity, requests and use of nodes, and their pods. */

@@ -124,7 +124,10 @@ function Head(props: {
   );
 }
 
-/** Sends the uid, so that a new object with the same name is not deleted. */
+/**
+ * Confirms and deletes an object. Sends the UID as a precondition, so that a new object with the same name is
+ * not deleted.
+ */
 function DeleteDialog(props: {
   readonly place: ObjectRef;
   readonly uid: unknown;

@@ -3,7 +3,7 @@ import { Banner } from '../ui/banner.js';
 import { apiHealth, lastKnownLists } from './api-health.js';
 import { nowMs } from './clock.js';
 
-/** An ordinary election is over within this time. */
+/** The banner appears only for data older than this, so that a normal etcd election does not trigger it. */
 const currentMs = 3_000;
 const titles = {
   current: 'The API has not responded yet.',
@@ -11,12 +11,13 @@ const titles = {
   unreachable: 'No apiserver is responding.',
 };
 
-/** States the age of the objects in all views while the API cannot serve current ones. */
+/** During an API outage, warns that the displayed objects are stale and shows their age. */
 export function ObjectsBanner() {
   const health = apiHealth.value;
   const lists = [...lastKnownLists.value.values()];
   if (health.state === 'current' && lists.length === 0) return null;
-  // history-0 also hears from apiservers that have lost etcd, so its time alone could be too recent.
+  // Without a timestamp from the health check, the age is unknown. The history service's timestamp could be
+  // too recent, because apiservers keep reporting to it after they lose etcd.
   const isUnknown = health.state === 'cached' && health.asOfMs === undefined;
   const times = isUnknown ? [] : [health, ...lists].flatMap(({ asOfMs }) => asOfMs ?? []);
   const ageMs = times.length === 0 ? undefined : nowMs.value - Math.min(...times);

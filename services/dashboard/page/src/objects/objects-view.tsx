@@ -7,8 +7,8 @@ import { ObjectView } from './object-view.js';
 import { namespaceOf } from './places.js';
 
 /**
- * `/objects/KIND` is a list, `/objects/KIND/NAMESPACE/NAME` an object. For objects without a
- * namespace, `-` takes its place.
+ * Routes `/objects/KIND` to a list and `/objects/KIND/NAMESPACE/NAME` to one object. Cluster-scoped objects
+ * use `-` as the namespace.
  */
 export default function ObjectsView() {
   useKinds();

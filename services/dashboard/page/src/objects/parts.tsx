@@ -1,3 +1,5 @@
+// Small components shared by the views that show API objects.
+
 import { formatAge } from '@kubelab/api/names';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ComponentChildren } from 'preact';
@@ -70,7 +72,7 @@ function useNamespaces(): readonly string[] | undefined {
   return names;
 }
 
-/** A selection of namespaces. If the user may not list them, it is a text field. */
+/** A namespace dropdown. Falls back to a text field if namespaces cannot be listed. */
 export function NamespaceField(props: {
   readonly value: string;
   /** Whether `''`, which stands for all namespaces, can be selected. */

@@ -1,7 +1,7 @@
 import { link } from '../router.js';
 import { type Kind, kindKey } from './model/kinds.js';
 
-/** The addresses of the views of objects. */
+/** Builds the dashboard URLs of API objects and their lists. */
 const clusterScope = '-';
 
 /** Returns `#/objects/pods/default/web` or `#/objects/nodes/-/node-1`. */

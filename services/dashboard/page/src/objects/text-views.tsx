@@ -2,6 +2,7 @@ import { useMemo } from 'preact/hooks';
 import { counted } from '../model/format.js';
 import { diffLines, fold } from './model/line-diff.js';
 
+/** Splits a YAML line into its indentation, its key with the colon, and its value. */
 const field = /^(\s*(?:- )*)((?:"[^"]*"|[^\s"'#][^:]*?):)(?= |$)(.*)$/;
 
 /** Shows YAML with different colours for keys and values, and with line numbers. */

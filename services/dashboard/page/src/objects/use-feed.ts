@@ -2,7 +2,8 @@ import { useEffect, useState } from 'preact/hooks';
 import { Feed, type FeedOptions } from './feed.js';
 
 /**
- * Opens a feed while a component is shown, and a new one when `key` changes. Returns undefined without a key.
+ * Keeps a `Feed` (a watched list of API objects) open while the calling component is mounted. Reopens the
+ * feed when `key` changes. Returns undefined without a key.
  */
 export function useFeed<Item extends { readonly key: string }>(
   key: string | undefined,

@@ -20,9 +20,9 @@ export interface VirtualTableProps {
 }
 
 /**
- * A table with thousands of rows, of which only the visible ones are elements. For assistive
- * technology it is a grid: the table has the focus, arrow keys, Page Up and Down, Home and End move
- * the active row, and Enter opens it.
+ * A table with thousands of rows, of which only the visible rows are rendered. For assistive technology it is
+ * a grid: the table has the focus, arrow keys, Page Up and Down, Home and End move the active row, and Enter
+ * opens it.
  */
 export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: VirtualTableProps) {
   const body = useRef<HTMLDivElement>(null);

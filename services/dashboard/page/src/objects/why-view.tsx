@@ -11,7 +11,10 @@ import { type Decision, isDecision, type MatrixCell, whyMatrix } from './model/w
 import { NamespaceField, Spinner } from './parts.js';
 import { podLink } from './places.js';
 
-/** Explains why a pod is on its node, or on none, with the results of each scheduler plugin for each node. */
+/**
+ * Explains why a pod was scheduled to its node, or why it is unschedulable, with the results of each
+ * scheduler plugin for each node.
+ */
 export default function WhyView() {
   const pod = route.value.query.get('pod') ?? '';
   const [namespace, name] = pod.includes('/') ? pod.split('/', 2) : ['default', pod];
@@ -146,7 +149,10 @@ function schedulerNames(): string[] {
   return components.value.length === 0 ? ['scheduler-0', 'scheduler-1'] : names;
 }
 
-/** If the leader does not remember the decision that placed the pod, history-0 may have it. */
+/**
+ * Loads a pod's decisions from the active scheduler. If the decision that placed the pod is not among them,
+ * also queries the history service.
+ */
 async function readDecisions(names: readonly string[], key: string): Promise<Decision[]> {
   const { decisions, pod }: { decisions?: unknown; pod?: { node: string; uid?: string } | null } =
     await callLeader(names, 'debug.decisions', { pod: key });
@@ -156,13 +162,13 @@ async function readDecisions(names: readonly string[], key: string): Promise<Dec
     const { decision } = await queryHistory<{ decision?: unknown }>('decision', { uid: pod.uid });
     return [decision, ...remembered].filter(isDecision);
   } catch (error) {
-    // A cluster need not have history-0. The notice about a missing decision mentions that.
+    // Ignore the error, because the history service is optional.
     if (error instanceof ApiError) return remembered;
     throw error;
   }
 }
 
-/** Only the scheduler that is the leader can respond. */
+/** Tries each scheduler in turn, because only the leader can respond. */
 async function callLeader(names: readonly string[], method: string, head: object): Promise<object> {
   let last = new Error("this cluster has no scheduler; 'kubelab add scheduler' adds one");
   for (const name of names) {

@@ -1,14 +1,20 @@
 import type { FromWorker, ToWorker } from './protocol.js';
 
-/** A worker that runs one copy of the cluster. */
+/** A Web Worker that runs one copy of the in-browser cluster. */
 export interface ClusterWorker {
-  /** After a reload, this name reaches the same worker if it is still there, and otherwise a new one. */
+  /**
+   * Pass this name to `openWorker` after a page reload to reconnect. If the worker has exited, a new worker
+   * starts.
+   */
   readonly name: string;
   post(message: ToWorker): void;
   end(): void;
 }
 
-/** Only shared workers with an extended lifetime outlive a reload. Other browsers skip the option. */
+/**
+ * Whether the browser supports SharedWorker's `extendedLifetime`, which lets a worker survive a reload.
+ * Support is detected by checking whether the browser reads the option.
+ */
 export const workersOutliveReloads = ((): boolean => {
   let isRead = false;
   const options = {
@@ -19,12 +25,12 @@ export const workersOutliveReloads = ((): boolean => {
     },
   };
   try {
-    // The address is invalid, so no worker starts.
+    // The URL is deliberately invalid, so no worker starts.
     if ('SharedWorker' in globalThis) new SharedWorker('http://', options);
   } catch (error) {
     if (!(error instanceof DOMException)) throw error;
   }
-  // Without the right to store data, a page may not start shared workers.
+  // Browsers block shared workers when cookies and site data are disabled.
   return isRead && navigator.cookieEnabled;
 })();
 

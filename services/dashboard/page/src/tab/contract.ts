@@ -1,18 +1,21 @@
 /**
- * A cluster that runs in this browser tab, as the dashboard sees it (docs/start/browser-tab.md). All times
- * are virtual milliseconds since the cluster's start.
+ * The interface between the dashboard and a simulated cluster that runs in a Web Worker of the same browser
+ * tab (docs/start/browser-tab.md). All times are virtual milliseconds since the cluster's start.
  */
 
 export interface TimeState {
   /** The cluster's wall clock at its start. Its clock shows `startMs + elapsedMs`. */
   readonly startMs: number;
   readonly elapsedMs: number;
-  /** When the cluster was ready. A rewind goes no further back. */
+  /** When the cluster became ready. This is the earliest time to which it can be rewound. */
   readonly readyAtMs: number;
   readonly paused: boolean;
   /** Virtual time per real time, from 0.001 to 100. A pause does not change it. */
   readonly speed: number;
-  /** A hash of all messages so far. It is equal in all browsers that show the same moment. */
+  /**
+   * A hash of all messages so far. The simulation is deterministic, so every replay of the same run has the
+   * same hash at the same time.
+   */
   readonly hash: string;
 }
 
@@ -27,7 +30,7 @@ export type Phase =
 
 /**
  * `election`: Raft's votes, and the first entry of the new leader. `raft`: all of Raft except heartbeats.
- * `all`: everything except keep-alives and the messages by which history-0 and chaos-0 observe.
+ * `all`: everything except keep-alives and the monitoring traffic of history-0 and chaos-0.
  */
 export type MessageFilter = 'election' | 'raft' | 'all';
 
@@ -36,7 +39,7 @@ export interface PendingMessage {
   readonly id: number;
   readonly from: string;
   readonly to: string;
-  /** Kind and key are those of traces. */
+  /** `kind` and `key` have the same values as in message traces. */
   readonly kind: string;
   readonly key: string;
   readonly bytes: number;
@@ -52,11 +55,11 @@ export interface PendingMessage {
 
 export interface Step {
   readonly delivered: readonly PendingMessage[];
-  /** In the order of their arrival. Empty if the cluster has sent no such message within 15 s. */
+  /** In delivery order. Empty if the cluster has sent no matching message within 15 s. */
   readonly pending: readonly PendingMessage[];
 }
 
-/** An action of the user that is part of the run. */
+/** A recorded user action, which a replay repeats. */
 export interface InputMark {
   readonly atMs: number;
   readonly label: string;
@@ -93,7 +96,10 @@ export interface TabCalls {
   pause(): Promise<void>;
   resume(): Promise<void>;
   setSpeed(speed: number): Promise<void>;
-  /** Pauses, delivers the first pending message if there is one, and runs until another one is pending. */
+  /**
+   * Pauses, delivers the first pending message if there is one, and runs until the next matching message is
+   * pending.
+   */
   step(filter: MessageFilter): Promise<Step>;
   pending(filter: MessageFilter): Promise<readonly PendingMessage[]>;
   drop(messageId: number): Promise<void>;
@@ -114,8 +120,8 @@ export interface TabCalls {
   saveFile(name: string, text: string | null): Promise<void>;
 
   /**
-   * Returns the open streams. To rejoin one after a replay, call follow() of api.ts with its component,
-   * method and head. The stream is then delivered from its first message.
+   * Returns the open streams. To reconnect to a stream after a replay, call follow() of api.ts with its
+   * component, method and head. The stream is then delivered from its first message.
    */
   openStreams(): Promise<readonly OpenStream[]>;
 }

@@ -3,17 +3,20 @@ import type { InputMark, Phase, ShellEvent, TabCalls, TimeState } from './contra
 export type * from './contract.js';
 export { Transcript } from './transcript.js';
 
-/* The messages between the page and its worker. */
+/* The messages between the dashboard and the Web Worker that runs the in-browser cluster. A "moment" is a string that encodes a run up to a point in time, so that the run can be replayed. */
 
 /** The content of a site, which `kubelab site` writes as JSON. */
 export interface Site {
   /** The version of kubelab. */
   readonly version: string;
-  /** A hash of the worker's code and of `files`. Equal builds give equal runs. */
+  /** A hash of the worker's code and of `files`. A run replays identically on the same build. */
   readonly build: string;
-  /** Texts by path: labs, exercises and manifests. */
+  /** File contents by path: labs, exercises and manifests. */
   readonly files: readonly (readonly [path: string, text: string])[];
-  /** A file next to the worker with more such texts. It loads when chaos-0 first reads one of them. */
+  /**
+   * The name of a bundle of further files, which is served next to the worker script and fetched when chaos-0
+   * first needs it.
+   */
   readonly material?: string;
 }
 
@@ -31,15 +34,18 @@ export type InitialState =
   | { readonly moment: string; readonly paused: boolean; readonly speed: number };
 
 export interface WorkerCalls extends TabCalls {
-  /** Returns the text for a link to the present, or to an earlier time. */
+  /** Encodes the run up to `atMs`, or up to now by default. */
   moment(atMs?: number): Promise<string>;
   /** The cluster's clock is paused while the tab is hidden. */
   setHidden(isHidden: boolean): Promise<void>;
 }
 
-/** An exchange is a call, a request or a socket. The page numbers them. */
+/** The dashboard assigns an `id` to each call, request and socket. Replies carry the same `id`. */
 export type ToWorker =
-  /** A spare worker replays the moment up to `atMs`, without the inputs of that time, and waits there. */
+  /**
+   * Tells a spare worker to replay the run up to `atMs`, excluding inputs at that time, and to pause there,
+   * ready for a rewind.
+   */
   | { readonly type: 'trail'; readonly site: Site; readonly moment: string; readonly atMs: number }
   | { readonly type: 'end' }
   /** A worker that has outlived a reload ignores `beginning`, and continues with its run. */

@@ -1,3 +1,6 @@
+// Saves and restores the in-browser cluster across page reloads. A "moment" is a string that encodes a run up
+// to a point in time.
+
 import { route } from '../router.js';
 import type { InitialState } from './protocol.js';
 import type { Handover } from './workers.js';
@@ -10,13 +13,17 @@ const storageKey = `kubelab-moment:${location.pathname}`;
 const handoverKey = `kubelab-workers:${location.pathname}`;
 let isLeaving = false;
 
-/** Chooses the initial state: that of a link, else the one saved before a reload, else a new cluster. */
+/**
+ * Chooses the initial state: the moment or seed in the URL, else the state saved before a reload, else a new
+ * cluster.
+ */
 export function chooseInitialState(): {
   readonly beginning: InitialState;
   readonly handover?: Handover | undefined;
 } {
   const handover = stored<Handover>(handoverKey);
-  // A duplicate of this tab gets a copy of the storage, and must not take the workers.
+  // Remove the handover record now. A duplicated tab copies sessionStorage, and must not connect to this
+  // tab's workers.
   ignoreStorageErrors(() => sessionStorage.removeItem(handoverKey));
   const { query } = route.peek();
   const moment = query.get('moment');
@@ -56,7 +63,7 @@ function stored<Value>(key: string): Value | undefined {
   return typeof text === 'string' ? JSON.parse(text) : undefined;
 }
 
-/** Returns the address of the current view, with this moment. */
+/** Returns a shareable URL that opens the current view at the given moment. */
 export function urlOf(moment: string): string {
   const { path, query } = route.peek();
   const others = new URLSearchParams([...query].filter(([name]) => name !== 'moment' && name !== 'seed'));

@@ -16,7 +16,10 @@ const time = signal<TimeState>({ startMs: 0, elapsedMs: 0, readyAtMs: 0, paused:
 const inputs = signal<readonly InputMark[]>([]);
 let transcript = new Transcript();
 
-/** Starts the cluster in a worker, and resolves when it is ready. `build` names the files of the site. */
+/**
+ * Starts the in-browser cluster in a Web Worker, and resolves when the cluster is ready. `build` is the hash
+ * in the names of the site's asset files.
+ */
 export function startTab(build: string): Promise<void> {
   const { beginning, handover } = chooseInitialState();
   const site = loadSite(build).catch((error: unknown) =>
@@ -31,7 +34,8 @@ export function startTab(build: string): Promise<void> {
     withSite((loaded) => workers.trail(loaded, message.moment, timesMs));
   };
   const workers: Workers = new Workers(`assets/worker-${build}.js`, listener, handover);
-  // The call fails only if the cluster has failed or is rewound, and `phase` reports both.
+  // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports
+  // both.
   const reportVisibility = () => void Promise.allSettled([transport.remote('setHidden')(document.hidden)]);
   const begin = (from: InitialState) =>
     withSite((loaded) => workers.active.post({ type: 'begin', site: loaded, beginning: from }));
@@ -49,11 +53,11 @@ export function startTab(build: string): Promise<void> {
   document.addEventListener('visibilitychange', reportVisibility);
   if (workersOutliveReloads) handOverAtReload(workers);
   addEventListener('hashchange', () => {
-    // The user has pasted a link into this tab.
+    // The user has pasted a shared link into the address bar. Reload to replay that run.
     if (route.peek().query.has('moment')) location.reload();
   });
   return whenReady().then(() => {
-    // From now on a reload continues the user's work, and does not open the link again.
+    // Remove the shared link's parameters, so that a reload restores the user's current state.
     if (location.hash !== '') setQuery({ moment: undefined, seed: undefined });
   });
 }
@@ -63,7 +67,7 @@ function handOverAtReload(workers: Workers): void {
     // Workers that have failed or do not respond are not handed over.
     if (phase.peek().type === 'ready') saveHandover(workers.handover());
   });
-  // The workers may have exited while the browser kept this page for its Back button.
+  // The workers may have exited while this page was in the back/forward cache.
   addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
 }
 

@@ -1,18 +1,21 @@
 import { type ReadonlySignal, signal } from '@preact/signals';
 import type { InputMark, Phase, ShellEvent, TabCalls, TimeState } from './contract.js';
 
+/** The dashboard's handle on a simulated cluster that runs inside this browser tab. */
 export interface Tab extends TabCalls {
   readonly phase: ReadonlySignal<Phase>;
-  /** Changes at least once a second, and before a call that affects it resolves. */
+  /** Updated at least once a second. Calls such as pause() resolve only after this signal reflects them. */
   readonly time: ReadonlySignal<TimeState>;
   readonly inputs: ReadonlySignal<readonly InputMark[]>;
   /** Reports the transcript so far, then new events, until the returned function is called. */
   followShell(listener: (event: ShellEvent) => void): () => void;
-  /** Returns the URL of this moment and view. It opens paused. */
+  /**
+   * Returns a shareable URL that replays the cluster to the current time and opens the current view, paused.
+   */
   link(): Promise<string>;
-  /** Forgets the inputs at and after this time. The cluster is then paused at that time. */
+  /** Rewinds the cluster to `toMs` and pauses it. Discards the user's inputs at and after that time. */
   rewind(toMs: number): Promise<void>;
-  /** The page loads again, with a new cluster. */
+  /** Reloads the page with a new cluster. */
   startOver(): void;
 }
 

@@ -1,9 +1,12 @@
 import type { ShellEvent } from './contract.js';
 
-/** Beyond this, a terminal that opens later lacks the oldest output. */
+/** When there are more events than this, the output events in the older half are dropped. */
 const eventsMax = 20_000;
 
-/** The events of the shell, for terminals that open at any time. */
+/**
+ * Records the commands and output of the in-browser shell. A new subscriber receives all recorded events, and
+ * then live events.
+ */
 export class Transcript {
   readonly #listeners = new Set<(event: ShellEvent) => void>();
   #events: ShellEvent[] = [];

@@ -2,7 +2,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Socket, Transport, TransportRequest } from '../transport.js';
 import type { Reply, ToWorker, WorkerCalls } from './protocol.js';
 
-/** Carries the dashboard's requests, sockets and calls to the worker. */
+/** Carries the dashboard's requests, sockets and calls to the Web Worker that runs the in-browser cluster. */
 export class WorkerTransport implements Transport {
   readonly post: (message: ToWorker) => void;
   readonly #readers = new Map<number, (reply: Reply) => void>();
@@ -12,7 +12,7 @@ export class WorkerTransport implements Transport {
     this.post = post;
   }
 
-  /** Returns the id of a new exchange. */
+  /** Registers the reply handler of a new call, request or socket, and returns its ID. */
   open(reader: (reply: Reply) => void): number {
     this.#lastId += 1;
     this.#readers.set(this.#lastId, reader);
@@ -24,7 +24,7 @@ export class WorkerTransport implements Transport {
     if (reply.type === 'end') this.#readers.delete(id);
   }
 
-  /** Ends all exchanges, because another worker takes over. */
+  /** Fails all open calls, requests and sockets. Called on a rewind, when another worker takes over. */
   endAll(): void {
     for (const id of [...this.#readers.keys()])
       this.receive(id, { type: 'end', error: 'The cluster was rewound.' });

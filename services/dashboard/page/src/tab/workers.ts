@@ -1,7 +1,7 @@
 import { type ClusterWorker, openWorker } from './cluster-worker.js';
 import type { FromWorker, Site } from './protocol.js';
 
-/** The workers that a page leaves to its next load. */
+/** The worker names that are saved before a page reload, so that the reloaded page can reconnect. */
 export interface Handover {
   readonly active: string;
   readonly spares: readonly { readonly name: string; readonly atMs: number }[];
@@ -15,8 +15,9 @@ interface Spare {
 }
 
 /**
- * The worker that the dashboard shows, and spares that wait at earlier times of the same run. A running
- * cluster cannot be copied, so a rewind continues from a spare.
+ * Manages the Web Workers of the in-browser cluster. The active worker runs the displayed cluster. Spare
+ * workers replay the same run and pause at earlier times. A running cluster cannot be snapshotted, so a
+ * rewind switches to a spare instead of replaying from the start.
  */
 export class Workers {
   active: ClusterWorker;
@@ -37,7 +38,10 @@ export class Workers {
     }));
   }
 
-  /** Sends a spare to each of these times of the moment's run. */
+  /**
+   * Has one spare worker pause at each of `timesMs`, and terminates unused spares. `moment` is the encoded
+   * run to replay.
+   */
   trail(site: Site, moment: string, timesMs: readonly number[]): void {
     const placed = timesMs.map((atMs) => {
       const spare = this.#takeSpare(atMs);
@@ -49,7 +53,7 @@ export class Workers {
     this.#spares = placed;
   }
 
-  /** Replaces the active worker by the one that has the least to replay to reach this time. */
+  /** Replaces the active worker with the closest spare at or before `toMs`, or with a new worker. */
   rewind(toMs: number): void {
     this.active.end();
     const spare = this.#takeSpare(toMs)?.worker;
@@ -65,7 +69,7 @@ export class Workers {
     return { active: this.active.name, spares };
   }
 
-  /** Removes and returns the latest spare that is not beyond this time. */
+  /** Removes and returns the latest spare at or before `timeMs`. */
   #takeSpare(timeMs: number): Spare | undefined {
     const spare = this.#spares.toSorted((a, b) => b.atMs - a.atMs).find(({ atMs }) => atMs <= timeMs);
     this.#spares = this.#spares.filter((other) => other !== spare);

@@ -1,4 +1,7 @@
-/** Returns false if the browser refuses, as it does for a page that came from elsewhere over plain HTTP. */
+/**
+ * Copies text to the clipboard. Returns false if the browser denies access, for example on a remote page
+ * served over plain HTTP.
+ */
 export async function copyText(text: string): Promise<boolean> {
   if (!isSecureContext) return false;
   try {

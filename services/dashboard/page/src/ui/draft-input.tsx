@@ -1,8 +1,8 @@
 import { useState } from 'preact/hooks';
 
 /**
- * A text field that reports its text after Enter, or when it loses the focus. Until then it keeps the typed
- * text itself, because Preact would put `value` back whenever the view around it is drawn again.
+ * A text field that reports its text after Enter, or when it loses the focus. Until then the typed text is
+ * held in local state, because Preact would reset the field to `value` whenever the parent re-renders.
  */
 export function DraftInput(props: {
   readonly value: string;

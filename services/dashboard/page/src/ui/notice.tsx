@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 
-/** A message about content, or in place of missing content. */
+/** A message box for errors, warnings and empty states. */
 export function Notice(props: {
   readonly tone?: 'plain' | 'good' | 'warn' | 'bad';
   readonly title: string;

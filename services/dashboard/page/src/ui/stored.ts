@@ -1,8 +1,8 @@
 import { type Signal, signal } from '@preact/signals';
 
 /**
- * A list of texts that survives a reload. If the browser refuses to store it, the list is kept only in
- * memory.
+ * Returns a signal whose list of strings is persisted in `storage`. If the browser refuses to store it, the
+ * list is kept only in memory.
  */
 export function storedList(storage: Storage, key: string): Signal<readonly string[]> {
   const list = signal(parseList(storage.getItem(key)));

@@ -1,8 +1,8 @@
 import { useLayoutEffect } from 'preact/hooks';
 
 /**
- * Handles single keys anywhere on the page, by their `event.key`. Keys with a modifier, and those that a
- * field, a dialog or another element uses, are left alone.
+ * Handles single keys anywhere on the page, by their `event.key`. Ignores keys that are pressed with Ctrl,
+ * Meta or Alt, inside a form field or dialog, or that are already handled.
  */
 export function useKeys(actions: Readonly<Record<string, (() => void) | undefined>>): void {
   useLayoutEffect(() => {

@@ -9,7 +9,7 @@ import type { Period } from './model/address.js';
 import { type Chart, type Mark, valuesAt, valueText } from './model/charts.js';
 import { axisOf, createPlot, dataOf, swatchOf } from './plot.js';
 
-/** A list at the cursor shows this many of the highest values. */
+/** The cursor's tooltip shows this many of the highest values. */
 const valuesShown = 8;
 
 /** The time at which all charts show their values, and the chart that the user points at. */
@@ -23,7 +23,7 @@ interface Props {
   readonly answer: UsageResponse;
   readonly marks: readonly Mark[];
   readonly cursor: Signal<Cursor | undefined>;
-  /** The series that stands out. */
+  /** The index of the highlighted series. */
   readonly highlighted: Signal<number | undefined>;
   readonly onSelect: (period: Period) => void;
 }
@@ -38,6 +38,7 @@ function percentOf(response: UsageResponse, timeMs: number): number {
   return Math.min(100, Math.max(0, (100 * (timeMs - sinceMs)) / (untilMs - sinceMs)));
 }
 
+/** One time series chart of the Usage view, with a shared cursor and markers for incidents and rollouts. */
 export function ChartCard(props: Props) {
   const { chart, answer, marks } = props;
   const { figure } = chart;
@@ -159,7 +160,10 @@ function CursorLine({ chart, answer, cursor }: Props) {
   );
 }
 
-/** Lets the keyboard move the cursor. Screen readers read the values as those of a slider. */
+/**
+ * Lets the keyboard move the cursor. Uses the slider role, so that screen readers announce the values at the
+ * cursor.
+ */
 function CursorSlider({ chart, answer, cursor, label }: Props & { readonly label: string }) {
   const { figure } = chart;
   const last = answer.points - 1;

@@ -1,3 +1,5 @@
+// The controls of the Usage view: scope, time range and filters.
+
 import { podGroupings, usageMetrics, usageScopes } from '@kubelab/history/usage';
 import { clusterNowMs } from '../cluster-clock.js';
 import { go, route, setQuery } from '../router.js';
@@ -18,6 +20,10 @@ interface Props {
 }
 
 const titles = { nodes: 'Nodes', pods: 'Pods', components: 'Components' } as const;
+/**
+ * The label and symbol of each button, and how far it shifts the period's start and end, as fractions of the
+ * period's length.
+ */
 const moves = [
   ['Earlier', '‹', [-0.5, -0.5]],
   ['Zoom out', '−', [-0.5, 0.5]],
@@ -36,7 +42,7 @@ const fields = {
 } as const;
 const rankings = ['cpu', 'memory', 'received', 'sent', 'restarts'] as const;
 
-/** Makes an entry in the browser's history, so that Back undoes a zoom. */
+/** Applies the changes to the URL as a new browser history entry, so that Back undoes a zoom. */
 export function visit(changes: QueryChanges): void {
   go(linkWith(route.peek().query, changes));
 }

@@ -32,12 +32,12 @@ export interface PlotOptions {
   readonly width: number;
   /** Returns the latest response. */
   readonly answer: () => UsageResponse;
-  /** The time under the pointer. Undefined: it has left the chart. */
+  /** Called with the time under the pointer, or with undefined when the pointer leaves the chart. */
   readonly onPoint: (timeMs: number | undefined) => void;
   readonly onSelect: (period: Period) => void;
 }
 
-/** Draws the lines and the axes. A canvas cannot use variables of CSS, so a new theme needs a new plot. */
+/** Draws the lines and the axes. A canvas cannot use CSS variables, so a new theme needs a new plot. */
 export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
   const { chart, width, answer, onPoint, onSelect } = options;
   const style = getComputedStyle(element);

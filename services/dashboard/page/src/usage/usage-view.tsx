@@ -12,6 +12,7 @@ import { chartsOf, labelsOf } from './model/charts.js';
 import { axisOf, swatchOf } from './plot.js';
 import { type Usage, useUsage } from './use-usage.js';
 
+/** Charts the resource usage of nodes, pods or components over time. */
 export default function UsageView() {
   const address = parseUsageViewState(route.value.query);
   const { usage, error } = useUsage(address);

@@ -18,7 +18,7 @@ export interface Usage {
   readonly address: UsageViewState;
   readonly answer: UsageResponse;
   readonly marks: readonly Mark[];
-  /** Why some marks are missing, or ''. */
+  /** The error from loading the incident and rollout markers, or ''. */
   readonly marksProblem: string;
 }
 
@@ -45,7 +45,10 @@ async function load(address: UsageViewState, signal: AbortSignal): Promise<Usage
   return { address, answer, marks, marksProblem };
 }
 
-/** Keeps the curves of a view state up to date. The last curves remain visible while history-0 is down. */
+/**
+ * Polls the history service for the Usage view's data. The last data remains visible while the service is
+ * down.
+ */
 export function useUsage(address: UsageViewState): {
   usage: Usage | undefined;
   error: ApiError | TypeError | undefined;

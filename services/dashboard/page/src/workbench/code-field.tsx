@@ -1,8 +1,9 @@
 import { YamlLine } from '../objects/text-views.js';
 
 /**
- * A field for YAML with line numbers and colours. The field's own text is transparent, and lies on a coloured
- * copy. Tab indents, Enter keeps the indentation, Ctrl+S saves, and Escape leaves the field.
+ * A field for YAML with line numbers and colours. A textarea with transparent text is layered over a
+ * syntax-highlighted copy. Tab indents, Enter keeps the indentation, Ctrl+S saves, and Escape leaves the
+ * field.
  */
 export function CodeField(props: {
   readonly text: string;
@@ -45,7 +46,7 @@ export function CodeField(props: {
   );
 }
 
-/** Unlike a change of the field's value, this can be undone with Ctrl+Z. */
+/** Inserts text at the cursor. Unlike assigning the field's value, execCommand can be undone with Ctrl+Z. */
 function insert(text: string): void {
   document.execCommand('insertText', false, text);
 }

@@ -1,3 +1,5 @@
+// The dialogs of the in-browser cluster: rewind, share a link, start over and about.
+
 import { messageOf } from '@kubelab/world/helpers';
 import { signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';

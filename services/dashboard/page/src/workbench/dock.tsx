@@ -15,7 +15,10 @@ const contents = {
   Messages: { Content: Messages, key: 'M', icon: 'M4 6h16v12H4zM4 7l8 6 8-6' },
 };
 
-/** The terminal, the editor and the messages, below every view. */
+/**
+ * The panel below every view of an in-browser cluster, with tabs for the terminal, the file editor and the
+ * message stepper.
+ */
 export function Dock() {
   const dock = useRef<HTMLElement>(null);
   const isTall = useSignal(false);

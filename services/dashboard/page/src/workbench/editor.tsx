@@ -26,10 +26,13 @@ spec:
 /** Valid file names. They need no quotes in a command. */
 const fileName = /^\w[\w./-]*$/;
 
-/** The name and text in the editor, and the text as it was opened or saved. */
+/** Three strings: the file name, the current text, and the text when it was last opened or saved. */
 const draft = storedList(sessionStorage, 'kubelab-draft');
 
-/** Edits the text for which a command waits, such as `kubectl edit`, or else the files of the terminal. */
+/**
+ * The editor pane. While a command such as `kubectl edit` is waiting for an editor, shows that command's
+ * text. Otherwise edits the files of the in-browser shell.
+ */
 export function Editor() {
   const run = running.value;
   return run?.edit === undefined ? (

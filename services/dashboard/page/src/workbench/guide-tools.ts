@@ -6,7 +6,7 @@ import { stepIntoElection } from './stepping.js';
 
 const narrowScreen = matchMedia('(max-width: 820px)');
 
-// The messages belong to the page that has opened them. The next page needs their room.
+// Close the Messages pane when the guide moves to another page, to free the space.
 guidePath.subscribe(() => {
   if (pane.peek() === 'Messages') showPane(undefined);
 });
@@ -14,10 +14,14 @@ guidePath.subscribe(() => {
 function run(line: string): void {
   runCommand(line);
   if (isPaused.value) attempt(cluster().resume());
-  // A phone shows the output in the guide, unless the command needs the keyboard.
+  // On a narrow screen the guide shows the output, so hide the terminal unless the command is interactive.
   if (narrowScreen.matches && !/ (-it|edit) /.test(line)) showPane(undefined);
 }
 
+/**
+ * What chapters, labs and exercises can do with the in-browser cluster: run commands, read their output and
+ * embed buttons.
+ */
 export const guideTools = {
   run,
   transcript,

@@ -32,7 +32,10 @@ export function MessageFilters() {
   );
 }
 
-/** Describes the message that arrives next, and lists those before it. */
+/**
+ * The pane for stepping through a paused cluster's network messages. Explains the next message, lets the user
+ * deliver or drop it, and lists earlier messages.
+ */
 export function Messages() {
   useCapture();
   const message = nextMessage.value;
@@ -83,7 +86,7 @@ function OpenButton({ message }: { readonly message: PendingMessage }) {
   const wanted = useSignal<MessageRef | undefined>(undefined);
   const open = () => {
     const { from, to, kind, key, sentAtMs } = message;
-    // If several frames travel together, the first is opened.
+    // A batch of frames has a key that ends with "and N more". Open the batch's first frame.
     wanted.value = {
       from,
       to,
@@ -103,7 +106,7 @@ function OpenButton({ message }: { readonly message: PendingMessage }) {
 }
 
 function NoMessage() {
-  // Reading the signal redraws this after each report of the members.
+  // Reading the signal re-renders this component whenever an etcd member reports its state.
   void raftChanges.value;
   const leader = raftHistory.at(Number.POSITIVE_INFINITY).find(({ status }) => status?.role === 'leader');
   const isAboutElections = filter.value === 'election' && leader !== undefined;

@@ -8,7 +8,10 @@ const rowsMax = 5;
 
 const line = signal('');
 const candidates = signal<readonly string[]>([]);
-/** While earlier commands are browsed: how far back, and the line that was typed before. */
+/**
+ * The position in the command history (0 is the current line), and the text that the user had typed before
+ * pressing the up arrow.
+ */
 let browsing = { back: 0, typed: '' };
 
 export function focusPrompt(): void {
@@ -75,6 +78,7 @@ function actionOf(event: KeyboardEvent, field: HTMLTextAreaElement): (() => void
   return key === 'Escape' ? () => document.getElementById('main')?.focus() : undefined;
 }
 
+/** The input line of the in-browser terminal, with command history and tab completion. */
 export function Prompt() {
   return (
     <>
@@ -95,7 +99,8 @@ export function Prompt() {
           spellcheck={false}
           autocapitalize="off"
           autocomplete="off"
-          // In lower case, Preact assigns "off" to a boolean property, which turns it on.
+          // Keep the camelCase name. With `autocorrect`, Preact assigns "off" to a boolean DOM property,
+          // which enables autocorrection.
           autoCorrect="off"
           enterkeyhint="send"
           value={line.value}
@@ -119,7 +124,9 @@ export function Prompt() {
   );
 }
 
-/** A button for a key that phones lack. The field keeps the focus, so that their keyboard stays open. */
+/**
+ * A button for a key that phones lack. The field keeps the focus, so that the on-screen keyboard stays open.
+ */
 function Key(props: { readonly text: string; readonly label?: string; readonly press: () => void }) {
   return (
     <button

@@ -1,3 +1,5 @@
+// The state of the in-browser terminal: the transcript, the command queue and the command history.
+
 import { computed, signal } from '@preact/signals';
 import { storedList } from '../ui/stored.js';
 import { type CommandRun, isAtPrompt, isEndless, withShellEvent } from './model/transcript.js';
@@ -8,7 +10,7 @@ const queuedMax = 20;
 
 export const transcript = signal<readonly CommandRun[]>([]);
 export const running = computed(() => transcript.value.findLast(({ code }) => code === undefined));
-/** Commands that wait for the end of the running one. */
+/** Commands that wait for the running command to exit. */
 export const queued = signal<readonly string[]>([]);
 export const commandHistory = storedList(sessionStorage, 'kubelab-commands');
 
@@ -27,7 +29,10 @@ function addToHistory(line: string): void {
   );
 }
 
-/** Gives the line to the command that reads the keyboard, such as a shell in a pod, or else runs it. */
+/**
+ * If the running command is reading stdin, such as a shell in a pod, sends the line as input. Otherwise runs
+ * the line as a command.
+ */
 export function enterLine(line: string): void {
   const command = line.trim();
   if (running.value?.isReading) {
@@ -40,7 +45,10 @@ export function endInput(): void {
   if (running.value?.isReading) attempt(cluster().type(running.value.id, '\x04'));
 }
 
-/** Runs a command after the earlier ones. It ends a watch or a shell in a pod, which would never end. */
+/**
+ * Queues a command. Stops a running watch or interactive shell first, because it would block the queue
+ * forever.
+ */
 export function runCommand(line: string): void {
   showPane('Terminal');
   addToHistory(line);

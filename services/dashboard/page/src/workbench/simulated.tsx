@@ -1,4 +1,4 @@
-/** Explains which parts of the cluster in a tab are real. */
+/** Explains which parts of the in-browser cluster run real code and which are simulated. */
 export function Simulated() {
   return (
     <>

@@ -4,7 +4,8 @@ import { stopwatchText } from '../model/format.js';
 import { attempt, cluster } from './state.js';
 
 /**
- * Takes the place of the view while the cluster starts, while it repeats earlier inputs, and after a failure.
+ * Shown instead of the current view while the in-browser cluster is starting or replaying the user's actions,
+ * and after it has failed.
  */
 export default function Startup() {
   const phase = cluster().phase.value;

@@ -1,9 +1,11 @@
+// State shared by the workbench: the time controls, terminal and editor of an in-browser cluster.
+
 import { messageOf } from '@kubelab/world/helpers';
 import { computed, signal } from '@preact/signals';
 import { type Tab, tab } from '../tab/tab.js';
 import { storedList } from '../ui/stored.js';
 
-/** The cluster of this tab. The page loads this folder only if the cluster runs in the tab. */
+/** Returns the in-browser cluster. The workbench is loaded only when that cluster exists. */
 export function cluster(): Tab {
   if (tab.value === undefined) throw new Error('the workbench needs a cluster in this tab');
   return tab.value;
@@ -23,7 +25,7 @@ export function showPane(name: Pane | undefined): void {
   opened.value = name === undefined ? [] : [name];
 }
 
-/** Why the worker has refused a call, or ''. It is shown below the time bar. */
+/** The error of the last failed workbench action, or ''. It is shown below the time bar. */
 export const workbenchError = signal('');
 
 export function attempt(work: Promise<unknown>): void {

@@ -1,3 +1,6 @@
+// Lets the user step through a paused in-browser cluster one network message at a time, delivering or
+// dropping each message.
+
 import { effect, signal } from '@preact/signals';
 import { inject } from '../live/chaos/chaos.js';
 import { nextMessage } from '../live/next-message.js';

@@ -3,14 +3,18 @@ import { focusPrompt, Prompt } from './prompt.js';
 import { queued, running, transcript } from './shell.js';
 import { attempt, cluster, isPaused } from './state.js';
 
-/** New output scrolls the transcript, unless the reader is further from its end than this. */
+/** The terminal scrolls to new output only while the user is within this distance of the bottom. */
 const followPixels = 40;
-/** Output that is complete within this time could not be read as it came, so it is shown from its top. */
+/**
+ * If a command prints all its output within this time, the terminal scrolls to the start of that output,
+ * which the user has had no time to read.
+ */
 const burstMs = 700;
 
 /**
- * Commands print lines and need no tty. So the terminal is text and a field, with the browser's own
- * selection, paste, screen reader and phone keyboard.
+ * The terminal of the in-browser cluster. Its commands need no TTY, so it uses plain text and an input field
+ * instead of a terminal emulator. Selection, paste, screen readers and phone keyboards therefore work
+ * natively.
  */
 export function Terminal() {
   const screen = useRef<HTMLDivElement>(null);

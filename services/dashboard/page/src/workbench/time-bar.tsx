@@ -18,6 +18,7 @@ const icons = {
   about: 'M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18Zm0 8v5m0-8h.01',
 };
 
+/** The toolbar that controls the in-browser cluster's virtual time: pause, speed, single steps and rewind. */
 export function TimeBar() {
   const speed = useComputed(() => cluster().time.value.speed).value;
   const clock = useComputed(() => {

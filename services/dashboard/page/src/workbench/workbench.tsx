@@ -12,8 +12,8 @@ import { followPauses } from './stepping.js';
 import { TimeBar } from './time-bar.js';
 
 /**
- * The parts of the frame that only a cluster in a tab has: the time bar above the view, and the tools below
- * it.
+ * The controls that only an in-browser cluster has: the time bar above the view, and the terminal, editor and
+ * message panes below it.
  */
 export default function Workbench() {
   useEffect(followShell, []);

@@ -18,11 +18,11 @@ export interface MemberRecord {
   /** Empty for a member that joined an existing cluster, which learns the members from its leader. */
   readonly initialMembers: readonly InitialMember[];
   /**
-   * For a member that joined: the other members at that time. It uses their
-   * addresses until its state has them.
+   * For a member that joined an existing cluster: the other members at that time. These addresses are used
+   * until the member list has been replicated.
    */
   readonly joined?: readonly InitialMember[] | undefined;
-  /** The cluster began with a saved snapshot, so its id need not follow from the flags. */
+  /** The cluster was restored from a snapshot, so its id may differ from the id that the flags would give. */
   readonly restored?: true;
 }
 
@@ -33,9 +33,10 @@ export interface InitialMember {
 }
 
 /**
- * Records the member as owner of the folder, or checks that it is. A member that used another's log could
- * vote twice in one term. The write also proves that the folder is writable before the member votes or
- * acknowledges entries. Returns the record of the first start. Rejects with an Error that says what to do.
+ * Records the member as the owner of a new data directory, or verifies that it owns an existing directory. A
+ * member that used another's log could vote twice in one term. The write also proves that the folder is
+ * writable before the member votes or acknowledges entries. Returns the record of the first start. Rejects
+ * with an Error that says what to do.
  */
 export async function claimDataDirectory(
   world: World,

@@ -14,7 +14,10 @@ export interface NewClusterOptions {
   readonly initialClusterToken?: string | undefined;
 }
 
-/** Computes the ids of the cluster and its members. Each of the first members gets the same result. */
+/**
+ * Computes the ids of the cluster and its members. The ids are deterministic, so all initial members agree on
+ * them without communicating.
+ */
 export function newCluster(config: NewClusterOptions): MemberRecord {
   const token = config.initialClusterToken ?? initialClusterTokenDefault;
   const initialMembers = Object.entries(config.initialCluster).map(([name, address]) => {
@@ -29,6 +32,7 @@ export function newCluster(config: NewClusterOptions): MemberRecord {
   return { name: config.name, id, clusterId, initialMembers };
 }
 
+/** The first Raft configuration of a new cluster. Undefined for a member that joins an existing cluster. */
 export function bootstrapOf({ initialMembers }: MemberRecord): Bootstrap | undefined {
   if (initialMembers.length === 0) return undefined;
   const ordered = [...initialMembers].sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -40,8 +44,8 @@ export function bootstrapOf({ initialMembers }: MemberRecord): Bootstrap | undef
 }
 
 /**
- * The address at which clients reach a member. If it listens on all addresses, this is the
- * host that the other members use.
+ * The address at which clients reach a member. A wildcard host such as 0.0.0.0 is replaced by the member's
+ * host in `initialCluster`.
  */
 export function clientAddress({
   name,

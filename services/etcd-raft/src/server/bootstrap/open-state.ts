@@ -12,8 +12,8 @@ export const serverDefaults = {
 } as const;
 
 /**
- * Opens the replicated state. Every response header needs the term, so follow() keeps a copy
- * of the node's term and leader.
+ * Opens an etcd member's state machine on a storage backend. Response headers need the Raft term, so pass the
+ * Raft node to `follow` once it has started; that keeps the term and leader up to date.
  */
 export function openState(world: World, record: MemberRecord, backend: Backend) {
   let raftTerm = 0;

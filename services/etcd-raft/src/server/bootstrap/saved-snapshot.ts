@@ -23,8 +23,8 @@ export interface RestoreOptions extends NewClusterOptions {
    */
   readonly bumpRevision?: number;
   /**
-   * Bumps the revision to this one, and writes every key again. So not even the revision of a single key goes
-   * back, which clients that compare resourceVersions rely on.
+   * Raises the store's revision to at least this value and rewrites every key, so that no key's revision
+   * decreases. Clients that compare resourceVersions rely on that.
    */
   readonly continuesAt?: number;
   readonly dataDirectory: string;
@@ -66,7 +66,7 @@ export async function restoreSnapshot(
   const snapshots = new SnapshotStore(world.disk, `${dataDirectory}/snapshots`, options.log);
   const metadata = { index: firstIndex, term: firstTerm, configuration: bootstrap.configuration };
   await snapshots.write(metadata, state.snapshot());
-  // This comes last, so that an interrupted restore does not leave a directory that looks complete.
+  // Write member.json last, so that an interrupted restore does not leave a directory that looks complete.
   await claimDataDirectory(world, dataDirectory, { ...record, restored: true });
   await state.store.close('etcdserver: server stopped');
   return { revision, foreignPasswords };

@@ -13,9 +13,9 @@ const requestDeadlineMs = 1_000;
 const queryIntervalMs = 1_000;
 
 /**
- * Finds the addresses of members that send messages to this one but are not in its state. This happens if it
- * has not yet received the entry that added its leader. Without the leader's address it could acknowledge
- * nothing, and would never catch up (etcd: addRemoteFromRequest). So it queries the members that it knows.
+ * Finds the address of a Raft peer that is missing from the local member list, by querying the known members.
+ * A follower needs this if it has not yet received the log entry that added its leader: without the leader's
+ * address, the follower could not reply and would never catch up (etcd: addRemoteFromRequest).
  */
 export class UnknownMembers {
   readonly #context: WireContext;

@@ -1,3 +1,6 @@
+// The RPCs between etcd members other than Raft messages: requests that followers forward to the leader, and
+// the member list.
+
 import type { ClusterId, LeaseId, MemberId } from '@kubelab/store';
 import {
   ByteReader,
@@ -62,8 +65,8 @@ const method = {
 } as const;
 
 /**
- * Serves these requests on the wire port. `leader` rejects them while this member does not lead. New members
- * may request the member list from any member.
+ * Serves the `PeerCalls` on the member's RPC port. `leader` rejects them while this member does not lead. New
+ * members may request the member list from any member.
  */
 export function peerService(leader: PeerCalls, cluster: () => Promise<ClusterView>): WireService {
   const handler =
@@ -179,8 +182,8 @@ export class PeerLinks {
   }
 
   /**
-   * Closes a connection that is no longer needed, once its requests have completed. One of them may be
-   * the removal of that very member.
+   * Closes a connection that is no longer needed, once its requests have completed. Closing earlier could
+   * lose the response to the request that removed this peer.
    */
   #maybeClose(id: MemberId, connection: PeerConnection): void {
     if (this.#connections.get(id) !== connection && connection.underWay === 0) void connection.client.close();

@@ -5,7 +5,10 @@ import { decodeEntry } from '../../state/entry.js';
 
 const entriesMax = 10;
 
-/** Returns the terms, indexes and first entries of a message, without secrets. */
+/**
+ * Converts a Raft message to a readable object for users who inspect cluster traffic: its terms, indexes and
+ * first entries, without secrets.
+ */
 export function revealRaftMessage({ from: _from, to: _to, ...message }: RaftMessage): object {
   if (message.type !== 'appendEntries') return message;
   const { entries, ...fields } = message;
@@ -24,7 +27,10 @@ function revealEntry({ index, term, type, data }: Entry): object {
   return { index, term, ...revealCommand(data) };
 }
 
-/** Most commands show only their type, because those of `auth` have keys and hashes of passwords. */
+/**
+ * Describes the command in a log entry. Most commands show only their type, because auth commands contain
+ * signing keys and password hashes.
+ */
 export function revealCommand(data: Uint8Array): object {
   const { command } = decodeEntry(data);
   if (command.type === 'txn') return { txn: revealTxn(command.request) };

@@ -19,7 +19,7 @@ import { revealRaftMessage } from './raft-contents.js';
 
 /** Group (certificate O) of the members. Only they may send Raft messages. */
 export const membersGroup = 'kubelab:etcd-members';
-/** Timeout of one snapshot transfer; the next one continues where it stopped. */
+/** Timeout of one snapshot transfer; a retry resumes from the last received byte. */
 const snapshotDeadlineMs = 120_000;
 const messageMethod = 'raft.message';
 const snapshotMethod = 'raft.snapshot';
@@ -32,7 +32,7 @@ export interface SnapshotTransfer extends SnapshotOffer {
 
 /** Receives a snapshot. */
 export interface SnapshotSink {
-  /** Number of bytes that are already here. The sender starts there. */
+  /** The number of bytes received in earlier attempts. The sender resumes at this offset. */
   readonly offset: number;
   write(piece: Uint8Array): Promise<void>;
   /** Call it when everything has arrived. Resolves when the snapshot is installed, or if it is not needed. */
@@ -48,7 +48,7 @@ export interface RaftReceiver {
 }
 
 export interface Peer {
-  /** As in its certificate, and in the names of links. */
+  /** The member's name, as used in its certificate and in the names of network links. */
   readonly name: string;
   readonly address: Address;
 }
@@ -113,7 +113,8 @@ export function createRaftTransport(
             isExitReported = false;
           },
           refused: (_machine, hasTimedOut) => {
-            // The member may have started again behind a partition, and may even lead.
+            // Do not report the exit again after a timeout: the member may have restarted behind a partition,
+            // and may even be the leader.
             if (hasTimedOut && isExitReported) return;
             isExitReported = true;
             for (const listener of refusalListeners) listener(peer);
@@ -146,8 +147,8 @@ export function createRaftTransport(
 }
 
 /**
- * The receiver first reports how much it already has. It ends its side when the snapshot is
- * installed; otherwise the stream fails.
+ * Streams a snapshot, starting at the offset that the receiver reports first. The receiver closes its side
+ * when the snapshot is installed; otherwise the stream fails.
  */
 async function sendPieces(
   stream: WireStream,
@@ -248,7 +249,7 @@ export function describe(method: string, message: Message): { kind: string; key:
   }
 }
 
-/** A snapshot shows only its term, index and size. */
+/** Returns a message's content for traffic inspection. A snapshot shows only its term, index and size. */
 function reveal(method: string, message: Message): MessageContent {
   if (method === messageMethod) return { body: revealRaftMessage(decodeMessage(fromWire(message))) };
   return {

@@ -4,18 +4,18 @@ import type { RaftMessage } from '../../raft/types.js';
 import type { RaftTransport } from '../peers/raft-transport.js';
 
 /**
- * If commits follow each other within this time, further entries are likely soon,
- * and they carry the commit index.
+ * Commits within this interval count as a burst, in which another AppendEntries message is likely to follow
+ * soon.
  */
 const burstWindowMs = 5;
-/** How long the commit index waits for such entries. */
+/** How long a `commit` message is held back during a burst. */
 const holdMs = 2;
 
 /**
- * Delays messages that only report a new commit index (`commit`); passes all others on. A single write is
- * reported as soon as its caller has the response. In a series of writes, the entries of each carry the
- * commit index of the one before, which saves every member a message, a wake-up and a pass of its loop. A
- * ReadIndex reply never overtakes the commit index.
+ * Sends a Raft leader's messages, but briefly holds back `commit` messages, which only announce a new commit
+ * index. During a burst of writes, the next AppendEntries carries that index, so the held message is dropped
+ * and followers wake up less often. After an isolated write, the message is sent in the next turn of the
+ * event loop. A held message is always sent before a ReadIndex reply.
  */
 export class CommitNotifier {
   readonly #world: Pick<World, 'clock' | 'timers'>;

@@ -14,12 +14,12 @@ export interface DiskAccessDependencies {
 }
 
 /**
- * Gives the disk to one writer at a time: the loop, which writes the log, or a snapshot. Tells the core
- * when the disk does not respond.
+ * A lock that lets only one writer use the disk at a time: the Raft loop, which writes the WAL, or a
+ * snapshot. If the lock is held for too long, it reports a stalled disk to Raft.
  */
 export class DiskAccess {
   readonly #dependencies: DiskAccessDependencies;
-  /** Start of the current use. */
+  /** Undefined while the lock is free. */
   #sinceMs: number | undefined;
   #isStalled = false;
   #waiting: (() => void)[] = [];
@@ -32,7 +32,7 @@ export class DiskAccess {
     return this.#sinceMs === undefined;
   }
 
-  /** Takes the disk, which must be free. Returns the time. */
+  /** Acquires the lock, which must be free. Returns the current monotonic time. */
   take(): number {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
     this.#sinceMs = nowMs;
@@ -51,7 +51,7 @@ export class DiskAccess {
     for (const resolve of waiting) resolve();
   }
 
-  /** Waits until the disk is free, and keeps it while `work` runs. */
+  /** Waits for the lock, and holds it while `work` runs. */
   async use<T>(work: () => Promise<T>): Promise<T> {
     while (!this.isFree) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     this.take();
@@ -66,7 +66,7 @@ export class DiskAccess {
     return this.#isStalled;
   }
 
-  /** The time at which check() must be called, because the current use counts as stalled then. */
+  /** The time at which the current write counts as stalled. The Raft loop must check for a stall then. */
   get checkAtMs(): number {
     if (this.#isStalled || this.#sinceMs === undefined) return Number.POSITIVE_INFINITY;
     return this.#sinceMs + this.#dependencies.stalledAfterMs();

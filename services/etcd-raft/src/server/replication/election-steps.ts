@@ -26,7 +26,10 @@ export interface ElectionStepsDependencies {
   readonly electionTimeoutMs: () => number;
 }
 
-/** Records this member's role in elections, for incident reports. It only reads the core. */
+/**
+ * Records this member's part in leader elections as steps: timeline events that link to their causes, from
+ * which incident reports are built. It never changes Raft's state.
+ */
 export class ElectionSteps {
   readonly #dependencies: ElectionStepsDependencies;
   #role: Role;
@@ -38,7 +41,7 @@ export class ElectionSteps {
   #grants: StepCause[] = [];
   /** The subject of the last pre-vote. It avoids duplicate steps when a candidate keeps retrying. */
   #lastPreVote = '';
-  /** The index of the entry with which this member began to lead, until that is committed. */
+  /** The index of this leader's first entry in its term. Cleared once that entry is committed. */
   #firstIndex: number | undefined;
   /** Whether this member has known a leader since it started. */
   #hasFollowed = false;
@@ -49,7 +52,7 @@ export class ElectionSteps {
     this.#term = dependencies.raft.term;
   }
 
-  /** Collects granted votes. Call it before the core handles the message. */
+  /** Collects granted votes. Call it before Raft handles the message. */
   heard(message: RaftMessage): void {
     if (message.type !== 'preVoteReply' && message.type !== 'requestVoteReply') return;
     const isPreVote = message.type === 'preVoteReply';

@@ -3,7 +3,10 @@ import type { Clock } from '@kubelab/world';
 import type { RaftLog } from '../../raft/log.js';
 
 const checkEveryMs = 250;
-/** If the log's size changed by more between two checks, a snapshot will soon replace its entries anyway. */
+/**
+ * Compression is skipped if the log's size changes by more than this between two checks. Under such a load, a
+ * snapshot soon replaces the entries anyway.
+ */
 const busyBytes = 256 * 1024;
 /** Smaller blocks compress badly. */
 const blockBytesMin = 128 * 1024;
@@ -13,8 +16,9 @@ const blockBytesMax = 512 * 1024;
 const packedLogBytesMax = 64 * 2 ** 20;
 
 /**
- * Compresses applied entries while the load is light. Only a lagging follower reads them again.
- * This also releases the buffers that the entries are views of: network messages, and whole WAL segments.
+ * Saves memory by compressing applied Raft log entries while the load is light. Only a lagging follower reads
+ * them again. This also releases the buffers that the entries are views of: network messages, and whole WAL
+ * segments.
  */
 export class LogPacker {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -30,7 +34,7 @@ export class LogPacker {
     this.#previous = { atMs: clock.monotonicMs(), bytes: log.bytes, applied: log.applied };
   }
 
-  /** Packs at most one block, of entries that were already applied at the previous check. */
+  /** Compresses at most one block of entries that were already applied at the previous check. */
   maybePack(): void {
     const log = this.#log;
     const previous = this.#previous;
@@ -38,7 +42,8 @@ export class LogPacker {
     if (atMs - previous.atMs < checkEveryMs) return;
     this.#previous = { atMs, bytes: log.bytes, applied: log.applied };
     if (Math.abs(log.bytes - previous.bytes) > busyBytes || log.bytes > packedLogBytesMax) return;
-    // A single recovered entry would keep its 16 MiB segment in memory.
+    // Compress entries recovered from the WAL even in small blocks, because a single such entry keeps a whole
+    // 16 MiB segment in memory.
     const bytesMin = log.packedIndex < this.#recoveredIndex ? 0 : blockBytesMin;
     const bounds = { through: previous.applied, bytesMin, bytesMax: blockBytesMax };
     log.pack(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));

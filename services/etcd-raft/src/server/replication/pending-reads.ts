@@ -10,7 +10,11 @@ interface Read {
   readonly reject: (error: RaftUnavailableError) => void;
 }
 
-/** Reads of this member that wait for their barrier. Reads that arrive in the same turn share one barrier. */
+/**
+ * This member's linearizable reads. Each waits for a barrier: the leader confirms its commit index
+ * (ReadIndex), and this member applies the log up to that index. Reads from the same turn of the event loop
+ * share one barrier.
+ */
 export class PendingReads {
   readonly #world: World;
   readonly #raft: Raft;
@@ -24,7 +28,8 @@ export class PendingReads {
   constructor(world: World, raft: Raft) {
     this.#world = world;
     this.#raft = raft;
-    // A random start, so that responses to requests from before a restart do not match.
+    // The context is the id of a ReadIndex request. It starts at a random number, so that responses to
+    // requests from before a restart do not match.
     this.#context = world.random.int(2 ** 40);
   }
 

@@ -10,7 +10,9 @@ interface Transfer {
   readonly deadline: Timer;
 }
 
-/** The caller that waits for a transfer of leadership. A new transfer fails the previous one. */
+/**
+ * Tracks a Raft leadership transfer until it completes or times out. A new transfer fails the previous one.
+ */
 export class PendingTransfer {
   readonly #world: World;
   readonly #raft: Raft;

@@ -19,7 +19,10 @@ interface Proposal extends Waiter {
   readonly data: Uint8Array;
 }
 
-/** Proposals of this member whose outcome is still open. */
+/**
+ * Tracks the entries that this member proposes to Raft, and settles each proposer's promise when its entry is
+ * applied or fails.
+ */
 export class Proposals {
   readonly #raft: Raft;
   readonly #timer: CommitTimer;
@@ -50,7 +53,7 @@ export class Proposals {
     return new RaftUnavailableError('notLeader', `${leader} leads`, { leader });
   }
 
-  /** Queues a proposal. All proposals of one turn are appended together. */
+  /** Queues a proposal. All proposals of one turn of the event loop are appended together. */
   add(data: Uint8Array): Promise<unknown> {
     const refusal = this.refusal();
     if (refusal !== undefined) return Promise.reject(refusal);

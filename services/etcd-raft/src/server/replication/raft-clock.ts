@@ -4,7 +4,7 @@ import type { Raft } from '../../raft/raft.js';
 
 /** A wake-up that is delayed by less than this does not count as late. */
 const lateThresholdMs = 50;
-/** After a late wake-up, a member waits for its leader this many times the delay. */
+/** After a late wake-up, a follower extends its election timeout by the delay multiplied by this factor. */
 const timeoutFactor = 2;
 /** Limit of the additional wait each time the leader stops responding, in election timeouts. */
 const extraTimeoutsMax = 2;
@@ -17,13 +17,13 @@ export interface RaftClockOptions {
 }
 
 /**
- * Drives the ticks of a Raft core without a timer for each tick: the member sleeps until
- * the next tick that has an effect.
+ * Drives the ticks of a Raft core without a timer for each tick: the member sleeps until the next tick that
+ * has an effect.
  *
- * The member's own time stops between the moment when it should have woken up and the moment when it does. So
- * a process that was stopped, or got no CPU time, handles the messages that have arrived before it considers
- * its leader unresponsive. The leader may have been delayed just as much, so a member that wakes up late also
- * waits longer for it. docs/design/failure-detection.md lists the resulting limits.
+ * Ticks follow an adjusted time, which pauses while a wake-up is overdue. So a process that was stopped, or
+ * got no CPU time, handles the messages that have arrived before it considers its leader unresponsive. The
+ * leader may have been delayed just as much, so a member that wakes up late also waits longer for it.
+ * docs/design/failure-detection.md lists the resulting limits.
  */
 export class RaftClock {
   readonly #world: Pick<World, 'clock' | 'timers'>;
@@ -31,14 +31,14 @@ export class RaftClock {
   readonly #onWake: () => void;
   #options: RaftClockOptions;
   #timer: Timer | undefined;
-  /** In the member's own time, which is the monotonic clock minus `#overdueMs`. */
+  /** In adjusted time, which is the monotonic clock minus `#overdueMs`. */
   #wakeAtMs = Number.POSITIVE_INFINITY;
   #overdueMs = 0;
   /** The core has received all ticks up to this time. */
   #tickedToMs: number;
   /** Delay of recent wake-ups: the largest one, halved with each later wake-up. */
   #lateMs = 0;
-  /** In the member's own time: an unresponsive leader is tolerated until then. */
+  /** The end of an extended election timeout, in adjusted time. */
   #extendedUntilMs = 0;
   /** The additional wait since the leader stopped responding. */
   #extraWaitMs = 0;
@@ -64,8 +64,8 @@ export class RaftClock {
   }
 
   /**
-   * Must be called before the core handles any input. Passes on the ticks so far, except
-   * the next one that has an effect.
+   * Must be called before the core handles any input. Delivers the elapsed ticks, but stops before a tick
+   * that would trigger a timeout or heartbeat.
    */
   catchUp(): void {
     this.#deliverTicks(this.#raft.ticksUntilDue - 1);
@@ -84,8 +84,8 @@ export class RaftClock {
     const nowMs = this.#nowMs();
     this.#wakeAtMs = Math.max(wakeAtMs, nowMs);
     const { timers } = this.#world;
-    // Node.js may fire a timer a millisecond early, hence the additional one. setImmediate lets messages that
-    // have arrived be handled before the time is checked.
+    // Node.js may fire a timer a millisecond early, so add 1 ms. setImmediate lets messages that have arrived
+    // be handled before the time is checked.
     const delayMs = this.#wakeAtMs - nowMs + 1;
     this.#timer = timers.setTimeout(() => timers.setImmediate(() => this.#wake()), delayMs);
   }
@@ -108,7 +108,7 @@ export class RaftClock {
     this.#timer?.cancel();
   }
 
-  /** Returns the time of the core's next tick with an effect, in the member's own time. */
+  /** Returns the time of the core's next tick with an effect, in adjusted time. */
   #dueMs(): number {
     const dueMs = this.#tickedToMs + this.#raft.ticksUntilDue * this.#options.tickMs;
     return Math.max(dueMs, this.#isFollowing() ? this.#extendedUntilMs : 0);
@@ -145,8 +145,8 @@ export class RaftClock {
   }
 
   /**
-   * Passes on at most `ticksMax` of the elapsed ticks. At most one more stays pending; the others are
-   * dropped.
+   * Delivers up to `ticksMax` elapsed ticks to the core. If more have elapsed, one tick stays pending and the
+   * rest are dropped.
    */
   #deliverTicks(ticksMax: number): void {
     const nowMs = this.#nowMs();
@@ -160,7 +160,7 @@ export class RaftClock {
     return Math.floor((nowMs - this.#tickedToMs) / this.#options.tickMs + epsilonTicks);
   }
 
-  /** Returns the member's own time. */
+  /** Returns the adjusted time. */
   #nowMs(): number {
     const nowMs = this.#world.clock.monotonicMs() - this.#overdueMs;
     if (nowMs <= this.#wakeAtMs) return nowMs;

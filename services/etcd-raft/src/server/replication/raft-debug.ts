@@ -18,7 +18,10 @@ export interface RaftDebugSource {
   readonly nameOf: (id: MemberId) => string;
 }
 
-/** Serves `debug.raft` {} -> RaftMemberStatus of this member. Only for members of kubelab:operators. */
+/**
+ * Serves the `debug.raft` RPC, which returns this member's Raft status. Callers must be in the group
+ * kubelab:operators.
+ */
 export function raftDebugService(source: RaftDebugSource): WireService {
   return {
     authorize: requireOperator,
@@ -54,6 +57,7 @@ function raftMemberStatus({ node, raft, clock, nameOf }: RaftDebugSource): RaftM
   };
 }
 
+/** Returns the index at which each term starts, within the last `entriesMax` entries. */
 function latestTerms(log: RaftLog): RaftTermStart[] {
   const first = Math.max(log.firstIndex, log.lastIndex - entriesMax + 1);
   return log

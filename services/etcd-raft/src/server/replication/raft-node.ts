@@ -34,7 +34,10 @@ import { ticksOf } from './ticks.js';
 /** Election timeouts without a response from the disk before this member gives up leadership. */
 const diskStallTimeouts = 4;
 const stopPollMs = 1;
-/** Part of an election timeout that a lease leaves unused, because clocks run at different speeds. */
+/**
+ * The fraction by which the leader lease is shorter than the election timeout, because clocks run at
+ * different speeds.
+ */
 const clockDriftShare = 0.1;
 
 export interface RaftNodeOptions extends CompactionOptions {
@@ -58,7 +61,7 @@ export interface RaftNodeOptions extends CompactionOptions {
    * Otherwise reads use ReadIndex.
    */
   readonly leaseReads: boolean;
-  /** A learner that lacks more entries is not promoted. */
+  /** A learner can be promoted only if it lags by at most this many entries. */
   readonly learnerReadyEntries: number;
   /** Called when a write to disk failed. The member has stopped taking part and must be restarted. */
   readonly diskFailed?: ((error: Error) => void) | undefined;
@@ -103,10 +106,10 @@ export async function startRaftNode(
 }
 
 /**
- * The loop around the core. It collects the inputs of one event-loop turn (messages, proposals, ticks),
- * then repeats until there is nothing to do: send messages, write to disk, apply committed entries. While
- * the disk is writing, everything continues that does not depend on it, and new entries are collected for
- * the next write (group commit).
+ * The loop that performs I/O for the core, the pure Raft state machine in raft/raft.ts. It collects the
+ * inputs of one event-loop turn (messages, proposals, ticks), then repeats until there is nothing to do: send
+ * messages, write to disk, apply committed entries. During a disk write, work that does not depend on the
+ * write continues, and new entries are collected for the next write (group commit).
  */
 class RaftLoop implements RaftNode, RaftReceiver {
   readonly #world: World;
@@ -353,7 +356,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#snapshots.maybeCompact();
   }
 
-  /** Starts to write to the disk. When that is done, tells the core and sends the messages that waited. */
+  /** Starts to write to the disk. When that is done, notifies the core and sends `messagesAfterPersist`. */
   #persist(ready: Ready): void {
     const { entries, hardState, messagesAfterPersist } = ready;
     const send = () => {

@@ -3,13 +3,16 @@ import type { World } from '@kubelab/world';
 import type { Entry } from '../../raft/types.js';
 import { sampledTraceOf } from '../../state/entry-trace.js';
 
-/** Limit of entries traced from append to commit at a time. Beyond it only append and apply are recorded. */
+/**
+ * The maximum number of entries whose fsync time is remembered until they commit. Further entries get a
+ * commit span of zero length.
+ */
 const followedMax = 1_024;
 
 /**
- * Records what this member does for a sampled write: append with fsync, the wait for the quorum, and apply.
- * The parent of each span is the apiserver's context, which is stored in the entry, so that no trace is
- * broken when a member dies.
+ * Records the tracing spans of a sampled write on this member: append with fsync, the wait for the quorum,
+ * and apply. The parent of each span is the apiserver's context, which is stored in the entry, so that no
+ * trace is broken when a member dies.
  */
 export class RaftSpans {
   readonly #tracer: Tracer;
@@ -22,8 +25,8 @@ export class RaftSpans {
   }
 
   /**
-   * Call it before the write, and the returned function when the write is durable.
-   * Undefined if no entry is sampled.
+   * Starts the spans of a WAL write. Call the returned function when the write is durable. Undefined if no
+   * entry is sampled.
    */
   append(entries: readonly Entry[], role: string): (() => void) | undefined {
     const sampled = this.#sampled(entries);
@@ -43,7 +46,10 @@ export class RaftSpans {
     };
   }
 
-  /** Call it before the entries are applied, and the returned function afterwards. */
+  /**
+   * Records the commit spans and starts the apply spans. Call the returned function after applying the
+   * entries.
+   */
   apply(committed: readonly Entry[]): (() => void) | undefined {
     const sampled = this.#sampled(committed);
     if (sampled === undefined) {
@@ -53,7 +59,7 @@ export class RaftSpans {
     const nowMs = this.#clock.monotonicMs();
     for (const { trace, index, term } of sampled) {
       const attributes = { 'raft.index': index, 'raft.term': term };
-      // Without a recorded time of the fsync, as after a restart or beyond followedMax, the span is empty.
+      // Without a recorded time of the fsync, as after a restart or beyond `followedMax`, the span is empty.
       this.#tracer.record('raft commit', trace, this.#durableMs.get(index) ?? nowMs, attributes);
       this.#durableMs.delete(index);
     }

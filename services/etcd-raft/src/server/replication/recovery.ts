@@ -27,8 +27,8 @@ export interface Recovered {
 }
 
 /**
- * Restores a member after a start: the newest state that the state machine or a
- * snapshot has, and the log after it.
+ * Recovers a member's Raft state at startup. Loads the newer of the state machine's durable state and the
+ * latest snapshot, and then the WAL entries that follow.
  */
 export async function recover(dependencies: {
   readonly directory: string;
@@ -53,7 +53,7 @@ export async function recover(dependencies: {
   );
   if (known === undefined) throw missingSnapshotError;
   const termAt = new Map(contents.entries.map(({ index, term }) => [index, term]));
-  // A snapshot's term comes first: the log may hold an entry at its index that was never committed.
+  // Prefer the term recorded in a snapshot: the log may hold an entry at its index that was never committed.
   const term =
     [newest?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === known.index)?.term ??
     termAt.get(known.index) ??
@@ -115,8 +115,8 @@ function bootstrapState(stateMachine: StateMachine, { configuration, context }: 
 }
 
 /**
- * For a log that contains the state's last applied entry. Earlier entries are kept too, for followers that
- * are slightly behind.
+ * Recovers from a WAL that contains the state's last applied entry. Earlier entries are kept too, for
+ * followers that are slightly behind.
  */
 function recoverWholeLog(
   { hardState, entries }: WalContents,

@@ -32,23 +32,23 @@ interface Dependencies {
   readonly withDisk: <T>(work: () => Promise<T>) => Promise<T>;
   /** Advances the core's clock. Must be called before the core handles a leader's message. */
   readonly catchUpClock: () => void;
-  /** Called when the core has something to do. */
+  /** Wakes the Raft loop, because Raft may have new work. */
   readonly changed: () => void;
   readonly diskFailed: (error: unknown) => void;
   readonly stopped: () => boolean;
 }
 
-/** Part of the log that is kept when it exceeds its size limit. */
+/** Compaction shrinks the log to at most this fraction of its size limit. */
 const retainedShare = 0.5;
 /**
- * The log must grow by this part of the newest snapshot before the next one is made. The cost of snapshots
- * is then proportional to the data written, however large the state is (dissertation, 5.1.2). Small
- * snapshots cost too little to matter.
+ * The log must grow by this fraction of the newest snapshot's size before another snapshot is taken. The cost
+ * of snapshots is then proportional to the data written, however large the state is (dissertation, 5.1.2).
+ * Small snapshots cost too little to matter.
  */
 const growthShare = 0.25;
 /**
- * Size limit of the log, as a part of the newest snapshot. When the log exceeds it, the part that is removed
- * is `growthShare` of the snapshot.
+ * Size limit of the log, as a fraction of the newest snapshot's size. It is chosen so that each compaction
+ * frees `growthShare` of that size.
  */
 const logShare = growthShare / (1 - retainedShare);
 const smallSnapshotBytes = 4 << 20;
@@ -207,7 +207,7 @@ export class Snapshots {
     return {
       offset: incoming.offset,
       write: (piece) => {
-        // During the transfer the leader may send nothing else, so each piece counts as a sign of life.
+        // During the transfer the leader may send nothing else, so each chunk resets the election timer.
         recordLeaderContact();
         return incoming.write(piece);
       },

@@ -4,9 +4,12 @@ import { sizeOf } from '../../raft/entries.js';
 import type { RaftMessage } from '../../raft/types.js';
 import type { RaftTransport } from '../peers/raft-transport.js';
 
-/** Messages that follow each other within this time count as a series. */
+/** Messages that follow each other within this time count as a burst. */
 const seriesGapMs = 5;
-/** How long messages to a spare follower are held. */
+/**
+ * How long messages are held for a spare follower, which is a follower that the leader does not need for a
+ * quorum.
+ */
 const holdMs = 2;
 /** Larger messages are sent immediately, because little is saved by combining them. */
 const heldBytesMax = 64 * 1024;
@@ -14,11 +17,10 @@ const heldBytesMax = 64 * 1024;
 type HeldMessage = RaftMessage & { readonly type: 'appendEntries' | 'heartbeat' };
 
 /**
- * Delays messages to followers that are not needed for a majority. A majority decides, so in a series of
- * writes or reads only the fastest majority gets each message immediately. The other followers get a batch
- * every two milliseconds: one message, one wake-up, one sync of their disk, often on the same machine. If a
- * fast follower fails, the next one is up to date within those two milliseconds and replaces it. For the core
- * this looks like a network with a small delay that sometimes loses a heartbeat when a newer one follows.
+ * Batches a Raft leader's messages to spare followers. During a burst of requests, only the fastest majority
+ * gets each message immediately. Spare followers get one batch every `holdMs`, which saves them wake-ups and
+ * fsyncs, and they stay close enough to replace a follower that fails. This is safe, because Raft tolerates
+ * delayed messages and lost heartbeats.
  */
 export class SpareFollowers {
   readonly #world: Pick<World, 'clock' | 'timers'>;
@@ -80,7 +82,10 @@ function canDelay(message: RaftMessage): message is HeldMessage {
   );
 }
 
-/** Combines entries that continue the previous message. Of several heartbeats only the latest is needed. */
+/**
+ * Adds a message to the batch. Consecutive AppendEntries are merged, and a heartbeat replaces a heartbeat
+ * that directly precedes it.
+ */
 function coalesce(held: HeldMessage[], message: HeldMessage): void {
   const last = held.at(-1);
   if (last?.type === 'heartbeat' && message.type === 'heartbeat' && last.term === message.term) {

@@ -1,4 +1,4 @@
-/** Longest tick: the resolution of all timeouts. */
+/** The maximum length of a tick, the unit in which Raft measures its timeouts. */
 const tickMsMax = 25;
 const ticksPerHeartbeatMin = 2;
 /**
@@ -13,7 +13,10 @@ interface Ticks {
   readonly heartbeatTicks: number;
 }
 
-/** Throws RangeError for timeouts that cannot work. */
+/**
+ * Converts the timeouts from milliseconds to ticks. Throws RangeError if the election timeout is shorter than
+ * two heartbeat intervals.
+ */
 export function ticksOf(timeouts: {
   readonly electionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;

@@ -7,7 +7,10 @@ import { originOf, readBarrier, type ServerDependencies, submitCommand, throwIf 
 const tokenKeyBytes = 32;
 const saltBytes = 16;
 
-/** Manages users and roles for clients. Changes go through the log; passwords are hashed before that. */
+/**
+ * Implements etcd's Auth API. Changes to users and roles are replicated through the Raft log, which only
+ * contains the hashes of passwords.
+ */
 export function createAuthServer(dependencies: ServerDependencies, hasher: PasswordHasher): AuthServer {
   const { random } = dependencies.world;
   const change = (operation: AuthOperation, caller: Caller): Promise<ResponseHeader> =>

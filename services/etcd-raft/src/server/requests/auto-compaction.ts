@@ -12,7 +12,7 @@ export type AutoCompaction =
   | { readonly mode: 'revision'; readonly retention: number };
 
 const hourMs = 3_600_000;
-/** A periodic compaction runs this many times per retention, but at least once an hour. */
+/** A periodic compaction runs this many times per retention period, but at least once an hour. */
 const samplesPerRetention = 10;
 const periodMaxMs = hourMs;
 const periodMinMs = 100;

@@ -14,8 +14,8 @@ type ClusterCalls = Pick<
 >;
 
 /**
- * Changes the membership. Invalid changes are refused here, and so are those that would risk the majority
- * (etcd: strict reconfig check).
+ * Implements etcd's Cluster API, which lists and changes members. Rejects invalid changes and changes that
+ * could lose the quorum (etcd: strict reconfig check).
  */
 export function createClusterServer(dependencies: ServerDependencies): ClusterCalls {
   const { members } = dependencies.state;
@@ -55,6 +55,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterCa
     memberRemove: async (id, caller) => {
       await authorize(caller);
       const member = requireMember(dependencies, id);
+      // The change in the number of started members. A member has no name until it first starts.
       const started = member.name === '' ? 0 : -1;
       if (!member.isLearner && started < 0) checkStarted(members.list, { voters: -1, started });
       return change([{ type: 'remove', id }]);
@@ -92,7 +93,10 @@ function checkUrls(urls: readonly string[]): void {
     throw invalidArgument('given member URLs are invalid');
 }
 
-/** After the change, a majority of the voters must have started at least once. */
+/**
+ * Throws unless, after the change, a majority of the voters have started at least once. `change` holds the
+ * amounts by which the two counts change.
+ */
 function checkStarted(
   members: readonly Member[],
   change: { readonly voters: number; readonly started: number },

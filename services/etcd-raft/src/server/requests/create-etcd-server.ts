@@ -67,7 +67,7 @@ export interface EtcdServerOptions extends ClusterIdentity {
 export interface RunningEtcdServer {
   readonly server: EtcdServer;
   readonly quota: Quota;
-  /** Calls from other members while this one leads. */
+  /** Handles the requests that followers forward while this member is the leader. */
   readonly asLeader: PeerCalls;
   /** Ends all watches and stops proposing. The caller stops the node and the store. */
   close(): void;
@@ -137,8 +137,8 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
 }
 
 /**
- * Shortest time to live of a lease, in seconds. As in etcd it is 1.5 election timeouts, so that no
- * lease ends during an election.
+ * Shortest time to live of a lease, in seconds. As in etcd it is 1.5 election timeouts, so that no lease
+ * expires during an election.
  */
 function ttlMin({ electionTimeoutMs }: EtcdServerOptions): number {
   return Math.ceil((1.5 * electionTimeoutMs) / 1000);
@@ -287,7 +287,7 @@ function createLeases(
   };
 }
 
-/** 63 random bits without 0, so that the id is positive as an int64. */
+/** A nonzero random 63-bit number, so that the id is positive as an int64. */
 function randomLeaseId({ world }: ServerDependencies): LeaseId {
   const bytes = Buffer.from(world.random.bytes(8));
   const id = bytes.readBigUInt64BE() >> 1n;

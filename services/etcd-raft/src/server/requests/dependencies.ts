@@ -9,7 +9,9 @@ import type { Tokens } from '../../state/tokens.js';
 import type { Applied } from '../peers/peers.js';
 import type { Forwarder } from './forwarder.js';
 
-/** The parts of a member that the functions of its client interface share. */
+/**
+ * The dependencies shared by an etcd member's request handlers (KV, lease, cluster, auth and maintenance).
+ */
 export interface ServerDependencies extends ClusterIdentity {
   readonly world: World;
   readonly telemetry: Telemetry;
@@ -46,12 +48,12 @@ export function readBarrier({ forwarder }: ServerDependencies): Promise<void> {
   return forwarder.readBarrier();
 }
 
-/** Attempts per entry, if users and roles keep changing. */
+/** How often `submit` proposes an entry that is rejected because users or roles changed concurrently. */
 const attemptsMax = 4;
 
 /**
- * Writes an entry on behalf of a caller. If users or roles change before the entry is applied, all members
- * refuse it. It is then checked again under the new rules and forwarded again.
+ * Proposes a Raft log entry on behalf of a client. If users or roles change before the entry is applied, all
+ * members refuse it. It is then checked again under the new rules and forwarded again.
  */
 export async function submit(
   dependencies: ServerDependencies,

@@ -6,8 +6,8 @@ import type { Applied, LeaseTime, PeerCalls, PeerLinks } from '../peers/peers.js
 import { isMisdirected, storeErrorOf, unavailable } from './raft-errors.js';
 
 /**
- * Limit of requests that wait for a leader, and of those that wait for their effect on this member. Beyond it
- * the former are refused, and the latter return immediately.
+ * The size limit of both wait queues. At the limit, a request that needs to wait for a leader is rejected,
+ * and a committed request returns without waiting to be applied locally.
  */
 const waitingMax = 20_000;
 /** Delay before a retry if the leader refused although it still leads. */
@@ -128,8 +128,8 @@ export class Forwarder {
   }
 
   /**
-   * Runs the request on the leader. Retries while there is none, or the leader
-   * certainly did not append the entry.
+   * Runs the request on the leader. Retries while there is no leader, or if the leader certainly did not
+   * append the entry.
    */
   async #runOnLeader<T>(run: (leader: PeerCalls) => Promise<T>): Promise<T> {
     const { world, node, leaderWaitMs } = this.#options;

@@ -2,12 +2,12 @@ import type { Timer, World } from '@kubelab/world';
 import type { RaftNode } from '../../contract.js';
 import type { KnownLeader } from '../../etcd-server.js';
 
-/** Number of election timeouts without a leader, as in etcd. */
+/** The leader counts as lost after this many election timeouts, as in etcd. */
 const leaderlessTimeoutsMax = 3;
 
 /**
- * Notifies streams that need a leader once this member has had none for three election
- * timeouts, because it may be cut off.
+ * Detects that this member has had no leader for three election timeouts, and so may be partitioned. Streams
+ * that require a leader, such as watches, are then closed so that clients can fail over.
  */
 export class LeaderMonitor implements KnownLeader {
   readonly #node: RaftNode;

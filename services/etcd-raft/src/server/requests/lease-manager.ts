@@ -7,7 +7,9 @@ import type { Lessor } from '../../state/lessor.js';
 import type { LeaseTime } from '../peers/peers.js';
 import { isMisdirected } from './raft-errors.js';
 
-/** Interval at which the leader looks for expired leases, as in etcd. Without leases it does not look. */
+/**
+ * Interval at which the leader checks for expired leases, as in etcd. The timer only runs while leases exist.
+ */
 const checkMs = 500;
 const readyRetryMs = 50;
 
@@ -49,8 +51,8 @@ export class LeaseManager {
       const renewed = lessor.renew(id, this.#nowMs());
       if (typeof renewed === 'object') return { ttl: renewed.ttl, grantedTtl: renewed.ttl };
       if (renewed === 'expired' || renewed === 'notFound') return { ttl: -1, grantedTtl: 0 };
-      // The log has a checkpoint with the time that was left before this renewal. A later leader would use
-      // it, so it is cleared before the client gets a response.
+      // The lease has a checkpoint of its remaining TTL from before this renewal. Clear the checkpoint before
+      // responding, or the next leader would expire the lease too early.
       const checkpoints = [{ id, remainingTtl: 0 }];
       await node.enqueue(encodeEntry({ type: 'leaseCheckpoint', checkpoints }, internalOrigin));
     }
@@ -77,8 +79,8 @@ export class LeaseManager {
   async #untilReady(): Promise<void> {
     const leadership = this.#leadership;
     if (leadership !== undefined && (await leadership.promoted) && this.#leadership === leadership) return;
-    // Produce the error: if this member does not lead, enqueue() appends nothing and rejects with the
-    // leader's id.
+    // Propose an empty checkpoint to get the right error: if this member does not lead, enqueue() appends
+    // nothing and rejects with the leader's id.
     await this.#options.node.enqueue(
       encodeEntry({ type: 'leaseCheckpoint', checkpoints: [] }, internalOrigin),
     );

@@ -15,12 +15,12 @@ import {
 import { storeErrorOf } from './raft-errors.js';
 
 /**
- * Version of etcd's API that this member implements. From 3.5.13 on, a kube-apiserver uses progress requests,
- * which older versions answer too early, before all events are sent.
+ * Version of etcd's API that this member implements. kube-apiserver only sends watch progress requests to
+ * etcd 3.5.13 or later, because older versions reply before all events are sent.
  */
 export const protocolVersion = '3.5.13';
 export const quotaBytesDefault = 2 * 1024 ** 3;
-/** Size of a put in the quota beyond the request itself, as in etcd. */
+/** The bytes that a put counts against the quota in addition to the request's size, as in etcd. */
 const putOverheadBytes = 256;
 
 type MaintenanceCalls = Pick<
@@ -28,6 +28,10 @@ type MaintenanceCalls = Pick<
   'status' | 'alarm' | 'defragment' | 'hash' | 'hashKv' | 'snapshot' | 'moveLeader'
 >;
 
+/**
+ * Implements etcd's Maintenance API: status, alarms, defragmentation, hashes, snapshots and leadership
+ * transfer.
+ */
 export function createMaintenance(dependencies: ServerDependencies): MaintenanceCalls {
   const { state, node } = dependencies;
   const { store } = state;
@@ -134,12 +138,12 @@ export class Quota {
     this.#bytesMax = this.#configuredBytes;
   }
 
-  /** Lowers the quota to the present size and `roomBytes`, until the next call or a restart. */
+  /** Lowers the quota to the store's current size plus `roomBytes`, until the next call or a restart. */
   leave(roomBytes: number): void {
     this.#bytesMax = Math.min(this.#configuredBytes, this.#dependencies.state.store.bytes + roomBytes);
   }
 
-  /** Whether the request would exceed the quota. If so, call refuse(). */
+  /** Whether the request would exceed the quota. */
   isExceededBy(request: TxnRequest, requestBytes: number): boolean {
     return this.isExceeded(requestBytes + putOverheadBytes) && mayPut(request);
   }

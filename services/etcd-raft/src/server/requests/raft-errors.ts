@@ -2,7 +2,7 @@ import { StoreError, storeError } from '@kubelab/store';
 import { InvalidMembershipChangeError, RaftUnavailableError } from '../../contract.js';
 
 /**
- * Maps errors of the log to StoreErrors, which tell the caller whether a retry is safe. Returns other errors
+ * Maps Raft errors to StoreErrors, which tell the caller whether a retry is safe. Returns other errors
  * unchanged.
  */
 export function storeErrorOf(error: unknown): unknown {
@@ -46,7 +46,10 @@ export function unavailable(error: RaftUnavailableError): StoreError {
   }
 }
 
-/** Whether the entry was certainly not appended, and a retry will help, here or on another member. */
+/**
+ * Whether a proposal failed only because this member is not the active leader. The entry was not appended, so
+ * a retry is safe.
+ */
 export function isMisdirected(error: unknown): error is RaftUnavailableError {
   if (!(error instanceof RaftUnavailableError) || error.mayHaveCommitted) return false;
   const { reason } = error;

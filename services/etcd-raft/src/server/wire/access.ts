@@ -3,17 +3,20 @@ import type { Identity } from '@kubelab/world';
 import { covers, mergePermissions } from '../../state/permissions.js';
 
 /**
- * Groups that may use the store, on both the wire port and the gRPC port. The group comes from the
- * organizations (O) of the client certificate. Any other certificate of the cluster is not enough: nodes,
- * kube-proxies, schedulers and members have one too, and the store contains every Secret. etcd's users and
- * roles (src/state/auth.ts) can only restrict access further.
+ * Groups that may use the store, on both kubelab's RPC port (packages/wire) and the gRPC port. The group
+ * comes from the organizations (O) of the client certificate. Any other certificate of the cluster is not
+ * enough: nodes, kube-proxies, schedulers and members have one too, and the store contains every Secret.
+ * etcd's users and roles (src/state/auth.ts) can only restrict access further.
  */
 const allowedGroups = ['kubelab:apiservers', 'kubelab:operators'];
 
 /** Operators with read access only. The dashboard reads the history of objects. */
 const readOnlyUsers = ['dashboard-0'];
 
-/** history-0 is an operator that must work without the store, and must never learn the values of Secrets. */
+/**
+ * The history service is in the operators group, but must work without the store, and must never learn the
+ * values of Secrets.
+ */
 const deniedUser = 'kubelab:history';
 
 /** Methods that change nothing: first those of the wire port, then gRPC paths. All others count as writes. */
@@ -32,8 +35,8 @@ const readMethods = new Set([
 ]);
 
 /**
- * chaos-0 writes and reads keys of its own to check the store, and maintains it in scenarios. It needs
- * neither other keys nor other methods, although it is an operator.
+ * The chaos controller reads and writes test keys to check the store's consistency, and runs maintenance
+ * actions for scenarios. It is in the operators group, but is limited to these methods and this key prefix.
  */
 const checker = {
   commonName: 'kubelab:chaos-0',
@@ -52,8 +55,8 @@ const checkerKeys = mergePermissions([
 const publicMethods = new Set(['/grpc.health.v1.Health/Check']);
 
 /**
- * Returns the reason to refuse the method, or undefined if it is allowed. The detail is for people;
- * etcd's clients get only etcd's text.
+ * Returns the reason to refuse the method, or undefined if it is allowed. gRPC clients get etcd's standard
+ * error text, without the detail.
  */
 export function refuseAccess(identity: Identity | undefined, method: string): StoreError | undefined {
   if (publicMethods.has(method)) return undefined;
@@ -69,8 +72,8 @@ export function refuseAccess(identity: Identity | undefined, method: string): St
 }
 
 /**
- * Returns the reason to refuse access to these keys, or undefined. `ranges` is
- * called only if the keys matter.
+ * Returns the reason to refuse access to these keys, or undefined. `ranges` is called only for a client that
+ * is limited to a key prefix.
  */
 export function refuseKeys(
   { commonName }: Identity,

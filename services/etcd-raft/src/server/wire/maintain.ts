@@ -5,8 +5,9 @@ import { noMember } from '../../state/members.js';
 import type { RunningEtcdServer } from '../requests/create-etcd-server.js';
 
 /**
- * `store.maintain` { action, roomBytes? } -> { dbBytes }: runs a chaos scenario's `store` step on this
- * member.
+ * Handles the `store.maintain` RPC, with which a chaos scenario lowers or restores this etcd member's quota,
+ * compacts, defragments or clears alarms. `head` is the request: `{ action, roomBytes? }`. Returns the
+ * resulting database size.
  */
 export async function maintain(
   { server, quota }: RunningEtcdServer,
@@ -33,7 +34,7 @@ function ignoreCompacted(error: unknown): void {
   if (!(error instanceof StoreError) || error.code !== 'compacted') throw error;
 }
 
-/** Also clears the alarms of other members, which may be down. */
+/** Clears the NOSPACE alarms of all members, including members that are down. */
 async function disarm(server: EtcdServer, caller: Caller): Promise<void> {
   const { alarms } = await server.alarm({ action: 'get', memberId: noMember, alarm: 'noSpace' }, caller);
   for (const alarm of alarms) await server.alarm({ action: 'deactivate', ...alarm }, caller);

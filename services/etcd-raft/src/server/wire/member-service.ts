@@ -6,7 +6,10 @@ import type { RunningEtcdServer } from '../requests/create-etcd-server.js';
 import { refuseAccess } from './access.js';
 import { maintain } from './maintain.js';
 
-/** Lists, changes and maintains the members over packages/wire. etcdctl does the same over gRPC. */
+/**
+ * Serves etcd's membership and maintenance operations over kubelab's RPC protocol (packages/wire). etcdctl
+ * uses the gRPC gateway instead.
+ */
 export function memberService(running: RunningEtcdServer): WireService {
   const { server } = running;
   const handler =

@@ -32,9 +32,9 @@ export interface StoreServiceOptions {
 type Handler = (request: Message, caller: Caller) => Promise<Message>;
 
 /**
- * Serves the store over packages/wire, for apiservers and operators. Errors are StoreErrors, mapped as in
- * packages/store. A follower forwards writes and names the leader in the head of its response, so that the
- * client sends the next one there.
+ * Serves etcd's key, lease and watch API over kubelab's RPC protocol (packages/wire), for apiservers and
+ * operators. Errors are StoreErrors, mapped as in packages/store. A follower forwards writes and names the
+ * leader in the head of its response, so that the client sends its next write directly to the leader.
  */
 export function storeService({ server, leaderElsewhere }: StoreServiceOptions): WireService {
   const handler =
@@ -118,7 +118,9 @@ function authorizeKeys({ identity }: Caller, ranges: () => readonly KeyRange[]):
   if (refused !== undefined) throw refused;
 }
 
-/** A class, because V8 creates object literals with a getter slowly. */
+/**
+ * The `Caller` of an RPC request. This is a class because V8 creates object literals with a getter slowly.
+ */
 class WireCaller implements Caller {
   readonly identity: Caller['identity'];
   readonly token = undefined;

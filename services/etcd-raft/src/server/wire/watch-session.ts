@@ -4,14 +4,14 @@ import { aborted } from '@kubelab/world';
 import type { Caller, EtcdServer, WatchSink } from '../../etcd-server.js';
 
 /**
- * Limit of data that waits for the reader. Beyond it the watch pauses; when the data has been
- * sent, it continues from history.
+ * The size limit of unsent responses. Above this limit the watch pauses, and catches up from history once the
+ * queue has drained.
  */
 const queuedBytesMax = 1024 * 1024;
 
 type Response = Parameters<WatchSink['deliver']>[0];
 
-/** Equal watches receive the same response object, which is encoded only once. */
+/** Watches with identical filters receive the same response object, which is encoded only once. */
 const encoded = new WeakMap<Response, Uint8Array>();
 
 function encodeOnce(response: Response): Uint8Array {
@@ -24,8 +24,9 @@ function encodeOnce(response: Response): Uint8Array {
 }
 
 /**
- * Serves one watch until its stream ends. Messages from the reader request progress. If this member has had
- * no leader for three election timeouts, the stream fails, and the reader continues on another member.
+ * Serves one watch until its stream ends. An empty message from the client requests a progress notification.
+ * If this member has had no leader for three election timeouts, the stream fails, and the client reconnects
+ * to another member.
  */
 export async function serveWatch(options: {
   readonly server: EtcdServer;
@@ -49,18 +50,18 @@ export async function serveWatch(options: {
       stream.fail(toWireError(error));
     },
   });
-  // A watch that starts now first gets the current revision. If the stream breaks before the first event,
-  // the reader resumes from there.
+  // A watch without a start revision first gets the current revision. If the stream breaks before the first
+  // event, the client resumes from that revision.
   if ((request.startRevision ?? 0) === 0)
     stream.send({ head: null, payload: encodeWatchResponse({ header: watch.header, events: [] }) });
   const stopWatchingLeader = server.leader.whenLost(() => stream.fail(toWireError(storeError('noLeader'))));
   try {
     for await (const message of stream)
       if (message.payload === noBytes || message.payload.byteLength === 0) watch.requestProgress();
-    // The reader sends nothing more, but still receives events.
+    // The client has closed its sending side, but still receives events.
     await aborted(stream.signal);
   } catch (error) {
-    // The reader is gone or was disconnected. The stream has already reported that.
+    // A WireError means that the client has disconnected. The stream has already reported that.
     if (!(error instanceof WireError)) throw error;
   } finally {
     stopWatchingLeader();

@@ -8,13 +8,16 @@ import { timingErrorMs } from '../model/tolerances.js';
 
 /** A period in which a fault or failure acts on pods. */
 export interface PodDisturbance extends Disturbance {
-  /** Nodes, and pods as `NAMESPACE/NAME`. */
+  /** The names of the affected nodes, and the affected pods as `NAMESPACE/NAME`. */
   readonly places: readonly string[];
   /** The pods are dead or frozen. Otherwise some clients may still reach them. */
   readonly stopsPods: boolean;
 }
 
-/** In Compose, pods run in their kubelet's container. A command, fault or crash hits only the process. */
+/**
+ * Whether a kubelet failure is a failure of its whole Docker Compose container, which also holds the node's
+ * pods. A kubelab command, injected fault or crash affects only the kubelet process.
+ */
 export function isNodeContainerFailure({ component, onset }: Failure, model: ClusterModel): boolean {
   if (!model.evidence.isCompose || !isOneOf(component, 'kubelet')) return false;
   const isTargeted = model.actions.some(
@@ -36,6 +39,7 @@ export function podDisturbancesIn(model: ClusterModel): PodDisturbance[] {
   return [...fromActions, ...fromContainers].filter(({ places }) => places.length > 0);
 }
 
+/** The periods in which the pods behind a Service were missing or affected by a failure. */
 export interface BackendHealth {
   /** The Service had no ready endpoint. */
   readonly empty: readonly Span[];
@@ -68,7 +72,8 @@ export function backendHealthOf(
   const empty = endpoints.flatMap(({ timeMs, ready, isDeleted }, index) =>
     ready > 0 || isDeleted ? [] : { fromMs: timeMs, toMs: endpoints[index + 1]?.timeMs ?? forever },
   );
-  // Observed traffic outranks this deduction. A frozen pod accepts connections, but sends no data.
+  // Successful traffic disproves that all pods were stopped. Accepted connections count only if the pods are
+  // believed dead, because a frozen pod still accepts connections.
   const isRefuted = (span: Span) => {
     const isDead = disturbed.some((cause) => isExit(cause.onset) && covers(cause, span.fromMs));
     const core = widened(span, -timingErrorMs);

@@ -5,8 +5,8 @@ import { mergeSpans, type Span, sharedBy } from '../model/spans.js';
 import { sampleGapMs } from '../model/tolerances.js';
 
 /*
- * A pod stays an endpoint until its readiness probe has failed several times. Its kernel accepts connections
- * meanwhile, so nobody knows whether clients were served.
+ * A pod stays an endpoint until its readiness probe has failed several times. Until then, the kernel accepts
+ * connections for the pod, so it is unknown whether clients were served.
  */
 
 /** Returns, by pod, the periods from the last successful probe until the pod was reported as not ready. */
@@ -27,7 +27,7 @@ export function unprobedPeriodsOf(
 ): Span[] {
   const periods = backends.slice(1).flatMap(({ timeMs: toMs }, index) => {
     const { timeMs: fromMs = toMs, pods = [] } = backends[index] ?? {};
-    // The endpoint is removed a moment after the report.
+    // The endpoint is removed shortly after the pod is reported as not ready.
     const failingPeriodsOf = (pod: string) =>
       byPod
         .list(pod)

@@ -16,20 +16,24 @@ export interface MeasuredService extends ServiceAvailability, BackendHealth {
   /** Connection counts, socket observations and client observations. */
   readonly samples: readonly ConnectionCount[];
   readonly ports: readonly TargetStates[];
-  /** All its endpoints were about to be removed because of their readiness probes. */
+  /**
+   * The periods in which all endpoints of the Service were about to be removed because of their readiness
+   * probes.
+   */
   readonly unprobed: readonly Span[];
 }
 
 /** The results that clients observed over time, whatever the cause. */
 export interface Measurements {
   readonly api: TargetStates;
-  /** The load balancer and DNS, if they have been down. Their successes are not counted. */
+  /** The load balancer and DNS, if they have been down. Successful requests to them are not measured. */
   readonly gateways: readonly TargetStates[];
   readonly services: readonly MeasuredService[];
   readonly blindSpots: readonly BlindSpot[];
   readonly proxyOutages: readonly ProxyOutage[];
 }
 
+/** Computes when the API, the gateways and each Service were up, down or not observed. */
 export function measure(model: ClusterModel): Measurements {
   const { services, isProxyInKernel, nowMs } = model.evidence;
   const blindSpots = blindSpotsIn(model);
@@ -83,7 +87,10 @@ function totalOutagesOf({ totalFailures, briefPauses }: ClusterModel, kind: stri
   );
 }
 
-/** A running apiserver sends a request to etcd at least every 2 s, and reports each one that stalls. */
+/**
+ * Derives API availability from etcd requests. A running apiserver sends a request to etcd at least every 2
+ * s, and reports each one that stalls.
+ */
 function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]): StateObservation[] {
   const { api, events, shutdowns, actions, evidence } = model;
   const metered = membershipsOf('apiserver', events, evidence.components).filter(
@@ -123,11 +130,11 @@ function sampleObservations(
   return [...byMethod].flatMap(([method, methodSamples]): StateObservation[] => {
     const failures = failuresIn(methodSamples);
     const successes = methodSamples.filter(({ succeeded }) => succeeded > 0);
-    // Successes on both sides of an outage say nothing about the outage itself.
+    // An outage is total unless a successful sample lies entirely within it.
     const total = failures.filter(
       (run) => !successes.some(({ fromMs, toMs }) => run.fromMs <= fromMs && toMs <= run.toMs),
     );
-    // kube-proxy may accept a connection for a pod that is cut off.
+    // kube-proxy may accept a connection for a pod that is unreachable.
     const unproven = method === 'connections' ? allDisturbed : [];
     const runs = runsOf(successes, nowMs).map((run) => widened(run, 0, 1));
     return [

@@ -6,14 +6,20 @@ import { covers, overlap, widened, without } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 import type { PodDisturbance } from './backends.js';
 
-/** The pods of a node were running without its kube-proxy, so they reached no cluster IP, and thus no DNS. */
+/**
+ * A period in which a node's pods were running without its kube-proxy, so they could not reach cluster IPs,
+ * including the DNS Service.
+ */
 export interface ProxyOutage extends Disturbance {
   readonly node: string;
 }
 
 export const nodeOfProxy = (proxy: string): string => proxy.replace('kube-proxy', 'node');
 
-/** nftables rules outlive their kube-proxy, and on a shared network another kube-proxy takes over. */
+/**
+ * Returns the kube-proxy outages that affected pods. There are none with nftables, whose rules keep working
+ * without kube-proxy, or on a shared network, where another kube-proxy takes over.
+ */
 export function proxyOutagesIn(model: ClusterModel, disturbances: readonly PodDisturbance[]): ProxyOutage[] {
   const { isCompose, hasNodeNetworks, isProxyInKernel } = model.evidence;
   if (isProxyInKernel || !(isCompose || hasNodeNetworks)) return [];
@@ -25,7 +31,8 @@ export function proxyOutagesIn(model: ClusterModel, disturbances: readonly PodDi
       const nodeFailures = disturbances.filter(
         (span) => span.places.includes(node) && overlap(span, absence),
       );
-      // The components of one node fail, and return, a moment apart.
+      // When a whole node fails, its components go down and recover at slightly different times. Ignore these
+      // short differences.
       const lengthMinMs = nodeFailures.length === 0 ? 0 : timingErrorMs;
       return without([absence], nodeFailures)
         .filter(({ fromMs, toMs }) => Math.min(toMs, model.evidence.nowMs) - fromMs >= lengthMinMs)
@@ -33,7 +40,7 @@ export function proxyOutagesIn(model: ClusterModel, disturbances: readonly PodDi
     });
 }
 
-/** A kube-proxy that is only cut off from other components keeps forwarding. */
+/** A kube-proxy that is only partitioned from other components keeps forwarding. */
 function stopsForwarding(
   { component, mode, onset }: Failure,
   { actions, briefPauses }: ClusterModel,

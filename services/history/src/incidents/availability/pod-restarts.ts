@@ -7,8 +7,9 @@ import type { PodDisturbance } from './backends.js';
 import { pointsIn } from './readiness.js';
 
 /*
- * A node that has lost its pods is ready before they run again. Unless it was declared lost, they stay ready
- * endpoints all that time, so the end of their outage shows only in the kubelet's reports and in the traffic.
+ * Determines how long pods stay down after their node restarts. The node becomes ready before its pods run
+ * again. Unless the node was declared lost, the pods remain listed as ready endpoints throughout, so the end
+ * of their outage shows only in the kubelet's reports and in the traffic.
  */
 
 interface NodeRestart {

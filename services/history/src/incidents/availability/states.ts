@@ -1,7 +1,10 @@
+// Combines overlapping observations of a target, such as the API or a Service, into one timeline of `up`,
+// `down` and `not-observed` periods.
+
 import type { Method, StateInterval, Timeline } from '@kubelab/history/availability';
 import { clipped, forever, intervalOf, mergeSpans, type Span } from '../model/spans.js';
 
-/** One method's finding that a target was up, or down, in these periods. */
+/** The periods in which one measurement method found a target to be up, or down. */
 export interface StateObservation {
   readonly state: 'up' | 'down';
   readonly method: Method;
@@ -10,7 +13,7 @@ export interface StateObservation {
 
 export type StateSpan = Span & Omit<StateInterval, keyof Span>;
 
-/** A Timeline whose open end is infinite. */
+/** The internal form of a `Timeline`, in which an ongoing span has an infinite `toMs`. */
 export interface TargetStates extends Omit<Timeline, 'intervals'> {
   readonly spans: readonly StateSpan[];
 }
@@ -23,7 +26,7 @@ const notObserved = { state: 'not-observed', evidence: [] } as const;
 export function statesFrom(observations: readonly StateObservation[]): StateSpan[] {
   const edges = observations
     .flatMap((claim) =>
-      // A single connection has no duration, but must not vanish.
+      // A single connection has no duration, so it is extended to 1 ms to appear in the timeline.
       mergeSpans(
         claim.spans.map(({ fromMs, toMs }) => ({ fromMs, toMs: Math.max(toMs, fromMs + 1) })),
       ).flatMap((span) => [
@@ -75,7 +78,10 @@ export function during(states: TargetStates, period: Span): TargetStates {
   return { ...states, spans: clipped(states.spans, period) };
 }
 
-/** Beyond `intervalsMax`, the successes are dropped, and then the last outages are merged into one. */
+/**
+ * Converts states to a `Timeline` of at most `intervalsMax` intervals. If there are more, `up` spans become
+ * `not-observed`. If that is not enough, the last outages are merged into one.
+ */
 export function toTimeline({ spans, ...target }: TargetStates, intervalsMax: number): Timeline {
   const dropSuccess = (span: StateSpan) => (span.state === 'up' ? { ...span, ...notObserved } : span);
   const fewer = spans.length > intervalsMax ? coalesced(spans.map(dropSuccess)) : spans;

@@ -48,7 +48,10 @@ function suspectsAmong(events: readonly Event[], { actions, failures }: ClusterM
   };
 }
 
-/** Prefers a failure at the start of the outage, then a symptom in Raft, then a lasting disturbance. */
+/**
+ * Returns the event that most likely caused an outage. Prefers a failure at the start of the outage, then a
+ * symptom in Raft, then a lasting disturbance.
+ */
 function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['ownerOf']): Event | undefined {
   const { earliestMs, fromMs, toMs } = outage;
   const distance = ({ timeMs }: Event) => Math.abs(timeMs - fromMs);
@@ -137,7 +140,8 @@ export function attributeApiOutages(
       const { writes, ofServers } = impactOf(
         culpritOf(outage, serverSuspects) ?? culpritOf(outage, etcdSuspects),
       );
-      // Its clients waited from the start of the common outage, even if none of them sent a request then.
+      // Date this apiserver's outage from the start of the API-wide outage, even if it had no request in
+      // flight at that time.
       const common = writes.find((span) => overlap(span, outage)) ?? outage;
       const fromMs = Math.max(outage.earliestMs, Math.min(outage.fromMs, common.fromMs));
       ofServers.push({ server, fromMs, toMs: outage.toMs });
@@ -162,7 +166,10 @@ export function fatalConditionsOf({ conditions }: IncidentGraph): IncidentGraph[
 
 const fatalEventsOf = (graph: IncidentGraph) => fatalConditionsOf(graph).map(({ openedBy }) => openedBy);
 
-/** If a later incident takes away the quorum or the last apiserver, the rest of the outage is its own. */
+/**
+ * Splits an outage among incidents. If a later incident takes down the etcd quorum or the last apiserver, the
+ * rest of the outage is attributed to that incident.
+ */
 function splitOutage(
   outage: Outage,
   trigger: Event | undefined,

@@ -51,13 +51,16 @@ export interface ObservedService extends Pick<MeasuredService, 'service' | 'port
 /** All conclusions about one incident. The report only formats them as text. */
 export interface Assessment extends Impact {
   readonly state: IncidentState;
-  /** The events that would close its conditions cannot be stored. */
+  /**
+   * The incident has open conditions while the history service cannot store events, so a recovery would go
+   * unnoticed.
+   */
   readonly isStale: boolean;
   /** The whole cluster was down during the incident, so nothing could update the endpoints. */
   readonly overlapsClusterCrash: boolean;
-  /** When its outages had ended. Absent while one lasts, and if there was none. */
+  /** When the incident's last outage ended. Undefined if an outage continues, or if there was no outage. */
   readonly servedMs: number | undefined;
-  /** The last events of the main chain. */
+  /** The events at which the report's main cause-and-effect chain ends. */
   readonly outcomes: readonly Event[];
   /** The measurements during the incident, whatever caused them. */
   readonly observed: {
@@ -68,6 +71,9 @@ export interface Assessment extends Impact {
   };
 }
 
+/**
+ * Determines each incident's state (ongoing, recovered or resolved) and its impact on the API and Services.
+ */
 export function assess(model: ClusterModel, measurements: Measurements, incidents: Incidents): Assessment[] {
   const { graphs, ownerOf } = incidents;
   const { nowMs } = model.evidence;
@@ -132,8 +138,8 @@ export function assess(model: ClusterModel, measurements: Measurements, incident
 }
 
 /**
- * Returns undefined if the incident caused no outage. A later relapse of the API does not move the end,
- * except in a CPU shortage, which consists of such stalls.
+ * Returns when the incident's outages ended, or undefined if it caused none. Only the first API stall counts,
+ * except in a CPU shortage, which causes repeated stalls.
  */
 function outageEndMs(
   { graph, api, services, failedChecks, proxyOutages, totalFailures }: Impact,
@@ -166,7 +172,10 @@ function stateOf({ graph, progress, api }: Impact, endMs: number | undefined, no
   return open.length === 0 ? 'resolved' : 'recovered';
 }
 
-/** Peers notice an exit immediately, and everything else only through timeouts. */
+/**
+ * Returns the time by which other components must have noticed the failure. They notice an exit immediately,
+ * and everything else only through timeouts.
+ */
 function noticedByMs(graph: IncidentGraph): number {
   const isQuiet = (event: Event) => is(event, 'component.silent', 'fault.injected') || isPauseCommand(event);
   const last =

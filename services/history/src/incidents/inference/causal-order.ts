@@ -2,9 +2,9 @@ import type { Event } from '../model/events.js';
 import type { Link } from './graph.js';
 
 /**
- * Returns the events by time, but each after its causes, which another clock may have dated later. Clock
- * tolerance can make two events name each other; the link that would close such a cycle is left out.
- * Chains can be as long as the history, so this uses no recursion.
+ * Sorts events by time, but places each event after its causes, even if clock skew gave a cause a later
+ * timestamp. Skew can also make two events appear to cause each other; the link that would close such a cycle
+ * is left out. Chains can be as long as the history, so this uses no recursion.
  */
 export function inCausalOrder(
   events: readonly Event[],

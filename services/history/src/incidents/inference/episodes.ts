@@ -5,9 +5,12 @@ import { forever } from '../model/spans.js';
 import { expiryMs, longestTimeoutMs, recurrenceMs } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
 
-/* Decides which later events an incident accepts. */
+/* Decides for how long later events can join an incident. An episode is an incident that groups the symptoms of a CPU overload. */
 
-/** The reactions to these commands follow immediately. Others, such as `remove`, may first drain a node. */
+/**
+ * The kubelab commands that take effect immediately. Other commands, such as `remove`, may first drain a
+ * node.
+ */
 const promptCommands: readonly string[] = ['kill', 'pause', 'stop', 'restart'];
 
 /** Returns the event of a CPU shortage or limit that began the incident. */
@@ -47,7 +50,10 @@ export function closingMs(graph: IncidentGraph): number {
   return lastMs + (mayContinue ? recurrenceMs : longestTimeoutMs);
 }
 
-/** Whether a symptom of this overload continues an episode. A lasting shortage has several episodes. */
+/**
+ * Whether a symptom of this overload continues an episode. A long CPU shortage is split into several
+ * episodes.
+ */
 export function continuesEpisode(graph: IncidentGraph, overload: Event, { timeMs }: Event): boolean {
   const first = overloadOf(graph);
   if (first === undefined || first.cpuLimit !== overload.cpuLimit) return false;
@@ -56,7 +62,10 @@ export function continuesEpisode(graph: IncidentGraph, overload: Event, { timeMs
   return timeMs - graph.lastMs < expiryMs && timeMs - graph.startMs < 2 * longestTimeoutMs;
 }
 
-/** A lack of CPU time causes timeouts. It explains no command, exit, pause or changed object. */
+/**
+ * Whether a CPU overload can explain the event. An overload causes timeouts, but does not directly cause
+ * commands, exits, pauses or object changes.
+ */
 export function canFollowFromOverload(event: Event, cause: Event, hasOwnCause: boolean): boolean {
   if (roleOf(event) === 'action') return false;
   if (is(event, 'app.failing')) return !hasOwnCause;

@@ -5,23 +5,34 @@ import { type Event, serviceIn } from '../model/events.js';
 import type { Omission } from '../model/evidence.js';
 import { Multimap } from '../model/multimap.js';
 
+/** An edge from an event to one of its causes. */
 export interface Link {
   readonly cause: Event;
-  /** Absent if the component that acted has recorded the cause. */
+  /** The rule that inferred this link. Absent if a component recorded the cause itself. */
   readonly rule?: InferenceRule | undefined;
 }
 
-/** The events that one failure reaches, or several simultaneous ones. It only grows. */
+/**
+ * The cause-and-effect graph of one incident: a failure, or several simultaneous failures, and all resulting
+ * events. Events are never removed.
+ */
 export class IncidentGraph {
-  /** The failure, or its first sign. A change or a CPU shortage that led to it may be earlier. */
+  /**
+   * The failure that opened the incident, or its first symptom. A change or a CPU shortage that led to it may
+   * be earlier.
+   */
   readonly root: Event;
-  /** All events, each after its causes. Some belong to other incidents, and close a condition here. */
+  /**
+   * All events, each after its causes. Includes events of other incidents that close one of this incident's
+   * conditions.
+   */
   readonly links = new Map<Event, readonly Link[]>();
   /** The failures that have no cause. */
   readonly roots: Event[] = [];
   readonly conditions: Condition[] = [];
   readonly #byKind = new Multimap<StepKind, Event>();
   readonly #byService = new Multimap<string, Event>();
+  /** Set if some events of a long incident were left out of the evidence. */
   readonly omission: Omission | undefined;
   lastMs: number;
 
@@ -30,7 +41,7 @@ export class IncidentGraph {
     this.omission = omissions.find(
       (other) => other.root.subject === root.subject && other.root.timeMs === root.timeMs,
     );
-    // The omitted period must not look like a quiet one, which would end the incident.
+    // Count the omitted period as activity, because a period without events would close the incident.
     this.lastMs = this.omission?.untilMs ?? 0;
   }
 
@@ -45,7 +56,7 @@ export class IncidentGraph {
     if (service !== undefined) this.#byService.add(service, event);
   }
 
-  /** Shows an event that belongs to another incident. */
+  /** Adds an event of another incident to the graph. `events` and `has` ignore it. */
   mention(event: Event, links: readonly Link[]): void {
     this.links.set(event, links);
     this.lastMs = Math.max(this.lastMs, event.timeMs);

@@ -15,7 +15,10 @@ import { isPartOfShutdown, isPartOfStartup, simultaneousIncident } from './roots
 import { inferLinks, isElection, type RuleContext } from './rules.js';
 import { Suspects } from './suspects.js';
 
-/** An incident is what a root reaches through recorded and inferred links. */
+/**
+ * Groups events into incidents. An incident consists of a root failure and all events that follow from it
+ * through recorded or inferred causal links.
+ */
 export function groupIntoIncidents(model: ClusterModel): Incidents {
   const grouping = new Grouping(model);
   const graphs = grouping.run().filter(({ root }) => !isPartOfShutdown(root, model));
@@ -29,9 +32,12 @@ export function groupIntoIncidents(model: ClusterModel): Incidents {
 const newest = (graphs: readonly IncidentGraph[]) => graphs.toSorted((a, b) => a.startMs - b.startMs).at(-1);
 
 class Grouping {
-  /** An event has at most one incident. Only a command that repairs several failures has more. */
+  /**
+   * The incidents to which each event belongs. Only a command that repairs several failures belongs to more
+   * than one.
+   */
   readonly allOwners = new Multimap<Event, IncidentGraph>();
-  /** The same for the incidents that still accept events. */
+  /** Like `allOwners`, but limited to the incidents that still accept events. */
   readonly #openIncidentsByEvent = new Multimap<Event, IncidentGraph>();
   readonly #model: ClusterModel;
   readonly #suspects: Suspects;
@@ -88,7 +94,10 @@ class Grouping {
     }
   }
 
-  /** A scheduler that was paused fails to bind a pod that its successor has bound. */
+  /**
+   * Whether a scheduling failure concerns an already bound pod. After a pause, a scheduler fails to bind a
+   * pod that its successor has bound.
+   */
   #isStale(event: Event): boolean {
     const lastMs = (kind: Event['kind']) =>
       this.#suspects.index.latest(kind, event.subject, event)?.timeMs ?? 0;
@@ -101,7 +110,10 @@ class Grouping {
     return [...inferLinks((rule) => rule.laterCauseOf?.(event, this.#model, this.#suspects)), ...links];
   }
 
-  /** An overload episode never absorbs a real fault. */
+  /**
+   * Rejects a link that would add an event to a CPU overload incident although an overload cannot cause that
+   * event.
+   */
   #isPlausible(event: Event, cause: Event, recorded: readonly Link[]): boolean {
     const isOverload = this.#openIncidentsByEvent.list(cause).some(overloadOf);
     return !isOverload || canFollowFromOverload(event, cause, this.#hasOwnCause(recorded));
@@ -128,7 +140,10 @@ class Grouping {
     }
   }
 
-  /** Rules fill in where no recorded cause belongs to an incident. An election may serve a newer one. */
+  /**
+   * Applies the inference rules if no recorded cause belongs to an open incident. They always apply to Raft
+   * election events, which may also belong to a newer incident.
+   */
   #infer(event: Event, recorded: readonly Link[]): Link[] {
     const known = recorded.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause));
     if (known.length > 0 && !isElection(event)) return [];
@@ -151,7 +166,10 @@ class Grouping {
     );
   }
 
-  /** Among the incidents of its causes, an event prefers one that waits for it, and then the newest. */
+  /**
+   * Chooses among the incidents of the event's causes. Prefers an incident with an open condition that
+   * concerns the event, and otherwise the newest incident.
+   */
   #incidentsFor(event: Event, links: readonly Link[], repaired: readonly Condition[]): IncidentGraph[] {
     const candidates = [...new Set(links.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause)))];
     if (is(event, 'command.mended') || candidates.length === 1) return candidates;
@@ -166,7 +184,7 @@ class Grouping {
   }
 
   #conditionsConcerning(event: Event, repaired: readonly Condition[]): readonly Condition[] {
-    // A leader that is cut off steps down for that reason, whatever has happened to the others since.
+    // A partitioned leader steps down because of the partition, even if other members have failed since.
     if (is(event, 'raft.steppedDown')) return this.#ledger.find(['unresponsive', event.instance]);
     if (isAbout(event, 'raft')) return is(event, 'raft.majorityBack') ? repaired : [];
     return [...repaired, ...this.#ledger.find(['down', event.name], ...keysOpenedBy(event))];
@@ -226,7 +244,10 @@ class Grouping {
     graph.conditions.push(...this.#ledger.open(event, [...keys, ...totals]));
   }
 
-  /** A fault also uses the pause command to freeze the pods of a kubelet that stays stopped. */
+  /**
+   * Whether a pause targets a kubelet that is already down. An injected fault does this to freeze only the
+   * kubelet's pods.
+   */
   #pausesOnlyPods([type, name]: ConditionKey, event: Event, graph: IncidentGraph): boolean {
     if (type !== 'paused' || !graph.has('fault.injected')) return false;
     const downMs = this.#ledger.find(['down', name]).at(-1)?.openedBy.timeMs;

@@ -5,18 +5,27 @@ import { forever, type Span } from '../model/spans.js';
 import { lateReportMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
 
-/** How far the cluster has got with an incident. It follows from the conditions alone. */
+/**
+ * How far the cluster has recovered from an incident. It is derived from the incident's conditions: problems
+ * such as "no leader" that one event opens and another closes.
+ */
 export interface Progress {
   readonly open: readonly Condition[];
   /** An open condition that delays the recovery. */
   readonly blocker: Condition | undefined;
-  /** The event after which nothing delayed the recovery. Absent if nothing ever did, or still does. */
+  /**
+   * The event that completed the recovery. Absent if there was no blocking condition, or if one is still
+   * open.
+   */
   readonly recovery: Event | undefined;
   /** The event that closed the last condition. */
   readonly repair: Event | undefined;
   /** Infinite while a condition is open. */
   readonly repairedMs: number;
-  /** The period in which clients may suffer from the incident. A fault acts until it is healed. */
+  /**
+   * The period in which clients may suffer from the incident. For an injected fault, the period lasts until
+   * all conditions are closed.
+   */
   readonly exposure: Span;
 }
 
@@ -46,7 +55,10 @@ function lastToClose(graph: IncidentGraph, conditions: readonly Condition[]): Ev
     .at(-1)?.closedBy;
 }
 
-/** A recovery is final once another incident has begun after it, unless the failure is a recurring one. */
+/**
+ * Returns the conditions that delay the recovery. Once the cluster has recovered and another incident has
+ * begun, later conditions are ignored, unless the failure is recurring.
+ */
 function blockingConditions(graph: IncidentGraph, all: readonly IncidentGraph[]): Condition[] {
   const isRecurring = graph.root.group !== undefined || graph.has('machine.overloaded');
   // After a fault, the events of pods and proxies show when the application is back.
@@ -65,7 +77,10 @@ function blockingConditions(graph: IncidentGraph, all: readonly IncidentGraph[])
   return blocking;
 }
 
-/** A ready pod receives traffic only after the endpoints and the proxies are updated. */
+/**
+ * Returns the last routing update shortly after `ready`, or else `ready` itself. A ready pod receives traffic
+ * only after the endpoints and the proxies are updated.
+ */
 function withRouting(graph: IncidentGraph, ready: Event | undefined): Event | undefined {
   if (ready === undefined) return undefined;
   if (

@@ -4,7 +4,10 @@ import type { Link } from './graph.js';
 import { ruleList } from './rules.js';
 import type { Suspect, Suspects } from './suspects.js';
 
-/** Resolves the causes that a component has recorded with an event. */
+/**
+ * A component records the causes of an event as references by kind and subject. This resolves those
+ * references to the actual events.
+ */
 export function recordedCausesOf(effect: Event, suspects: Suspects): Link[] {
   const links: Suspect[] = [];
   for (const reference of effect.causes) {
@@ -15,7 +18,10 @@ export function recordedCausesOf(effect: Event, suspects: Suspects): Link[] {
   return links.every((link) => suspects.isOutdated(link, effect)) ? [] : links;
 }
 
-/** The first rule with a result wins. A peer's failure that is already over yields to a newer suspect. */
+/**
+ * Returns the cause from the first rule that finds one. If that cause is a failure that has already ended, a
+ * newer cause from a later rule takes precedence.
+ */
 function resolve(reference: StepCause, effect: Event, suspects: Suspects): Suspect | undefined {
   let past: Suspect | undefined;
   for (const { name, ofReference } of ruleList) {

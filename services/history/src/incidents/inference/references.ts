@@ -4,7 +4,10 @@ import { Multimap } from '../model/multimap.js';
 import { forever } from '../model/spans.js';
 import { clockErrorMs } from '../model/tolerances.js';
 
-/** A reference reaches back only within one incarnation of its subject, which begins with this event. */
+/**
+ * Maps a kind of cause to the kind of event that makes it obsolete. For example, a command given to a
+ * component explains nothing after that component has started again.
+ */
 const incarnationStarts: Readonly<Partial<Record<StepKind, StepKind>>> = {
   'command.given': 'component.started',
   'command.mended': 'component.started',
@@ -38,7 +41,10 @@ export class EventIndex {
     return isSuperseded(incarnationStarts[kind]) ? undefined : cause;
   }
 
-  /** Returns the last matching event before `effect`. That of another process may be `aheadMs` later. */
+  /**
+   * Returns the last matching event before `effect`. To allow for clock skew, an event from another process
+   * may be up to `aheadMs` later than `effect`.
+   */
   latest(kind: StepKind, identity: string, effect: Event, aheadMs = 0): Event | undefined {
     const isRecordedLater = (event: Event) =>
       event.instance === effect.instance &&

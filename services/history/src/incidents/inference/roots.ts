@@ -43,14 +43,16 @@ export function simultaneousIncident(
   graphs: readonly IncidentGraph[],
   { api }: ClusterModel,
 ): IncidentGraph | undefined {
-  // A further control plane failure must not move a recovery that may have been reported already.
+  // A control plane failure does not join an incident that has recovered, because that would change a
+  // recovery time that may already have been reported.
   const hasRecovered = (graph: IncidentGraph) => {
     if (roleOf(event) === 'symptom' || machineNameOf(event.instance) !== undefined) return false;
     if (is(event, 'component.silent') && progressOf(graph, graphs).exposure.toMs < event.timeMs) return true;
     const between = { fromMs: graph.startMs, toMs: event.timeMs };
     return threatensApi(graph) && api.writes.some(({ toMs }) => covers(between, toMs));
   };
-  // Coincidence is not transitive: a series of failures must not grow into one incident.
+  // Also compare with the incident's first failure, so that a long series of closely spaced failures does not
+  // merge into one incident.
   const isTooLate = ({ root }: IncidentGraph) =>
     is(event, 'component.silent') &&
     machineNameOf(event.name) === undefined &&
@@ -77,7 +79,8 @@ function coincide(earlier: Event, later: Event): boolean {
   if (both.every((event) => roleOf(event) === 'symptom')) return apartMs < timingErrorMs;
   if (both.every((event) => is(event, 'command.given'))) return isSameCommand(earlier, later);
   if (!both.every((event) => isAbout(event, 'component'))) return false;
-  // All exits that history-0 finds after its own downtime have the same vague time.
+  // All exits that history-0 finds after its own downtime get the same estimated time, which does not prove
+  // that they were simultaneous.
   if (both.some((event) => isExit(event) && event.earliestMs < event.latestMs)) return false;
   const machine = machineNameOf(earlier.name);
   if (machine !== undefined && machine === machineNameOf(later.name)) return apartMs < timingErrorMs;

@@ -1,3 +1,5 @@
+// The heuristics that link an event to its probable cause when incidents are assembled.
+
 import type { InferenceRule } from '@kubelab/history/incidents';
 import type { StepCause } from '@kubelab/telemetry';
 import type { ClusterModel } from '../model/cluster-model.js';
@@ -16,14 +18,17 @@ export interface RuleContext {
   readonly graphs: readonly IncidentGraph[];
   /** The event's recorded causes lead to a change of an object, or to a brief pause. */
   readonly hasOwnCause: boolean;
-  /** Returns the event that opened one of these conditions, in the newest incident that waits for one. */
+  /**
+   * Returns the event that opened one of these conditions, from the newest incident in which such a condition
+   * is open.
+   */
   openerOf(...keys: readonly ConditionKey[]): Event | undefined;
 }
 
 interface Resolution extends Suspect {
   /** The reporter saw this cause itself, so the link is not inferred. */
   readonly isObserved?: boolean;
-  /** A later rule may find a newer cause. */
+  /** The failure has already ended, so a later rule may find a newer cause. */
   readonly isOver?: boolean;
 }
 
@@ -33,7 +38,9 @@ interface Rule {
   readonly ofReference?: (reference: StepCause, effect: Event, suspects: Suspects) => Resolution | undefined;
   /** Finds a cause that was detected only after its effect. */
   readonly laterCauseOf?: (event: Event, model: ClusterModel, suspects: Suspects) => Event | undefined;
-  /** These two find a cause for an event whose recorded causes belong to no incident. */
+  /**
+   * `appliesTo` and `causeOf` together find a cause for an event whose recorded causes belong to no incident.
+   */
   readonly appliesTo?: (event: Event, context: RuleContext) => boolean;
   readonly causeOf?: (event: Event, context: RuleContext) => Event | undefined;
   /** Finds the cause of an event that closes a condition. */
@@ -165,7 +172,7 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
         .findLast((other) => is(other, 'endpoint.removed') && timeMs - other.timeMs < expiryMs),
   },
   'disturbed-traffic': {
-    // Connections fail before anybody notices that their node is gone.
+    // Connections fail before the failure of their node is detected.
     laterCauseOf: (event, { failures, briefPauses }, { index }) => {
       if (!is(event, 'app.failing')) return undefined;
       const soon = { fromMs: event.timeMs, toMs: event.timeMs + reactionMs };

@@ -14,19 +14,20 @@ import { type Progress, threatensTraffic } from './progress.js';
 /** The outage of one Service that one incident has caused. */
 export interface ServiceImpact {
   readonly measured: MeasuredService;
-  /** It had no ready endpoint, or only dead or frozen ones. */
+  /** The periods in which the Service had no ready endpoint, or only dead or frozen ones. */
   readonly noPod: readonly Span[];
+  /** The periods in which clients observed failures. */
   readonly failing: readonly Span[];
-  /** The union of both. */
+  /** The union of `noPod` and `failing`. */
   readonly down: readonly Span[];
   /** Periods just before an outage, in which it may already have begun. */
   readonly possiblyDown: readonly Span[];
   /** The samples with failures. */
   readonly failures: readonly ConnectionCount[];
-  /** New connections that failed, and that succeeded in between. */
+  /** The numbers of new connections that failed and that succeeded during the failing periods. */
   readonly failed: number;
   readonly succeeded: number;
-  /** The nodes or pods that were cut off from a Service which was itself unharmed. Otherwise empty. */
+  /** The nodes or pods that could not reach the Service although its pods were healthy. Otherwise empty. */
   readonly callers: readonly string[];
   /** A success was observed after the outage. */
   readonly isRecoveryObserved: boolean;
@@ -196,7 +197,10 @@ function impactOn(
   };
 }
 
-/** Samples do not name their clients, but a network fault that spared a Service's pods has hit them. */
+/**
+ * Infers which clients could not reach the Service, because samples do not identify clients. If a network
+ * fault did not affect the Service's pods, its targets must be the clients.
+ */
 function cutOffCallers(measured: MeasuredService, graph: IncidentGraph, endMs: number): string[] {
   const { service, disturbed, backends = [] } = measured;
   const period = { fromMs: graph.startMs, toMs: endMs };
@@ -216,7 +220,10 @@ function cutOffCallers(measured: MeasuredService, graph: IncidentGraph, endMs: n
   return [...nodes, ...(root.pods ?? [])];
 }
 
-/** An application that elects its own primary moves its Service by writing Endpoints or pod labels. */
+/**
+ * Detects a failover to pods that were already running. An application that elects its own primary redirects
+ * its Service by writing Endpoints or pod labels.
+ */
 function switchoverIn(
   outage: Span,
   { service, backends = [] }: MeasuredService,

@@ -37,7 +37,8 @@ export class Suspects {
 
   failureOf(component: string, effect: Event, lagMs = inFlightMs): Suspect | undefined {
     const isSelf = component === effect.instance;
-    // A process knows nothing of the failures of earlier incarnations, nor of its own future.
+    // An event cannot be caused by a failure of the same component from before its current process started,
+    // or from after the event.
     const started = isSelf
       ? this.index.latest('component.started', `component/${component}`, effect)
       : undefined;
@@ -61,7 +62,7 @@ export class Suspects {
   isOutdated({ cause, toMs }: Suspect, effect: Event): boolean {
     if (!is(effect, 'raft.leaderLost', 'raft.steppedDown') || is(cause, 'fault.injected')) return false;
     if (is(effect, 'raft.leaderLost')) {
-      // A member that resumes follows a leader whose old messages it finds, even if that leader has failed.
+      // After a pause, a member processes buffered messages and may follow a leader that has already failed.
       if (isAbout(cause, 'component') && toMs > effect.timeMs - inFlightMs) return false;
     } else if (cause.subject !== effect.subject && effect.timeMs - cause.timeMs > detectionMs) {
       return true;
@@ -73,7 +74,10 @@ export class Suspects {
   }
 }
 
-/** Starts, exits and commands are never delayed reactions to a failure that is over. */
+/**
+ * Whether a disturbance is recent enough to cause the effect. Most effects may be reported late, but starts,
+ * exits and commands must occur during the disturbance, unless it is an injected fault.
+ */
 function lastsUntil({ onset, toMs }: Disturbance, effect: Event): boolean {
   const isPrompt = isAbout(effect, 'component', 'command') && !is(onset, 'fault.injected');
   return effect.timeMs <= toMs + (isPrompt ? 0 : lateReportMs);

@@ -6,7 +6,10 @@ import { failedPeriod } from './samples.js';
 import { covers, forever, mergeSpans, overlap, type Span, sharedBy, without } from './spans.js';
 import { sampleGapMs } from './tolerances.js';
 
-/** The first request that waited began at `fromMs`, and the last one before it succeeded at `earliestMs`. */
+/**
+ * An API outage. `fromMs` is the start of the first stalled request, and `earliestMs` is the time of the last
+ * success before it.
+ */
 export interface Outage extends Span {
   readonly earliestMs: number;
 }
@@ -17,7 +20,10 @@ export interface ApiOutages {
   readonly reads: readonly Outage[];
   /** The API endpoint could pass no connection to an apiserver. */
   readonly refused: readonly Span[];
-  /** An apiserver was running again, but new connections still waited behind those from its pause. */
+  /**
+   * An apiserver was running again, but new connections still waited behind connections that had queued up
+   * while it was paused.
+   */
   readonly backlogs: readonly Span[];
   /** An apiserver kept its connections, but completed no write. */
   readonly ofServers: readonly (Outage & { readonly server: string })[];
@@ -27,7 +33,10 @@ export interface ApiOutages {
 
 const exactOutage = ({ fromMs, toMs }: Span): Outage => ({ earliestMs: fromMs, fromMs, toMs });
 
-/** A request needs the API endpoint, a ready apiserver and etcd. The API is down while any of them is. */
+/**
+ * Derives the API outages from events and failures. A request needs the API endpoint, a ready apiserver and
+ * etcd. The API is down while any of them is.
+ */
 export function apiOutagesIn(
   events: readonly Event[],
   failures: readonly Failure[],
@@ -35,7 +44,8 @@ export function apiOutagesIn(
 ): ApiOutages {
   const memberships = membershipsOf('apiserver', events, components);
   const servers = [...new Set(memberships.flatMap(({ names }) => names))];
-  // An apiserver that responds again reports by itself whether it was paused or could not write.
+  // Ignore periods in which an apiserver only appeared unresponsive. Once it responds again, it reports real
+  // pauses and write stalls itself.
   const conclusive = failures.filter(
     ({ component, onset, end }) =>
       !servers.includes(component) || onset.untilMs !== undefined || end?.kind !== 'component.answering',
@@ -118,7 +128,7 @@ function commonOutages(servers: readonly (readonly Outage[])[]): Outage[] {
   );
   const all = servers.flat();
   return sharedBy(possible).flatMap((span) => {
-    // A server that was out before says nothing about the moment at which the last one failed.
+    // Ignore apiservers that were already down. They do not show when the last remaining apiserver failed.
     const begun = all.filter((outage) => overlap(outage, span) && outage.fromMs >= span.fromMs);
     const fromMs = Math.min(...begun.map((outage) => outage.fromMs));
     return fromMs < span.toMs ? [{ earliestMs: span.fromMs, fromMs, toMs: span.toMs }] : [];

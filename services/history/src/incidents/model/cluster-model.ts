@@ -17,12 +17,18 @@ import { datedByRequests, mergeSightings } from './sightings.js';
 import { covers, mergeSpans, type Span, sharedBy, widened } from './spans.js';
 import { detectionMs, reactionMs } from './tolerances.js';
 
-/** A period in which every instance of a component kind had failed. Its onset is that of the last one. */
+/**
+ * A period in which every instance of a component kind had failed. `onset` is the failure of the last
+ * remaining instance.
+ */
 export interface TotalFailure extends Disturbance {
   readonly componentKind: string;
 }
 
-/** What happened, as events and intervals. It contains no incidents, and no links between events. */
+/**
+ * The cluster's history as events and failure periods. Later stages of the analysis link these events and
+ * group them into incidents.
+ */
 export interface ClusterModel {
   readonly evidence: Evidence;
   /** Sorted by time. */
@@ -89,7 +95,8 @@ function totalFailuresIn(
 function isBriefPause(event: Event, cpuShortages: readonly Span[], api: ApiOutages): boolean {
   const { timeMs, latestMs, untilMs, name } = event;
   if (!is(event, 'component.silent') || untilMs === undefined) return false;
-  // On a busy machine, a process also waits for its own threads and children.
+  // During a CPU shortage, tolerate pauses twice as long, because a process also waits for its threads and
+  // child processes.
   const isBusy = cpuShortages.some((shortage) => covers(widened(shortage, detectionMs), timeMs));
   if (untilMs - latestMs >= (isBusy ? 2 : 1) * reactionMs) return false;
   const stallsWrites = api.writes.some(({ fromMs }) => covers({ fromMs: timeMs, toMs: untilMs }, fromMs));

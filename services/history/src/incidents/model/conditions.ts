@@ -3,7 +3,10 @@ import { type Event, isPauseCommand, removedBy } from './events.js';
 import { Multimap } from './multimap.js';
 import { isOneOf, nameOf } from './names.js';
 
-/** Whether a condition of each type delays the recovery. The others only await a repair. */
+/**
+ * Whether an open condition of each type keeps an incident ongoing. With only non-blocking conditions open,
+ * the incident is recovered but not yet resolved.
+ */
 const blocksRecovery = {
   faultActive: false,
   paused: false,
@@ -27,13 +30,16 @@ const blocksRecovery = {
 export type ConditionType = keyof typeof blocksRecovery;
 export type ConditionKey = readonly [type: ConditionType, name: string];
 
-/** Something that is wrong from one event until another. */
+/**
+ * A problem, such as "etcd has no leader", that one event opens and a later event closes. Unrelated to
+ * Kubernetes status conditions.
+ */
 export interface Condition {
   readonly type: ConditionType;
   readonly name: string;
   readonly blocks: boolean;
   readonly openedBy: Event;
-  /** Set once, by the ledger. */
+  /** Set once, by `ConditionLedger`. */
   closedBy?: Event;
 }
 
@@ -63,7 +69,7 @@ const hasLeader = { closes: [keyedByReporter('leaderUnknown', 'deposed'), ofEtcd
 const nodeSettled = { closes: [keyedByName('nodeNotReady', 'evictionPending', 'nodeUndetected')] };
 const pod = [keyedByName('podUnavailable')];
 
-/** What each kind of event opens and closes. */
+/** The conditions that each kind of event opens and closes. */
 const table: Readonly<
   Partial<Record<StepKind, { readonly opens?: KeysOfEvent[]; readonly closes?: KeysOfEvent[] }>>
 > = {
@@ -110,7 +116,7 @@ const table: Readonly<
   'app.recovered': { closes: [keyedBySubject('appFailing')] },
 };
 
-/** These conditions are states of a process, and vanish with it. */
+/** The conditions that describe a running process. They close when the process exits or restarts. */
 const processKeys = (name: string): ConditionKey[] => [
   ['leaderUnknown', name],
   ['deposed', name],
@@ -129,7 +135,7 @@ function componentKeys(name: string): ConditionKey[] {
   return [...types.map((type) => [type, name] as const), ...processKeys(name)];
 }
 
-/** Applies the table to events in the order of their times. */
+/** Tracks which conditions are open. Events must be passed in chronological order. */
 export class ConditionLedger {
   readonly #open = new Multimap<string, Condition>();
   /** The keys of removed components. They are never opened, because nothing could close them. */
@@ -140,7 +146,7 @@ export class ConditionLedger {
     return keys.flatMap((key) => this.#open.list(key.join()));
   }
 
-  /** Returns the keys that an event repairs. */
+  /** Returns the keys of the conditions that an event resolves. */
   repairedBy(event: Event): ConditionKey[] {
     const keys = (table[event.kind]?.closes ?? []).flatMap((keysOf) => keysOf(event));
     // If a lost node is back before it is tainted, no controller reports that it is Ready again.
@@ -157,7 +163,7 @@ export class ConditionLedger {
     return [...keys, ...removedBy(event).flatMap(componentKeys)];
   }
 
-  /** Call it for every event, before open(). */
+  /** Closes the `repaired` conditions. Call this for every event, before open(). */
   close(event: Event, repaired: readonly ConditionKey[]): void {
     const isNewProcess = event.kind === 'component.started';
     const vanished = isNewProcess || event.kind === 'component.ended' ? processKeys(event.name) : [];

@@ -5,7 +5,10 @@ import { clockErrorMs, reactionMs } from './tolerances.js';
 type Wording = Pick<StepRecord, 'text' | 'title' | 'remedy'>;
 type EventFields = StepWithout<keyof Wording | 'targets', StepRecord>;
 
-/** An immutable fact. It happened between `earliestMs` and `latestMs`, most likely at `timeMs`. */
+/**
+ * An event in the incident model, such as a component exit or a Raft election (not a Kubernetes Event). It
+ * happened between `earliestMs` and `latestMs`, most likely at `timeMs`.
+ */
 export type Event = EventFields & {
   /** The subject without its type: a component, a Raft term, a fault ID, or `NAMESPACE/NAME`. */
   readonly name: string;
@@ -13,15 +16,21 @@ export type Event = EventFields & {
   readonly latestMs: number;
   readonly targets: readonly string[];
   readonly causes: readonly StepCause[];
-  /** The index of its record, or -1. The records of one process arrive in the order of their creation. */
+  /**
+   * The index of the stored record from which the event was read, or -1 for a derived event. The records of
+   * one process arrive in the order of their creation.
+   */
   readonly arrival: number;
-  /** Only `report/` may read this. Absent if the model derived or corrected the event. */
+  /**
+   * The recorded human-readable text. Only the code in `report/` may read it. Absent if the model derived or
+   * corrected the event.
+   */
   readonly wording?: Wording | undefined;
 };
 
 /**
- * - `action`, `failure`: opens an incident, unless a cause belongs to one
- * - `symptom`: the same, but the failure behind it is unknown
+ * - `action`, `failure`: opens an incident, unless one of its causes already belongs to an incident
+ * - `symptom`: opens an incident in the same way, but the underlying failure is unknown
  * - `context`: joins an incident only as the cause of another event
  * - `reaction`: joins the incident of its cause
  */
@@ -100,7 +109,7 @@ export function withExactTime(event: Event, timeMs: number): Event {
   return { ...event, timeMs, earliestMs: timeMs, latestMs: timeMs };
 }
 
-/** Returns the exit that a sighting of a component has turned out to be. */
+/** Converts an observation of a component, such as "not responding", to an exit at the same time. */
 export function asExit(sighting: Event, machine = sighting.machine): Event {
   const { instance, name, timeMs, earliestMs, latestMs, causes, inferred, arrival } = sighting;
   const fields = { instance, timeMs, earliestMs, latestMs, causes, inferred, machine };
@@ -127,8 +136,9 @@ export function readEvents(records: readonly StepRecord[]): Event[] {
 }
 
 /**
- * Each symptom of a change reports that change, a restarted kubelet reports old crashes again, and an
- * observer has several etcd clients.
+ * Returns how to recognize duplicates of a record, if its kind can have any. An object change is reported
+ * once per symptom, a restarted kubelet reports old crashes again, and an observer component reports a lost
+ * connection once per etcd client.
  */
 function repeatIdentityOf(
   record: StepRecord,

@@ -2,7 +2,10 @@ import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/avai
 import type { Gap } from '@kubelab/history/status';
 import type { StepRecord } from '@kubelab/telemetry';
 
-/** The middle of a long crash loop, whose evidence has been removed. */
+/**
+ * Describes the records that were dropped from the middle of a long crash loop to limit the size of the
+ * evidence.
+ */
 export interface Omission {
   /** Identifies the incident. */
   readonly root: Pick<StepRecord, 'subject' | 'timeMs'>;
@@ -14,7 +17,7 @@ export interface Omission {
 
 /** The whole input of the incident model. It is plain JSON, so that tests can replay a recording. */
 export interface Evidence {
-  /** In the order of their arrival. */
+  /** The trace steps that components reported, in order of arrival. */
   readonly records: readonly StepRecord[];
   readonly services: readonly ServiceAvailability[];
   /** The connections that clients opened to the API endpoint. */
@@ -29,7 +32,10 @@ export interface Evidence {
   /** The components that the cluster has now. */
   readonly components: readonly string[];
   readonly isCompose: boolean;
-  /** Each node has its own network although this is not Compose, so its pods depend on its kube-proxy. */
+  /**
+   * Whether nodes have separate networks outside Docker Compose. If so, pods depend on their own node's
+   * kube-proxy.
+   */
   readonly hasNodeNetworks?: boolean;
   readonly isProxyInKernel?: boolean;
   readonly nowMs: number;

@@ -2,7 +2,7 @@ import { type Event, is, isAbout, isPauseCommand } from './events.js';
 import { Multimap } from './multimap.js';
 import { forever, type Span } from './spans.js';
 
-/** A period in which something was wrong, from the event that began it. */
+/** The period of a failure, fault, command or CPU shortage. `onset` is the event that started it. */
 export interface Disturbance extends Span {
   readonly onset: Event;
 }
@@ -11,7 +11,10 @@ export interface Disturbance extends Span {
 export interface Failure extends Disturbance {
   readonly component: string;
   readonly mode: 'down' | 'unresponsive';
-  /** The onset and all further sightings, including crashes of new processes that never became ready. */
+  /**
+   * The onset and all later reports of the same failure, including crashes of new processes that never became
+   * ready.
+   */
   readonly sightings: readonly Event[];
   /** The start of the process that ended the failure, or may still end it. */
   readonly restart?: Event | undefined;
@@ -40,7 +43,7 @@ const transitions: Readonly<Record<State, Partial<Record<Event['kind'], State>>>
   down: { ...exits, ...recoveries },
 };
 
-/** Runs the state machine of each component. Returns the failures by their onsets. */
+/** Runs the state machine of each component. Returns the failures sorted by start time. */
 export function failuresIn(events: readonly Event[]): Failure[] {
   const finished: Failure[] = [];
   const open = new Map<string, Failure>();
@@ -63,7 +66,10 @@ export function failuresIn(events: readonly Event[]): Failure[] {
   return [...finished, ...open.values()].sort((a, b) => a.fromMs - b.fromMs);
 }
 
-/** The period in which a command acts on one of its targets, or a fault on all of them. */
+/**
+ * The period in which a kubelab command or injected fault is in effect. A command has one action per target,
+ * and a fault has one for all its targets.
+ */
 export interface Action extends Disturbance {
   readonly targets: readonly string[];
 }
@@ -94,7 +100,10 @@ export function actionsIn(events: readonly Event[]): Action[] {
   return [...finished, ...[...open.values()].flat()].sort((a, b) => a.fromMs - b.fromMs);
 }
 
-/** A component that stops gracefully serves until its process exits. */
+/**
+ * Returns the part of a failure in which the component served no requests, if any. A component that stops
+ * gracefully serves until its process exits.
+ */
 export function outOfService({ sightings, toMs }: Failure): Disturbance[] {
   const onset = sightings.find((event) => !is(event, 'component.stopping', 'component.failed'));
   return onset === undefined ? [] : [{ onset, fromMs: onset.timeMs, toMs }];

@@ -9,8 +9,8 @@ export interface Membership extends Span {
 }
 
 /**
- * Returns the instances of a kind over time, oldest first, by undoing the additions and removals in `events`,
- * which are sorted by time. Pure.
+ * Returns the instances of a kind over time, oldest first, by starting from `present` and undoing the
+ * additions and removals in `events`, which must be sorted by time.
  */
 export function membershipsOf(
   kind: string,
@@ -36,7 +36,10 @@ export function membershipsOf(
   return [{ fromMs: 0, toMs, names: [...names].sort() }, ...periods];
 }
 
-/** A new instance counts once it is ready, and an old one until the command that removes it. */
+/**
+ * Returns when a membership change takes effect: an addition when the instance is ready, and a removal when
+ * the remove command is given.
+ */
 function effectiveMs(change: Event, events: readonly Event[]): number {
   const { kind, subject, timeMs, inferred } = change;
   if (inferred === true) return timeMs;
@@ -53,7 +56,7 @@ function effectiveMs(change: Event, events: readonly Event[]): number {
   return Math.max(timeMs, next?.timeMs ?? Number.POSITIVE_INFINITY);
 }
 
-/** Returns the spans that `find` gives for the instances of each period, cut to that period. */
+/** Returns the spans that `find` gives for the instances of each period, clipped to that period. */
 export function perMembership<Found extends Span>(
   periods: readonly Membership[],
   find: (names: readonly string[]) => readonly Found[],

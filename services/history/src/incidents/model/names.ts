@@ -1,3 +1,5 @@
+// Classifies components by their instance names, such as `apiserver-0`.
+
 import { instanceNamed, machineOf } from '@kubelab/topology';
 
 /** Returns `default/web` for the subject `service/default/web`. */
@@ -17,7 +19,7 @@ export const servesApi = (name: string): boolean => isOneOf(name, 'etcd-raft', '
 export const carriesTraffic = (name: string): boolean =>
   isOneOf(name, 'kubelet', 'kube-proxy', 'load-balancer');
 
-/** Returns `machine-1` for the components that share its network in Docker Compose. */
+/** Returns the Docker Compose container, such as `machine-1`, whose network the component shares, if any. */
 export function machineNameOf(component: string): string | undefined {
   const instance = instanceNamed(component);
   const number = instance && machineOf(instance);

@@ -11,7 +11,10 @@ interface QuorumInput {
   readonly noWrites: readonly (Span & { readonly earliestMs: number })[];
 }
 
-/** Returns events for the periods in which too few etcd members could vote, and writes did stall. */
+/**
+ * Derives `raft.majorityLost` and `raft.majorityBack` events from the periods in which too few etcd members
+ * could vote and API writes stalled.
+ */
 export function quorumEvents({ events, failures, memberships, noWrites }: QuorumInput): Event[] {
   const contacts = events.filter((event) => is(event, 'raft.followed', 'raft.elected'));
   const absencesOf = (member: string) =>
@@ -25,7 +28,8 @@ export function quorumEvents({ events, failures, memberships, noWrites }: Quorum
   const reference = ({ kind, subject }: Event) => ({ kind, subject });
   return mergeSpans(spans).flatMap((span) => {
     const outage = noWrites.findLast((candidate) => overlap(candidate, span));
-    // If writes succeeded for a part of the time, the members were only out of history-0's reach.
+    // If writes succeeded for a part of the time, etcd still had a quorum, and only history-0 could not reach
+    // the members.
     if (outage === undefined || outage.earliestMs > span.fromMs + timingErrorMs) return [];
     const members = memberships.findLast((period) => covers(period, span.fromMs))?.names ?? [];
     const absences = members.flatMap(absencesOf).sort((a, b) => b.fromMs - a.fromMs);
@@ -41,7 +45,10 @@ export function quorumEvents({ events, failures, memberships, noWrites }: Quorum
   });
 }
 
-/** A member votes as soon as it has started. After a partition, it may vote before history-0 reaches it. */
+/**
+ * Returns the part of a failure in which an etcd member could not vote. A member votes as soon as it has
+ * started. After a partition, it may vote before history-0 reaches it.
+ */
 function nonVotingPeriods(
   failure: Failure,
   contacts: readonly Event[],

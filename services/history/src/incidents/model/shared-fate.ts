@@ -4,7 +4,7 @@ import { isOneOf, machineNameOf } from './names.js';
 import { covers } from './spans.js';
 import { timingErrorMs } from './tolerances.js';
 
-/* Components that fail together because they share a machine, or because the whole cluster went down. */
+/* Links failures to a common cause when components fail together because they share a machine, or because the whole cluster went down. */
 
 function asPartOf(whole: Event, part: Event): Event {
   return { ...part, causes: [...part.causes, guess(whole.kind, whole.subject)] };
@@ -17,7 +17,8 @@ export function withClusterCrashes(events: readonly Event[]): readonly Event[] {
 
 function withClusterCrash(events: readonly Event[], crash: Event): Event[] {
   const period = { fromMs: crash.earliestMs, toMs: crash.untilMs ?? crash.timeMs };
-  // history-0 dates a component that has not come back at its own start.
+  // If a component does not come back after the crash, history-0 reports it as unresponsive as of history-0's
+  // start time.
   const isMissing = (event: Event) => is(event, 'component.silent') && event.timeMs === crash.untilMs;
   const isPart = (event: Event) =>
     (isExit(event) || is(event, 'component.stopping') || isMissing(event)) &&
@@ -76,7 +77,10 @@ export function withMachineFailures(events: readonly Event[], components: readon
   return byTime(events.flatMap((event) => replacements.get(event) ?? event));
 }
 
-/** Returns the stops of history-0, except those after which it found that the cluster had kept running. */
+/**
+ * Returns the cluster shutdowns. These are the stops of history-0, except those after which it found that the
+ * cluster had kept running.
+ */
 export function shutdownsIn(events: readonly Event[]): Event[] {
   return events
     .filter((event) => isAbout(event, 'history'))

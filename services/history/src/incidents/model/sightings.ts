@@ -16,8 +16,9 @@ import { covers, type Span, widened } from './spans.js';
 import { clockErrorMs, sampleGapMs, simultaneousMs, timingErrorMs } from './tolerances.js';
 
 /**
- * A failure is sighted by history-0, the supervisor, the component's peers and the component itself, each
- * with its own delay. Returns the events with one account of each failure, dated by all its witnesses.
+ * The same failure is reported by history-0, the supervisor, the component's peers and the component itself,
+ * each with its own delay. Returns the events with these reports merged. The time of each failure is
+ * estimated from its witnesses: other events that show when the component was alive or had failed.
  */
 export function mergeSightings(events: readonly Event[]): Event[] {
   const witnesses = Multimap.of(events, witnessedComponents);
@@ -45,7 +46,7 @@ const sawExit = (event: Event) =>
   is(event, 'component.exited') || (suspectsFailure(event) && event.causes[0]?.inferred !== true);
 const rangeOf = ({ earliestMs, latestMs }: Event): Span => ({ fromMs: earliestMs, toMs: latestMs });
 
-/** Merges the events of one component. Its state is the last event that was accepted. */
+/** Merges the events of one component by comparing each event with the last accepted event. */
 function mergeComponentEvents(componentEvents: readonly Event[], witnesses: readonly Event[]): Event[] {
   const accepted: Event[] = [];
   for (const event of withSelfReportedPauses(componentEvents)) {
@@ -90,7 +91,10 @@ function pauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'compone
   ];
 }
 
-/** A process that stops responding and is next found dead has died then, unless somebody acted on it. */
+/**
+ * Whether an unresponsive process had in fact already exited. This is assumed if its next event is an exit or
+ * a start, and no command targeted it in between.
+ */
 function revealsExit(state: Event, next: Event, witnesses: readonly Event[]): boolean {
   if (!is(state, 'component.silent') || !is(next, 'component.ended', 'component.started')) return false;
   const meanwhile = { fromMs: state.timeMs, toMs: next.timeMs };
@@ -106,8 +110,9 @@ function datedUnresponsive(unresponsive: Event, witnesses: readonly Event[]): Ev
   const suspicion = near.find((witness) => suspectsFailure(witness) && witness.timeMs >= earliestMs);
   const latestMs = suspicion?.timeMs ?? unresponsive.latestMs;
   const middleMs = (earliestMs + latestMs) / 2;
-  // history-0 reports the latest possible time, which keeps consecutive failures apart. But the outage of
-  // these components is not measured otherwise, and the middle halves its largest error.
+  // history-0 reports the latest possible time, which keeps consecutive failures apart. For the load balancer
+  // and DNS, nothing else measures the outage, so use the middle of the possible range, which halves the
+  // maximum error.
   const isOnlyEvidence =
     isOneOf(unresponsive.name, 'load-balancer', 'dns') &&
     near.length === 0 &&
@@ -116,11 +121,14 @@ function datedUnresponsive(unresponsive: Event, witnesses: readonly Event[]): Ev
   return { ...unresponsive, earliestMs, timeMs, latestMs };
 }
 
-/** Returns nothing for an exit that a restarted history-0 reports although it is known already. */
+/**
+ * Moves an exit to the time of its first witness. Returns an empty list if a restarted history-0 reports an
+ * exit that is already known.
+ */
 function datedExit(exit: Event, before: readonly Event[], witnesses: readonly Event[]): Event[] {
   if (exit.inferred !== true) {
     const previous = before.findLast((event) => !is(event, 'component.exited'));
-    // Peers leave a component that stops gracefully before it exits.
+    // In a graceful stop, peers disconnect before the exit, so their reports do not show the exit time.
     const isGraceful = previous?.kind === 'component.stopping';
     const range = { fromMs: Math.max(exit.timeMs - timingErrorMs, previous?.timeMs ?? 0), toMs: exit.timeMs };
     const first = witnesses.find(
@@ -142,12 +150,12 @@ function datedExit(exit: Event, before: readonly Event[], witnesses: readonly Ev
   return [first === undefined ? exit : { ...withExactTime(exit, first.timeMs), wording: undefined }];
 }
 
-/** The first request that waits for an unresponsive etcd member or apiserver is a witness too. */
+/** Uses the first stalled API request to estimate when an etcd member or apiserver became unresponsive. */
 export function datedByRequests(
   events: readonly Event[],
   outages: readonly (Span & { readonly earliestMs: number })[],
 ): Event[] {
-  // One failure suffices to begin an outage, so the outage says nothing about a second one.
+  // One failure suffices to begin an outage, so each outage is used for at most one failure.
   const unused = new Set(outages);
   const dated = (event: Event): Event => {
     if (!is(event, 'component.silent') || !isOneOf(event.name, 'etcd-raft', 'apiserver')) return event;

@@ -1,6 +1,6 @@
 import type { Interval } from '@kubelab/history/availability';
 
-/** A period. `toMs` is infinite while it lasts. */
+/** A period of time. `toMs` is infinite if the period has not ended. */
 export interface Span {
   readonly fromMs: number;
   readonly toMs: number;

@@ -1,4 +1,4 @@
-/* Every time limit of the incident model. A rule picks one of these, and defines none of its own. */
+/* All time tolerances of incident analysis. Inference rules must use these constants instead of defining new ones. */
 
 /** The clocks of two processes differ by at most this much. */
 export const clockErrorMs = 20;
@@ -8,13 +8,16 @@ export const inFlightMs = 250;
 export const simultaneousMs = 500;
 /** Peers react to a closed connection within this time. A shorter pause is not a failure by itself. */
 export const reactionMs = 1_500;
-/** Two samples with the same result vouch for the time between them if they are this close. */
+/** If two samples this close have the same result, that result is assumed for the time between them. */
 export const sampleGapMs = 2_500;
-/** Observers may date one event this far apart. */
+/** The times that different observers record for the same event may differ by this much. */
 export const timingErrorMs = 3_000;
 /** A component may report a failure this long after it is over, for example because it was paused itself. */
 export const lateReportMs = 5_000;
-/** history-0 detects an unresponsive component within this time. A cluster starts or stops within it. */
+/**
+ * history-0 detects an unresponsive component within this time. It is also the time allowed for a cluster to
+ * start or stop.
+ */
 export const detectionMs = 10_000;
 /** Leases expire within this time after their last renewal. */
 export const expiryMs = 30_000;

@@ -1,3 +1,5 @@
+// Writes the open problems, suggested commands and explanatory notes of an incident report.
+
 import { spanText } from '@kubelab/history/incident-words';
 import type { StepKind } from '@kubelab/telemetry';
 import type { Assessment } from '../inference/assessment.js';
@@ -55,11 +57,11 @@ export function remediesOf(
     [...graph.links.keys()].some(
       (event) => is(event, 'component.started') && event.name === name && event.timeMs > openedBy.timeMs,
     );
-  // A component that knows why it cannot run names its remedy, and starting it again would not help.
+  // If a component reported why it cannot run, show its suggested fix instead of advising a restart.
   const diagnosed = graph.conditions.filter(
     ({ type, openedBy, closedBy }) => type === 'down' && !closedBy && openedBy.wording?.remedy !== undefined,
   );
-  // history-0 writes this advice, so it is running.
+  // Never advise starting history-0: this code runs in it.
   const down = open
     .filter(
       (condition) =>
@@ -145,7 +147,7 @@ export function notesOf(
   return notes.slice(0, sentencesMax);
 }
 
-/** Clients can be served again long before the last failed component is back. */
+/** Returns a note if the last failed component became ready long after clients were served again. */
 function lateRecoveryNotes({ conditions, startMs }: IncidentGraph, recoveredMs = forever): string[] {
   const returns = conditions.flatMap(({ type, closedBy }) =>
     type === 'down' && closedBy !== undefined && is(closedBy, 'component.ready') ? closedBy : [],
@@ -156,7 +158,10 @@ function lateRecoveryNotes({ conditions, startMs }: IncidentGraph, recoveredMs =
     .map(({ name, timeMs }) => `${name} was ready again after ${spanText(timeMs - startMs)}.`);
 }
 
-/** A term with several candidates and no leader, which a later term has replaced. */
+/**
+ * Returns a note for each Raft term that had several candidates and no winner, once a later term has a
+ * leader.
+ */
 function splitVoteNotes(graph: IncidentGraph): string[] {
   const termOf = ({ name }: Event) => Number.parseInt(name, 10);
   const won = graph.events('raft.elected').map(termOf);

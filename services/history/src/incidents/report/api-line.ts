@@ -12,6 +12,9 @@ import { durationText, listText } from './phrases.js';
 
 const subject = 'the API';
 
+/**
+ * Returns the line of an incident report that describes the impact on the API, such as "The API stayed up".
+ */
 export function apiLine(assessment: Assessment, model: ClusterModel): ImpactLine {
   const { graph, api, observed } = assessment;
   const { nowMs } = model.evidence;
@@ -34,7 +37,10 @@ export function apiLine(assessment: Assessment, model: ClusterModel): ImpactLine
   return { subject, severity: 'degraded', text };
 }
 
-/** Describes the clients that waited longer than the API's line says. */
+/**
+ * Returns extra sentences about individual apiservers or requests that stalled for longer than `apiLine`
+ * reports.
+ */
 export function apiCaveats(assessment: Assessment, model: ClusterModel): string[] {
   const { api } = assessment;
   const hasStalled = api.writes.length > 0;
@@ -65,7 +71,7 @@ function serverStallText(assessment: Assessment, model: ClusterModel, lengthMinM
   return stalls.length === 0 ? undefined : `API writes stalled ${listText(stalls)}`;
 }
 
-/** Whether a later incident has taken over the outage. */
+/** Whether the outage continued because of a later incident. */
 function isProlonged({ writes }: ApiImpact, model: ClusterModel): boolean {
   const endMs = Math.max(...writes.map(({ toMs }) => toMs));
   return model.api.writes.some(({ fromMs, toMs }) => fromMs < endMs && endMs < toMs);

@@ -49,6 +49,7 @@ interface Headline {
   readonly failure: string;
 }
 
+/** Returns the title and the opening sentence of an incident report. */
 export function headlineOf({ graph, totalFailures }: Assessment): Headline {
   const { title, failure } = describeRoot(graph);
   const missing = totalFailures
@@ -65,7 +66,10 @@ export function headlineOf({ graph, totalFailures }: Assessment): Headline {
   });
 }
 
-/** Why a component cannot run again, such as lost data, matters more than how it went down. */
+/**
+ * Adds the reasons for failed restarts, such as lost data, to the headline. They matter more than the
+ * original failure.
+ */
 function withFailedRestarts(graph: IncidentGraph, { title, failure }: Headline): Headline {
   const failed = graph.events('component.failed').filter(({ wording }) => wording?.title !== undefined);
   const titles = [...new Set(failed.flatMap(({ wording }) => wording?.title ?? []))];
@@ -139,7 +143,7 @@ function victimsText(graph: IncidentGraph): string {
   const failures = [root, ...roots].filter((event) => verbOf(event) !== undefined);
   const byVerb = Multimap.of(failures, (event) => [verbOf(isAbout(root, 'component') ? event : root)]);
   const clauses = [...byVerb].map(([verb, events]) => {
-    // Users know a machine by the name of its node.
+    // List nodes first, because users recognize a machine by its node name.
     const names = [...new Set(events.flatMap(victimsOf))].sort(
       (a, b) => Number(isOneOf(b, 'kubelet')) - Number(isOneOf(a, 'kubelet')),
     );

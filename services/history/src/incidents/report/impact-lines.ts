@@ -11,7 +11,10 @@ const severities = [
   { name: 'up', linesMax: 5, rest: 'Also reachable' },
 ] as const;
 
-/** The impact on one thing that clients use. */
+/**
+ * One line of an incident report, which describes the impact on a Service, the API or another cluster
+ * function.
+ */
 export interface ImpactLine {
   /** `Service web`, `the API` */
   readonly subject: string;

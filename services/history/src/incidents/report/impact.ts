@@ -34,6 +34,10 @@ const totalFailureLines: Readonly<Record<string, ImpactLine>> = {
   'controller-manager': { subject: 'controllers', severity: 'degraded', text: 'No pod could be replaced' },
 };
 
+/**
+ * Writes the sentences of an incident report that describe the impact on clients, and caveats about what was
+ * not measured.
+ */
 export function impactOf(
   assessment: Assessment,
   model: ClusterModel,
@@ -43,7 +47,8 @@ export function impactOf(
   const api = apiLine(assessment, model);
   const impact = worstFirst([
     ...pathLines(assessment, model),
-    // The failed check of a scenario may have been an API request.
+    // Do not say that the API stayed up if a scenario's check failed, because the check may have been an API
+    // request.
     ...(api.severity === 'up' && assessment.failedChecks.length > 0 ? [] : [api]),
     ...serviceLines(assessment, nowMs),
     ...symptomLines(assessment, nowMs),
@@ -75,7 +80,7 @@ function pathLines(
   { evidence }: ClusterModel,
 ): ImpactLine[] {
   const { nowMs, isProxyInKernel } = evidence;
-  // After a stop of the whole cluster, a component is worth a line only if it came back later than the pods.
+  // After a stop of the whole cluster, a component is listed only if it came back later than the pods.
   const endsMs = services.flatMap(({ down }) => down.at(-1)?.toMs ?? []);
   const servingMs = endsMs.length === 0 ? 0 : Math.min(...endsMs);
   const isNotable = ({ toMs }: Span) => !graph.has('cluster.ended') || toMs > servingMs;
@@ -124,7 +129,10 @@ function observerCaveats({ observed }: Assessment): string[] {
     : [`Not fully observed: ${listText([...new Set(reasons)])}, so outages may be missing here`];
 }
 
-/** A failed proxy or node cannot count the connections that it has lost. */
+/**
+ * Warns that the number of failed connections is unknown, because a failed proxy or node cannot count the
+ * connections that it has lost.
+ */
 function hopCaveats({ graph, totalFailures, observed }: Assessment, { evidence }: ClusterModel): string[] {
   if (graph.has('cluster.ended')) return [];
   const { nowMs, isProxyInKernel } = evidence;

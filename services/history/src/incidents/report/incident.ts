@@ -12,7 +12,10 @@ import { headlineOf } from './headline.js';
 import { impactOf } from './impact.js';
 import { numberedSteps } from './steps.js';
 
-/** Limits of what an incident stores. The totals in its text are not limited. */
+/**
+ * The maximum lengths of the lists in a stored incident. Totals in the report's text are computed before the
+ * lists are truncated.
+ */
 const servicesMax = 20;
 const intervalsMax = 50;
 const timelinesMax = 10;
@@ -22,6 +25,7 @@ const subjectsMax = 100;
 
 export type Report = Omit<Incident, 'id' | 'gaps'>;
 
+/** Converts the assessment of an incident to the report that is archived and shown to users. */
 export function reportOf(assessment: Assessment, model: ClusterModel): Report {
   const { graph, progress, state, servedMs } = assessment;
   const { title, failure } = headlineOf(assessment);
@@ -62,6 +66,8 @@ function effectOf(assessment: Assessment, model: ClusterModel): Omit<Effect, 'fa
   const retained = (spans: readonly Span[]) =>
     [...spans.slice(0, -1).slice(0, intervalsMax), ...spans.slice(-1)].map(intervalOf);
   const affected = new Set(services.map(({ measured }) => `service/${measured.service}`));
+  // Rank the Services that this incident affected first, then others that were down, then those observed to
+  // be up.
   const priority = (port: TargetStates) =>
     affected.has(port.target)
       ? 4

@@ -1,3 +1,5 @@
+// Writes the lines of an incident report that describe the impact on each Service.
+
 import { counted, spanText } from '@kubelab/history/incident-words';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Readiness } from '../availability/readiness.js';
@@ -13,7 +15,10 @@ import { durationText, listText, servicesText } from './phrases.js';
 
 const upperBoundsMax = 3;
 
-/** The failures of the components behind these Services are reported directly. */
+/**
+ * Display names of the built-in Services. They get no readiness line, because failures of their components
+ * are reported separately.
+ */
 const builtInNames: Readonly<Record<string, string>> = {
   [systemServices.api]: 'the API (Service kubernetes)',
   [systemServices.dns]: 'cluster DNS',
@@ -44,7 +49,9 @@ const readinessText = ({ initial, lowest }: Readiness): string =>
     ? 'its only endpoint stayed ready'
     : `${lowest} of ${initial} endpoints stayed ready`;
 
-/** For failures that are known to concern only some callers. */
+/**
+ * Returns a line for a failure that affected only some clients of a Service, or undefined for other failures.
+ */
 function callerLine(
   { measured, callers, down }: ServiceImpact,
   { overlapsClusterCrash }: Assessment,
@@ -101,7 +108,7 @@ function outageLine(impact: ServiceImpact, nowMs: number): ImpactLine {
   return { subject, severity, lengthMs, text: `${subject} was ${severity} for ${duration}: ${findings}` };
 }
 
-/** For a Service that was down during the incident for another reason. */
+/** Describes a Service that was down during the incident for another reason. */
 function unattributedLines(
   { service, ports, outages }: ObservedService,
   { graph }: Assessment,
@@ -168,7 +175,7 @@ function isKnownUp(
   return !isBlind && !isReported && failedChecks.length === 0 && ports.every(isUp);
 }
 
-/** Explains the limits of the lines about Services. */
+/** Returns caveats about what the Service measurements cannot show. */
 export function serviceCaveats(assessment: Assessment, nowMs: number): string[] {
   const { services, observed, failedChecks } = assessment;
   const userServices = observed.services.filter(({ service }) => !(service in builtInNames));

@@ -8,7 +8,10 @@ import { nameOf } from '../model/names.js';
 import { forever } from '../model/spans.js';
 import { listText } from './phrases.js';
 
-/** A longer incident keeps its beginning, its end and its main chain. */
+/**
+ * The maximum number of steps in a timeline. A longer timeline is reduced to its first steps, its last steps
+ * and its main cause-and-effect chain.
+ */
 const stepsMax = 500;
 
 const causeNames = ({ causes }: Event) => causes.map(({ subject }) => nameOf(subject));
@@ -31,7 +34,10 @@ export function eventText(event: Event): string {
   return event.wording?.text ?? derivedTexts[event.kind]?.(event) ?? event.kind;
 }
 
-/** Components report how a node fault is simulated. A reader needs to know what is being simulated. */
+/**
+ * Returns the text of a step. During an injected node fault, the text describes the simulated failure ("loses
+ * power") instead of the mechanism that simulates it.
+ */
 function stepText(event: Event, graph: IncidentGraph): string {
   const { isPowerOff, includesPods, targets } = graph.root;
   const [healing] = graph.events('fault.healed');
@@ -48,6 +54,7 @@ function stepText(event: Event, graph: IncidentGraph): string {
   return isSpared ? `${text} (for the other nodes, which share this kube-proxy on one host)` : text;
 }
 
+/** Converts an incident's events to the numbered timeline of its report. */
 export function numberedSteps({ graph, outcomes }: Assessment): IncidentStep[] {
   const main = new Set(graph.omission === undefined ? outcomes : [graph.root, ...outcomes]);
   for (const event of main) {

@@ -17,12 +17,12 @@ import {
 } from './retention.js';
 
 /**
- * Replaces the evidence before `evidenceFromMs`. Together with the later evidence, it gives the same reports
- * as all evidence would, for each incident that was not final at `atMs`, except for long crash loops.
- * Immutable.
+ * An immutable summary of the evidence before `evidenceFromMs`, so that updates need not analyze the whole
+ * history. For incidents that could still change at `atMs`, the checkpoint plus the later evidence gives the
+ * same reports as the full evidence. The exception is long crash loops, which are shortened.
  */
 export interface Checkpoint {
-  /** Incidents that began before this time are unknown to it. */
+  /** The checkpoint does not cover incidents that began before this time. */
   readonly originMs: number;
   readonly atMs: number;
   readonly evidenceFromMs: number;
@@ -37,7 +37,10 @@ export function emptyCheckpoint(atMs: number): Checkpoint {
   return { originMs: atMs, atMs, evidenceFromMs: atMs - longestTimeoutMs, retained, pinned: [] };
 }
 
-/** `recent` is the evidence since `evidenceFromMs`. The result omits the incidents that were final. Pure. */
+/**
+ * `recent` is the evidence since `evidenceFromMs`. The result omits the incidents that could no longer change
+ * at the time of the checkpoint.
+ */
 export function analyzeFrom({ retained, past, atMs }: Checkpoint, recent: Evidence): Analysis {
   return analyzeAfter(atMs, withRetained(retained, recent), past);
 }
@@ -84,7 +87,7 @@ export function advance(previous: Checkpoint, analysis: Analysis, atMs: number):
   return { originMs: previous.originMs, atMs, evidenceFromMs, retained, pinned, past: shortened(past) };
 }
 
-/** The reports, and the state of the cluster from which later incidents start. */
+/** Serializes the reports and the cluster state after `atMs`, so that two analyses can be compared. */
 function conclusionsOf(
   { model, measurements }: Analysis,
   tracked: readonly ExplainedIncident[],

@@ -6,7 +6,7 @@ import { type EvidenceItem, withoutItems } from './retention.js';
 
 /** A crash loop retains this many events at each end, which is more than its report shows. */
 const edgeCount = 300;
-/** A removal costs one analysis, so it waits for this many events. */
+/** The minimum number of events to remove at once, because each removal requires an extra analysis. */
 const batchMin = 200;
 
 type Tracked = Analysis['incidents'][number];
@@ -68,7 +68,7 @@ function middleOf(
     .slice(edgeCount, -edgeCount)
     .filter(({ timeMs }) => timeMs < beforeMs);
   const crashes = inner.filter((event) => is(event, 'container.crashed', 'container.unhealthy'));
-  // It ends just before a crash, so that the remaining events have their causes.
+  // The removed period ends just before a crash, so that the remaining events have their causes.
   const period = { fromMs: inner[0]?.timeMs ?? 0, toMs: (crashes.at(-1)?.timeMs ?? 0) - 1 };
   const events = new Set(inner.filter((event) => isPartOfLoop(event) && covers(period, event.timeMs)));
   for (const { openedBy } of progress.open) events.delete(openedBy);

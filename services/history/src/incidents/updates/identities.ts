@@ -10,8 +10,8 @@ const withdrawalNote =
   'Later evidence showed that this was not an incident, but for example a brief pause or part of a cluster shutdown.';
 
 /**
- * Stores an update, and gives each incident the ID that it had before. An ID whose incident no longer exists
- * points to the incident that took over its events, or else to its last report. Returns whether an ID is new.
+ * Stores recomputed incidents in the archive under their previous IDs. An archived incident that no longer
+ * exists is marked as merged into another incident, or as withdrawn. Returns whether a new ID was assigned.
  */
 export async function applyUpdate(archive: Archive, { incidents, originMs, atMs }: Update): Promise<boolean> {
   const known = archive.allEntries();
@@ -24,12 +24,13 @@ export async function applyUpdate(archive: Archive, { incidents, originMs, atMs 
   for (const explained of recent) {
     const { incident, marks, finalMs } = explained;
     const entry = matches.get(explained);
-    // Steps expire by segment, so they can outlive their incident.
+    // Do not recreate an expired incident. Its steps may still exist, because they are deleted one log
+    // segment at a time.
     if (entry === undefined && archive.hasExpired(incident)) continue;
     const id = entry?.summary.id ?? archive.nextId();
     ids.set(explained, id);
     if (entry !== undefined && isLegacy(entry)) continue;
-    // An earlier version stored this incident, and measured nothing.
+    // An incident that an earlier kubelab version stored has no measurements, so its effect stays unset.
     const effect = entry !== undefined && entry.summary.effect === undefined ? undefined : incident.effect;
     archive.put({ id, ...incident, effect }, { marks, finalMs });
   }
@@ -47,14 +48,17 @@ export async function applyUpdate(archive: Archive, { incidents, originMs, atMs 
     );
   }
   for (const { summary, marks } of known) {
-    // Its first steps have expired, so it cannot be assembled again.
+    // An open incident whose first steps have expired cannot be recomputed, so its state becomes unknown.
     const lost = summary.startMs < originMs && isOpen(summary) ? await archive.read(summary.id) : undefined;
     if (lost !== undefined) archive.put({ ...lost, state: 'unknown' }, { marks });
   }
   return matches.size < ids.size;
 }
 
-/** Listed entries have priority. An unlisted entry is used again if a merge or a withdrawal is undone. */
+/**
+ * Finds the archive entry of each incident. Visible entries are matched first. A merged or withdrawn entry is
+ * reused if a merge or a withdrawal is undone.
+ */
 function match(
   incidents: readonly ExplainedIncident[],
   candidates: readonly Entry[],
@@ -68,7 +72,7 @@ function match(
         if (entry !== undefined) matches.set(explained, entry);
       }
     };
-    // After a split, the ID stays with the first failure.
+    // If an incident was split, the part that contains its first failure keeps the ID.
     for (const count of [1, forever]) {
       const byMark = Multimap.of(unmatched, ({ marks }) => marks.slice(0, count));
       matchBy(({ marks }) => marks.flatMap((mark) => byMark.list(mark)));

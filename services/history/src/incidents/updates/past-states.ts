@@ -4,10 +4,13 @@ import { type StateSpan, type TargetStates, toTimeline } from '../availability/s
 import { Multimap } from '../model/multimap.js';
 import { clipped, forever, overlap, type Span } from '../model/spans.js';
 
-/** Limit of blind spots, and of each target's intervals, which toTimeline() shortens. */
+/** The maximum number of blind spots, and of intervals per target, that a checkpoint stores. */
 const spansMax = 2_000;
 
-/** The measurements before `untilMs`. A long incident reports them after their evidence has been removed. */
+/**
+ * The availability measured before `untilMs`. A checkpoint stores it so that a long incident can still report
+ * it after the raw evidence is dropped.
+ */
 export interface PastStates {
   readonly untilMs: number;
   readonly api: TargetStates;
@@ -56,7 +59,7 @@ export function shortened(past: PastStates): PastStates {
   };
 }
 
-/** Replaces what was measured before `past.untilMs`. */
+/** Combines the stored states before `past.untilMs` with the new measurements after that time. */
 export function withPastStates(past: PastStates, measured: Measurements): Measurements {
   const later = { fromMs: past.untilMs, toMs: forever };
   const unobserved: StateSpan[] = [{ ...later, state: 'not-observed', evidence: [] }];

@@ -7,9 +7,12 @@ import { Multimap } from '../model/multimap.js';
 import { covers, forever, mergeSpans, overlap, type Span, widened } from '../model/spans.js';
 import { recurrenceMs, sampleGapMs, simultaneousMs, timingErrorMs } from '../model/tolerances.js';
 
-/* Selects the old evidence that a checkpoint retains. */
+/* Incident analysis resumes from a checkpoint instead of rereading the whole history. This file selects the old records and samples that a checkpoint must retain. */
 
-/** Limits of all retained samples, and of each Service's endpoint changes. The oldest are dropped. */
+/**
+ * The maximum numbers of retained samples in total, and of endpoint changes per Service. The oldest are
+ * dropped.
+ */
 const samplesMax = 40_000;
 const pointsMax = 500;
 
@@ -132,7 +135,8 @@ function neededRecords(
   const { records } = model.evidence;
   const trackedEvents = new Set(tracked.flatMap(({ assessment }) => [...assessment.graph.links.keys()]));
   const unowned = model.events.filter((event) => ownerOf(event) === undefined);
-  // A reference resolves to the latest event, and must not fall back to an older one in a tracked incident.
+  // A cause reference resolves to the latest event of its kind and subject. Retain that event, or the
+  // reference would wrongly match an older event in a tracked incident.
   const latest = new Map(unowned.map((event) => [`${event.kind} ${event.subject}`, event]));
   const successors = [...trackedEvents].flatMap((event) =>
     roleOf(event) === 'reaction' ? (latest.get(`${event.kind} ${event.subject}`) ?? []) : [],
@@ -179,7 +183,7 @@ function neededSamples(
       ...successes.filter((sample) => outages.some((span) => overlap(span, sample))),
       ...samples.filter(({ retried, toMs }) => retried && exposures.some((span) => covers(span, toMs))),
       ...latest.values(),
-      // A report says whether the Service had any traffic.
+      // Retain one success per incident, because its report says whether the Service had any traffic.
       ...tracked.flatMap(({ incident }) => successes.find(({ toMs }) => toMs > incident.startMs) ?? []),
     ];
   });

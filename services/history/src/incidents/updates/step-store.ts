@@ -4,16 +4,22 @@ import { type Cursor, parseLines } from '../../storage/block.js';
 import type { DataFolder } from '../../storage/data-folder.js';
 import type { SegmentLog } from '../../storage/segment-log.js';
 
-/** Limit of history-0's own steps that stay in memory while the disk is full. */
+/** The maximum number of locally observed steps that are buffered in memory while the disk is full. */
 const unsavedMax = 1_000;
 
-/** The step log, with a cache of its recent records. The cache never holds more than the log does. */
+/**
+ * Stores the trace steps from which incidents are built in an on-disk log, and caches the recent records. The
+ * cache never holds more than the log does.
+ */
 export class StepStore {
   readonly #log: SegmentLog;
   readonly #folder: DataFolder;
   readonly #unsaved: StepRecord[] = [];
   #cache: { readonly sinceMs: number; readonly records: StepRecord[] } | undefined;
-  /** A record that is appended during a read must appear exactly once. */
+  /**
+   * Serializes reads and appends, so that a record that is appended during a read is neither lost nor
+   * duplicated.
+   */
   readonly #serialize = createSerialQueue();
 
   constructor(log: SegmentLog, folder: DataFolder) {
@@ -26,7 +32,10 @@ export class StepStore {
     return this.#serialize(() => this.#write(cursor, records, body));
   }
 
-  /** Adds observations of history-0 itself, and retries those that the disk has refused. */
+  /**
+   * Appends steps that the history service observed itself, and retries earlier steps that could not be
+   * written.
+   */
   appendLocal(...added: readonly StepRecord[]): Promise<void> {
     this.#unsaved.push(...added.slice(0, unsavedMax - this.#unsaved.length));
     return this.#serialize(async () => {
@@ -38,7 +47,10 @@ export class StepStore {
     });
   }
 
-  /** Returns the records since a time in the order of their arrival. With `cache`, they become the cache. */
+  /**
+   * Returns the records since a time in the order of their arrival. With `cache`, the result replaces the
+   * cache.
+   */
   read(sinceMs: number, { cache }: { readonly cache: boolean }): Promise<StepRecord[]> {
     const isWanted = ({ timeMs }: StepRecord) => timeMs >= sinceMs;
     return this.#serialize(async () => {

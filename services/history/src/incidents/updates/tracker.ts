@@ -23,7 +23,10 @@ export interface EvidenceSource {
   pause(): Promise<void>;
 }
 
-/** All incidents that began since `originMs` and were not final at `atMs`. The others have not changed. */
+/**
+ * All incidents that began since `originMs` and could still change at `atMs`. Incidents that are not listed
+ * are unchanged.
+ */
 export interface Update extends Pick<Checkpoint, 'originMs' | 'atMs'> {
   readonly incidents: readonly ExplainedIncident[];
   /** The number of records that were analyzed. */
@@ -47,10 +50,13 @@ export function effectiveFromMs({ kind, timeMs, earliestMs = timeMs }: StepRecor
   return kind === 'component.ended' ? Math.min(earliestMs, timeMs) : timeMs;
 }
 
-/** Updates incidents from the latest checkpoint. Calls of update() must not overlap. */
+/**
+ * Recomputes incidents incrementally, starting from the latest valid checkpoint of the analysis. Calls of
+ * update() must not overlap.
+ */
 export class IncidentTracker {
   readonly #source: EvidenceSource;
-  /** Oldest first. There is one for each doubling of the age. */
+  /** Oldest first. Checkpoints are spaced exponentially: each is about twice as old as the next. */
   #checkpoints: readonly Checkpoint[] = [];
 
   constructor(source: EvidenceSource) {

@@ -2,6 +2,7 @@ import { isObject } from '@kubelab/api';
 import { inner, int, message, ProtobufError, ProtobufWriter, wireTypes } from '@kubelab/wire/protobuf';
 import type { AnyValue, KeyValue, LogRecord, ResourceLogs } from './records.js';
 
+/** A wire format for exporting logs over OTLP/HTTP. */
 export interface Encoding {
   readonly contentType: 'application/json' | 'application/x-protobuf';
   /** Returns an ExportLogsServiceRequest. */
@@ -43,8 +44,8 @@ function parseRejectedCount(decode: () => unknown): number {
 }
 
 /*
- * The tables of message() have neither fixed64 nor oneof, so the request is written by hand. A ProtobufWriter
- * writes backwards: the last field first, and each value before its tag.
+ * The message() schemas support neither fixed64 nor oneof, so the request is written by hand. A
+ * ProtobufWriter writes backwards: the last field first, and each value before its tag.
  */
 
 function writeResourceLogs(writer: ProtobufWriter, { resource, scopeLogs }: ResourceLogs): void {
@@ -87,7 +88,7 @@ function writeText(writer: ProtobufWriter, field: number, value: string): void {
   writeEach(writer, field, [value], () => writer.text(value));
 }
 
-/** Writes each value as a field with a length. */
+/** Writes each value as a length-delimited field. */
 function writeEach<T>(
   writer: ProtobufWriter,
   field: number,

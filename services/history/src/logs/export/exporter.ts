@@ -10,7 +10,7 @@ import { type Encoding, encodings } from './encodings.js';
 import { resourceLogsOf } from './records.js';
 
 const batchLimits = { linesMax: 4_096, bytesMax: 2 ** 20 };
-/** Lines are gathered for this long. */
+/** How long new lines are collected before a batch is sent. */
 const batchDelayMs = 1_000;
 /** OpenTelemetry's default timeout. */
 const deadlineMs = 10_000;
@@ -18,15 +18,17 @@ const backoffMinMs = 1_000;
 const backoffMaxMs = 30_000;
 /** The longest Retry-After that is obeyed. */
 const retryAfterMaxMs = 300_000;
-/** After a crash, the lines that were exported in about this time are exported again. */
+/**
+ * How often the export position is saved. After a crash, the lines since the last save are exported again.
+ */
 const saveEveryMs = 5_000;
 const overrunQuietMs = 60_000;
 
 type Context = Pick<RecorderContext, 'world' | 'telemetry' | 'folder' | 'otel' | 'stopping'>;
 
 /**
- * Exports the stored lines by OTLP if OpenTelemetry's variables ask for it. It follows the store like any
- * reader, so it holds one batch in memory, and neither a slow nor an absent receiver affects storing.
+ * Exports the stored lines over OTLP if the OpenTelemetry environment variables enable it. The exporter reads
+ * from the store one batch at a time, so a slow or unavailable receiver does not affect log storage.
  */
 export async function startExport(
   context: Context,
@@ -95,7 +97,7 @@ class Exporter {
     await this.#save();
   }
 
-  /** Returns true if more lines wait. */
+  /** Returns true if more lines remain to be exported. */
   async #exportBatch(): Promise<boolean> {
     const { world, store, telemetry } = this.#dependencies;
     const ends = formatPosition(store.ends());
@@ -117,7 +119,7 @@ class Exporter {
     }
   }
 
-  /** Repeats the request until the receiver takes or rejects it. Returns false if history-0 stops first. */
+  /** Repeats the request until the receiver accepts or rejects it. Returns false if history-0 stops first. */
   async #deliver(lines: FollowResult['lines']): Promise<boolean> {
     const { world, post, encoding, stopping } = this.#dependencies;
     const request = encoding.request(resourceLogsOf(lines));

@@ -27,7 +27,7 @@ export interface ResourceLogs {
   ];
 }
 
-/** The numbers of OpenTelemetry's data model for logs. */
+/** The OpenTelemetry SeverityNumber of each log level. */
 const severities = new Map(
   Object.entries({ trace: 1, debug: 5, info: 9, warn: 13, warning: 13, error: 17, fatal: 21, panic: 21 }),
 );
@@ -36,7 +36,7 @@ const levelField = /(?:^|[\s{,])"?(?:level|severity)"? ?[=:] ?"?([a-z]+)\b/i;
 /** The kinds of controllers for which the semantic conventions have an attribute. */
 const workloadKinds = ['deployment', 'replicaset', 'statefulset', 'daemonset', 'job'];
 
-/** Groups lines by their origins, each of which is a resource. */
+/** Converts log lines to OTLP, with one resource for each container or component. */
 export function resourceLogsOf(lines: FollowResult['lines']): ResourceLogs[] {
   const groups = new Map<Origin, LogRecord[]>();
   for (const { origin, line } of lines) {
@@ -60,14 +60,17 @@ function recordOf({ timeMs, text, stream, partial, traceId }: LogLine): LogRecor
     body: { stringValue: text },
     attributes: [
       ...(stream === undefined ? [] : [{ key: 'log.iostream', value: { stringValue: stream } }]),
-      // CRI's tag for a part of a line.
+      // CRI's tag for a partial line.
       ...(partial ? [{ key: 'logtag', value: { stringValue: 'P' } }] : []),
     ],
     traceId,
   };
 }
 
-/** A component has the same resource as in its spans. */
+/**
+ * Returns the resource attributes of an origin. For a component, they match the attributes of its trace
+ * spans.
+ */
 function resourceOf(origin: Origin): Record<string, string | number> {
   if (!('component' in origin)) return podResourceOf(origin);
   const { component } = origin;

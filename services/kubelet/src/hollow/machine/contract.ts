@@ -4,7 +4,10 @@ import type { ProbeClient } from '../../probes/client.js';
 import type { SimulatedRuntime } from '../../runtime/hollow/contract.js';
 import type { HollowNodesOptions } from '../hollow-nodes.js';
 
-/** A node without processes whose pods still have files and a network. It outlives its kubelets. */
+/**
+ * A node of the in-browser cluster or the simulation. Its pods run no real processes, but have simulated
+ * files and networking. The machine's state survives kubelet restarts.
+ */
 export interface SimulatedMachine {
   readonly nodeName: string;
   readonly nodeIp: string;
@@ -15,8 +18,11 @@ export interface SimulatedMachine {
   readonly probeClient: ProbeClient;
   /** Absent in simulations without chaos-0. */
   readonly faults?: FaultableNode;
-  /** Replaces the content of a folder of the machine. `files` has texts by their relative paths. */
+  /** Replaces the content of a folder of the machine. `files` maps relative paths to file contents. */
   writeFolder(path: string, files: ReadonlyMap<string, string>): void;
-  /** Returns undefined if there is no such file. Absent if containers write none. */
+  /**
+   * Returns undefined if there is no such file. The method is omitted on machines whose containers do not
+   * write files.
+   */
   readFile?(path: string): string | undefined;
 }

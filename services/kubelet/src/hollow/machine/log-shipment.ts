@@ -13,7 +13,7 @@ import type { World } from '@kubelab/world';
 import type { SimulatedLog, SimulatedRuntime } from '../../runtime/hollow/contract.js';
 import { describePod } from '../../streaming/log-origin.js';
 
-/** The log of a container that is created and removed within this time is not sent. */
+/** How often logs are polled. A container that is created and removed between two polls is missed. */
 const pollIntervalMs = 500;
 
 interface Dependencies {
@@ -33,7 +33,10 @@ interface Tail {
   cursor?: LogCursor;
 }
 
-/** Serves logs in memory to history-0. packages/history/src/container-logs.ts has the protocol. */
+/**
+ * Streams the in-memory logs of simulated containers to history-0, which stores them.
+ * packages/history/src/container-logs.ts has the protocol.
+ */
 export function memoryLogShipment(dependencies: Dependencies): WireService {
   return {
     stream: { [containerLogsMethod]: (stream) => ship(dependencies, stream) },
@@ -75,6 +78,7 @@ async function sendNewLines(
         log: runtime.logOf(id),
         origin: { namespace, pod: name, uid, container, restarts, ...describePod(pod) },
       });
+      // Request the cursor at which history-0 wants this log to resume.
       send({ type: 'ask', id });
     }
   for (const [id, tail] of tails) {

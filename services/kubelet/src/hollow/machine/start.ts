@@ -24,7 +24,10 @@ interface MachineKubeletConfig extends ComponentConfig {
   readonly withEvents?: boolean;
 }
 
-/** Runs the real kubelet's loop for pods on a simulated machine, with the heartbeat of a hollow node. */
+/**
+ * Starts a kubelet on a simulated machine. It runs the real pod sync loop, and uses `HollowNodes` to register
+ * the Node and renew its lease.
+ */
 export async function startKubeletOn(
   machine: SimulatedMachine,
   world: World,

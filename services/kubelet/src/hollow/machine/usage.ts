@@ -4,7 +4,10 @@ import { StatsCollector } from '../../stats/collector.js';
 import { type SamplerDependencies, UsageSampler } from '../../stats/usage-sampler.js';
 import type { SimulatedMachine } from './contract.js';
 
-/** Adds the usage of the node and its pods to the journal, for the dashboard's charts. */
+/**
+ * Periodically records the CPU and memory usage of a simulated node and its pods in the telemetry journal,
+ * for the dashboard's charts.
+ */
 export function sampleUsage(
   { nodeName, runtime, capacity }: SimulatedMachine,
   { world, telemetry, pods }: Pick<SamplerDependencies, 'world' | 'pods'> & { readonly telemetry: Telemetry },

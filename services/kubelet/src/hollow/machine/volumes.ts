@@ -9,7 +9,10 @@ const decoder = new TextDecoder();
 /** The folder of the volumes that are deleted with their pod. The runtime removes it with the sandbox. */
 export const podFolder = (uid: string): string => `/var/lib/kubelet/pods/${uid}`;
 
-/** Returns the path of each volume on the machine. Rejects with ConfigError if something is missing. */
+/**
+ * Sets up a pod's volumes on a simulated machine, and returns their paths by volume name. Rejects with
+ * ConfigError if a volume's source is missing or unsupported.
+ */
 export async function machineVolumes(
   machine: SimulatedMachine,
   pod: Pod,

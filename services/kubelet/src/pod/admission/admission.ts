@@ -21,7 +21,7 @@ export interface AdmissionDependencies {
   readonly pods: { get(key: string): Pod | undefined };
   readonly allocations: Allocations;
   readonly allocatable: Allocatable;
-  /** The Node whose labels a pod must match. Undefined: labels are not checked. */
+  /** The Node whose labels a pod must match. If undefined, labels are not checked. */
   readonly nodeName?: string;
   /** Whether the node rejects new pods because it is shutting down. */
   readonly rejects?: () => boolean;
@@ -36,8 +36,8 @@ interface Rejection {
 const predicateFailed = (name: string): Rejection => ({ reason: name, message: `Predicate ${name} failed` });
 
 /**
- * Decides whether the node runs a new pod, like Kubernetes' kubelet. The scheduler checks the same before it
- * binds a pod, but a pod may also be created with a spec.nodeName.
+ * Decides whether the node runs a new pod, like Kubernetes' kubelet. The scheduler runs the same checks, but
+ * a pod that is created with spec.nodeName bypasses the scheduler.
  */
 export class Admission {
   readonly #dependencies: AdmissionDependencies;
@@ -46,7 +46,10 @@ export class Admission {
     this.#dependencies = dependencies;
   }
 
-  /** Allocates the resources of a pod that has no sandbox yet, or sets `memory.failed`. Idempotent. */
+  /**
+   * Allocates the resources of a pod that has no sandbox yet, or rejects the pod by marking it as failed.
+   * Idempotent.
+   */
   async admit(pod: Pod, memory: PodMemory): Promise<void> {
     if (memory.failed !== undefined) return;
     const problem = await this.#tryAllocate(pod);

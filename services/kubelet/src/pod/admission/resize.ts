@@ -41,20 +41,26 @@ const restartContainerPolicy = 'RestartContainer';
 
 /**
  * The amounts that the node has allocated to each pod. A restarted kubelet reads them from the pods'
- * statuses, where the previous one reported them.
+ * statuses, where the previous kubelet reported them.
  */
 export class Allocations {
   readonly #allocatable: Allocatable;
   readonly #pods = new Map<string, Allocation>();
   readonly #retry: (key: string) => void;
 
-  /** `retry` is called for a pod that waits for room when other pods have released some. */
+  /**
+   * `retry` is called for each pod with a Deferred resize when another pod's allocation changes or is
+   * released.
+   */
   constructor(allocatable: Allocatable, retry: (key: string) => void) {
     this.#allocatable = allocatable;
     this.#retry = retry;
   }
 
-  /** Returns the pod with the amounts that it is to run with now. Changes without room stay pending. */
+  /**
+   * Allocates the pod's desired resources if they fit, and otherwise marks the resize as pending. Returns the
+   * pod with the allocated amounts in its spec.
+   */
   take(pod: Pod): Pod {
     const { uid = '', namespace = 'default', name } = pod.metadata;
     const key = `${namespace}/${name}`;
@@ -115,7 +121,10 @@ export class Allocations {
   }
 }
 
-/** Returns an amount, for cpu in thousandths. Resources that are not listed are unlimited. */
+/**
+ * Returns the node's allocatable amount of a resource, with CPU in millicores. Resources that are not listed
+ * are unlimited.
+ */
 export function allocatableAmount(allocatable: Allocatable, name: string): number {
   const text = allocatable[name];
   return text === undefined ? Number.POSITIVE_INFINITY : quantityValue(text) * (name === 'cpu' ? 1000 : 1);
@@ -169,7 +178,7 @@ export function podRequestsOf({ spec }: Pod): PodRequests {
   return { milliCpu: Math.ceil(quantityValue(cpu) * 1000), memoryBytes: quantityValue(memory) };
 }
 
-/** The pod's own resources are allocated like those of a container with this name (KEP-5419). */
+/** Pod-level resources are tracked as a pseudo-container with this name (KEP-5419). */
 const wholePod = '';
 
 const resizableContainers = ({ spec }: Pod): Container[] => [
@@ -258,7 +267,7 @@ export function resizeStep(container: Container, actuated: Resources): 'none' | 
   return restarts ? 'restart' : 'update';
 }
 
-/** Like resizeStep(), but also considers the pod's limits, which a container without its own inherits. */
+/** Like resizeStep(), but also considers the pod's limits, which apply to containers that set no limits. */
 export function resizeStepInPod(
   pod: Pod,
   container: Container,

@@ -41,14 +41,14 @@ export class Backoff {
   }
 
   /**
-   * Restores the delay that an earlier kubelet had recorded with an attempt at
-   * `atMs`. Undefined: it recorded none.
+   * Restores a delay that was saved before a kubelet restart, for the attempt at `atMs`. Does nothing if
+   * `delayMs` is undefined.
    */
   restore(key: string, delayMs: number | undefined, atMs: number): void {
     if (delayMs !== undefined && !this.#entries.has(key)) this.#entries.set(key, { delayMs, atMs });
   }
 
-  /** Returns the delay to record for the next kubelet, or undefined if the key never failed. */
+  /** Returns the delay to save across kubelet restarts, or undefined if the key never failed. */
   heldMs(key: string): number | undefined {
     return this.#entries.get(key)?.delayMs;
   }

@@ -21,7 +21,10 @@ interface Target {
   readonly own: ContainerMemory;
 }
 
-/** Records the starts and exits of containers, for incident reports. */
+/**
+ * Records container starts, exits and probe failures as steps, the causally linked entries of an incident
+ * report. A run is one execution of a container.
+ */
 export class ContainerSteps {
   readonly #tracer: Tracer | undefined;
   readonly #clock: Clock;
@@ -53,7 +56,9 @@ export class ContainerSteps {
     });
   }
 
-  /** Records the end of a run once. `isFinal`: the container is not started again. */
+  /**
+   * Records a container exit, at most once per run. `isFinal` means that the container will not be restarted.
+   */
   ended(target: Target, run: ContainerStatus, { isFinal }: { readonly isFinal: boolean }): void {
     const { pod, container, own, memory } = target;
     const tracer = this.#tracer;
@@ -168,6 +173,7 @@ function isReady(status: PodStatus | undefined): boolean {
   );
 }
 
+/** Returns the probe setting that delays the pod's readiness, with Kubernetes' default for comparison. */
 function probeWait({ spec }: Pod): StepWait | undefined {
   const probes = (spec?.containers ?? []).flatMap(({ startupProbe, readinessProbe }) => [
     ...(startupProbe === undefined ? [] : [{ name: 'startupProbe', ...startupProbe }]),

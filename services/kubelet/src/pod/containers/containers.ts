@@ -49,6 +49,7 @@ export interface ContainerManagerDependencies {
   readonly probeClient?: ProbeClient;
   readonly queue: WorkQueue;
   readonly backoff: Backoff;
+  /** Tracks the runtime calls in progress that create, start or remove containers. */
   readonly starts: PendingOperations;
   readonly stopper: PodStopper;
   readonly reporter: StatusReporter;
@@ -120,7 +121,8 @@ export class ContainerManager {
   }
 
   /**
-   * Returns the time until the container may be restarted. If that is now, the next back-off will be longer.
+   * Returns the time until the container may be restarted. If the back-off has expired, returns 0 and
+   * increases the next back-off.
    */
   #backOff(target: Target, run: ContainerStatus): number {
     const { backoff, world } = this.#dependencies;
@@ -264,7 +266,9 @@ export class ContainerManager {
     };
   }
 
-  /** Returns the id of the container whose processes an ephemeral container asks to see. */
+  /**
+   * Returns the id of the container whose PID namespace an ephemeral container joins (`targetContainerName`).
+   */
   async #pidTarget({ pod, container, sandbox }: Target): Promise<string | undefined> {
     const ephemeral = pod.spec?.ephemeralContainers?.find(({ name }) => name === container.name);
     const { targetContainerName: wanted = '' } = ephemeral ?? {};
@@ -323,15 +327,15 @@ export class ContainerManager {
       const run = await this.#dependencies.runtime.ContainerStatus(containerId);
       return run?.state === 'CONTAINER_RUNNING' ? this.#probe(target, run) : Number.POSITIVE_INFINITY;
     } catch (error) {
-      // The container has started. The next check asks for its status again.
+      // A failed status query must not fail the start, which has succeeded. The next check repeats the query.
       if (!(error instanceof RuntimeError)) throw error;
       return unmetRetryMs;
     }
   }
 
   /**
-   * Evaluates the probes of a running container, and stops the container if one has failed. Returns
-   * the delay until the next check.
+   * Evaluates the probes of a running container, and stops the container if a liveness or startup probe has
+   * failed. Returns the delay until the next check.
    */
   async #probe(target: Target, run: ContainerStatus): Promise<number> {
     const { queue, stopper } = this.#dependencies;

@@ -7,7 +7,7 @@ import { type ContainerRuntime, RuntimeError } from '../../runtime/cri.js';
 
 /** The time that remains for SIGTERM even if the preStop hook used up the grace period, as in Kubernetes. */
 export const graceLeftMinMs = 2_000;
-/** A postStart hook occupies the pod's worker, so it is limited even if its command never ends. */
+/** A postStart hook occupies the pod's worker, so it times out after this long. */
 export const postStartMsMax = 120_000;
 
 /** Runs a postStart or preStop handler. Returns an error message, or undefined if the handler succeeded. */
@@ -32,7 +32,7 @@ export async function runHook(
     // Any HTTP response counts as success, whatever its status code.
     return result.ok || result.answered === true ? undefined : result.output;
   }
-  // The API only keeps this action for old manifests. It fails in Kubernetes too.
+  // The API accepts tcpSocket hooks only for backward compatibility. They fail in Kubernetes too.
   if (tcpSocket !== undefined) return 'invalid handler: tcpSocket is not supported in hooks';
   if (exec === undefined) return 'invalid handler: no action was specified';
   const command = (exec.command ?? []).join(' ');

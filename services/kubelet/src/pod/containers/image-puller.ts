@@ -19,7 +19,7 @@ import { notEnforcedReason } from './unsupported.js';
 /** The retry delay while something that a container needs, such as its image or a volume, is missing. */
 export const unmetRetryMs = 1_000;
 /**
- * The retry interval for pull policy Never. The image may be added to the catalogue at any time, without a
+ * The retry interval for pull policy Never. The image may be added to the node at any time, without a
  * notification.
  */
 const neverPullRetryMs = 10_000;
@@ -28,7 +28,9 @@ const neverPullRetryMs = 10_000;
  * handled, such as its deletion.
  */
 const pullWaitMs = 2_000;
-/** The status is written after the first wait for an image to be unpacked, and an Event after the third. */
+/**
+ * How long one sync waits for an image to be unpacked. After the third such wait, an Event reports the delay.
+ */
 const unpackWaitMs = 2_000;
 const silentUnpackWaits = 2;
 /** The times after the start of a pull at which events report its progress. */
@@ -139,6 +141,10 @@ function checkName(
   }
 }
 
+/**
+ * Checks whether the node has the image. `standIn` means that programs installed on the machine substitute
+ * for it.
+ */
 async function presenceOf(
   dependencies: ImagePullerDependencies,
   image: string,
@@ -165,8 +171,8 @@ async function presenceOf(
 }
 
 /**
- * The first use of a loaded image unpacks it. That runs concurrently with the pod's worker, which reports the
- * wait.
+ * Calls ImageStatus, which unpacks a loaded image on first use. Returns 'unpacking' after `unpackWaitMs`; the
+ * call then continues in the background.
  */
 async function inspect(
   dependencies: ImagePullerDependencies,
@@ -193,7 +199,10 @@ async function inspect(
   return found;
 }
 
-/** Without the credentials of an earlier pull, a pod has to prove its access at the registry (KEP-2535). */
+/**
+ * A pod may use a cached private image only if it has credentials with which the image was pulled. Otherwise
+ * it must pull again (KEP-2535).
+ */
 async function mayUseCachedImage(
   dependencies: ImagePullerDependencies,
   name: string,
@@ -205,7 +214,7 @@ async function mayUseCachedImage(
     const podCredentials = credentialsFor(parseReference(name), await pullSecrets(dependencies));
     if (podCredentials.some((credentials) => pulledWith.includes(credentialsHash(credentials)))) return true;
   } catch (error) {
-    // A broken Secret gives no access. The pull reports it.
+    // A malformed Secret grants no access. pullWithSecrets() reports the error.
     if (!(error instanceof SyntaxError)) throw error;
   }
   if (isEnforced(dependencies.world, feature)) return false;

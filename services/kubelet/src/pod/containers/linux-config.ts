@@ -25,7 +25,7 @@ const cpuSharesMax = 262_144;
 const hostnameLengthMax = 64;
 
 /**
- * Translates the pod's namespace settings into CRI terms. `dnsConfig` is that of podDns(). Throws
+ * Translates the pod's namespace settings into CRI terms. `dnsConfig` comes from podDns(). Throws
  * RuntimeError if the host name is too long. Pure.
  */
 export function linuxSandbox(

@@ -5,9 +5,10 @@ import type { Runs } from '../status/runs.js';
 import { restarts, ruleActionOf } from './restart-policy.js';
 
 /*
- * The action RestartAllContainers (KEP-5532) begins a new *round* in the same sandbox. Each run records its
- * round. Runs of earlier rounds are *outdated*: they are killed, and their containers start as in a new pod.
- * So the next kubelet can complete a restart from the runtime's records alone.
+ * The action RestartAllContainers (KEP-5532) begins a new *round* in the same sandbox. Each run (one
+ * execution of a container) stores its round number in an annotation. Runs of earlier rounds are *outdated*:
+ * they are killed, and their containers start as in a new pod. So a restarted kubelet can finish the action
+ * from the runtime's records alone.
  */
 
 export interface Round {
@@ -37,7 +38,7 @@ export function roundOf(pod: Pod, memory: PodMemory, runs: Runs | undefined): Ro
     latest.find(
       (run) => run.name === name && run.state === 'CONTAINER_EXITED' && roundNumberOf(run) === currentRound,
     );
-  // The kubelet stops the sidecars of a completed pod, which must not restart it.
+  // When a pod completes, the kubelet stops its sidecars. Those exits must not trigger a new round.
   const wasCompleteAt = (timeMs: number) =>
     containers.every((container) => {
       const run = exitOf(container);

@@ -1,7 +1,7 @@
 import type { Container, Pod } from '@kubelab/api';
 import type { ContainerStatus } from '../../runtime/cri.js';
 
-/** Whether an init container keeps running alongside the others (KEP-753). */
+/** Whether an init container keeps running alongside the app containers (KEP-753). */
 export function isSidecar(container: Container): boolean {
   return container.restartPolicy === 'Always';
 }

@@ -10,17 +10,20 @@ import {
 const requestedNames = (settings: Readonly<Record<string, boolean>>) =>
   Object.entries(settings).flatMap(([setting, isRequested]) => (isRequested ? [setting] : []));
 
-/** Returns the settings without which a container cannot do its work, and which all runtimes refuse. Pure. */
+/**
+ * Returns the container's settings that no runtime supports and that cannot be ignored, so the container is
+ * rejected. Pure.
+ */
 export function unsupportedSettings({ volumeDevices = [] }: Container): string[] {
   return requestedNames({ 'block devices': volumeDevices.length > 0 });
 }
 
-/** The reason of the Event for a setting that a pod runs without. */
+/** The reason of the Event that warns that a pod setting is ignored. */
 export const notEnforcedReason = 'NotEnforced';
 
 /**
- * Returns the settings that a container runs without. `unenforcedLimits` are the resources that its runtime
- * cannot limit for a whole pod. Pure.
+ * Returns the container's settings that kubelab ignores, with a warning, while still running the container.
+ * `unenforcedLimits` are the resources that its runtime cannot limit for a whole pod. Pure.
  */
 export function unenforcedSettings(
   cluster: Versioned,
@@ -64,7 +67,7 @@ export function describeMissingCapabilities(names: readonly string[]): string[] 
   ];
 }
 
-/** A container without a limit of its own has that of the pod (KEP-2837). */
+/** Fills in the container's missing limits from the pod-level limits (KEP-2837). */
 export function withPodLimits({ spec }: Pod, container: Container): Container {
   const limits = spec?.resources?.limits;
   if (limits === undefined) return container;

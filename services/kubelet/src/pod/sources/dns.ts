@@ -3,8 +3,8 @@ import type { DnsConfig } from '../../runtime/cri.js';
 
 export interface ClusterDns {
   /**
-   * Addresses of the Service `kube-dns` (`--cluster-dns`). Without them, pods
-   * resolve names like this machine.
+   * Addresses of the Service `kube-dns` (`--cluster-dns`). Without them, pods use the machine's resolver
+   * configuration.
    */
   readonly servers: readonly string[];
   /** `cluster.local` (`--cluster-domain`). */
@@ -17,7 +17,7 @@ export interface PodDns {
   readonly dnsConfig: DnsConfig;
   /** The zone of the cluster's names. */
   readonly domain: string;
-  /** Texts for events about entries that were left out. */
+  /** Event messages about nameservers or search domains that were omitted. */
   readonly warnings: readonly string[];
 }
 
@@ -58,8 +58,8 @@ export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, hostResolvC
 }
 
 /**
- * Leaves out servers on the node's loopback, such as Docker's 127.0.0.11. If none remains, the cluster's
- * servers stand in, because they forward to the machine's.
+ * Leaves out servers on the node's loopback, such as Docker's 127.0.0.11. If no server remains, uses the
+ * cluster DNS servers, which forward queries to the machine's resolvers.
  */
 function reachableServers(servers: readonly string[], cluster: ClusterDns): readonly string[] {
   const reachable = servers.filter((server) => !server.startsWith('127.') && server !== '::1');
@@ -72,7 +72,8 @@ function parseResolvConf(text: string): DnsConfig {
   const valuesOf = (word: string) => lines.filter(([first]) => first === word).map(([, ...rest]) => rest);
   return {
     servers: valuesOf('nameserver').flatMap(([server]) => server ?? []),
-    // systemd-resolved writes `search .`, with which musl resolves no full name (kubernetes#112135).
+    // systemd-resolved writes `search .`, which breaks musl's lookup of fully qualified names
+    // (kubernetes#112135).
     searches: (valuesOf('search').at(-1) ?? []).flatMap((name) => name.replace(/\.$/, '') || []),
     options: valuesOf('options').at(-1) ?? [],
   };

@@ -40,6 +40,7 @@ export interface CertificateSource {
   forget(uid: string): void;
 }
 
+/** Provides everything that a pod's environment variables and volumes can reference. */
 export interface EnvSources {
   /** Resolves to undefined if there is no such object. */
   configMap(name: string): Promise<Readonly<Record<string, string>> | undefined>;
@@ -55,7 +56,10 @@ export interface EnvSources {
   readonly allocatable: Allocatable;
   /** Returns a token of the pod's service account, bound to the pod. Rejects with ApiError. */
   serviceAccountToken(source: TokenSource): Promise<string>;
-  /** Returns undefined if the file is missing. Absent if the version has no variables from files. */
+  /**
+   * Reads a file in a volume, for `fileKeyRef`. Returns undefined if the file is missing. The method is
+   * omitted if the cluster's Kubernetes version lacks the EnvFiles feature.
+   */
   readonly volumeText?: ((volume: string, path: string) => Promise<string | undefined>) | undefined;
   /** Lists ClusterTrustBundles. Rejects with ApiError. */
   trustBundles(fieldSelector: string): Promise<readonly ClusterTrustBundle[]>;
@@ -186,9 +190,9 @@ export function fieldValue(
 }
 
 /**
- * Returns the amount in units of the divisor, rounded up. A limit that is not set defaults to that of the pod
- * or to the node's allocatable amount, as in Kubernetes' downward API. `currentContainer` is the container
- * that asks, if any. Throws ConfigError.
+ * Resolves a resourceFieldRef. Returns the amount in units of the divisor, rounded up. A limit that is not
+ * set defaults to that of the pod or to the node's allocatable amount, as in Kubernetes' downward API.
+ * `currentContainer` is used if the selector has no containerName. Throws ConfigError.
  */
 export function resourceValue(
   pod: Pod,

@@ -3,8 +3,9 @@ import type { World } from '@kubelab/world';
 import { completesInTime } from '../api-wait.js';
 
 /**
- * The objects that one pod has read. Like the watch cache of Kubernetes' kubelet, they let its containers
- * restart during an API outage. There is one entry for each reference in the pod's spec.
+ * Caches the last known value of each ConfigMap, Secret or other source that one pod references. Like the
+ * watch cache of Kubernetes' kubelet, it lets the pod's containers restart during an API outage. There is one
+ * entry for each reference in the pod's spec.
  */
 export class LastKnownSources {
   readonly #timers: World['timers'];
@@ -24,7 +25,8 @@ export class LastKnownSources {
   }
 
   async #tryRefresh(key: string, refresh: () => Promise<void>): Promise<void> {
-    // Reads are sequential, so another running read is overdue. A pod with many references waits only once.
+    // Reads are sequential, so a refresh that is still running has already timed out. In that case, skip the
+    // wait, so that a slow API delays the pod only once.
     const isApiSlow = this.#running.size > 0;
     this.#running.add(key);
     const attempt = refresh()

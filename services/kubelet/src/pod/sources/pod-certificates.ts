@@ -23,7 +23,10 @@ interface Dependencies {
 
 interface CertificateState {
   issued?: Credential & { readonly refreshAtMs: number; readonly expiresAtMs: number };
-  /** The key for the next certificate. It is kept between attempts, because an RSA key takes seconds. */
+  /**
+   * The key for the next certificate. It is kept between attempts, because generating an RSA key takes
+   * seconds.
+   */
   nextKey?: PodKey | undefined;
   requestName?: string | undefined;
   /** Set once the signer has refused a request, which is final for the pod. */
@@ -31,8 +34,9 @@ interface CertificateState {
 }
 
 /**
- * Requests and renews the certificates of pods (KEP-4317). Each has a new key, which never leaves the node.
- * Open requests are read when their volume is set up or updated, so the kubelet needs no watch.
+ * Requests and renews the certificates of pods (KEP-4317). Each certificate has a new key, which never leaves
+ * the node. Pending PodCertificateRequests are polled when their volume is set up or updated, so the kubelet
+ * needs no watch.
  */
 export class PodCertificates implements CertificateSource {
   readonly #dependencies: Dependencies;
@@ -98,7 +102,10 @@ export class PodCertificates implements CertificateSource {
     }
   }
 
-  /** Uses a list, because a node's get is forbidden both for a deleted request and for a very new one. */
+  /**
+   * Uses LIST instead of GET. The node authorizer forbids a GET both for a deleted request and for one that
+   * was just created, so GET cannot distinguish the two.
+   */
   async #findRequest(
     { metadata, spec }: Pod,
     { requestName }: CertificateState,

@@ -40,7 +40,10 @@ export interface PodKey {
   readonly stub: string;
 }
 
-/** Encodes the request itself (RFC 2986), so that kubelets need not load a library for certificates. */
+/**
+ * Generates the private key and the PKCS #10 request for a PodCertificateRequest. The DER encoding (RFC 2986)
+ * is done by hand, so that kubelets need not load an X.509 library.
+ */
 export async function generatePodKey(keyType: string): Promise<PodKey> {
   const type = keyTypes[keyType];
   if (type === undefined) throw new Error(`the API has admitted the unknown key type ${keyType}`);

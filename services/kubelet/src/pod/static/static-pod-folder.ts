@@ -29,14 +29,17 @@ interface FolderOptions {
   readonly nodeName: string;
 }
 
-/** The pod of a file, or the reason why it has none. A file that cannot be read keeps its last pod. */
+/** The result of parsing one manifest file. After a read error, `pod` is the result of the previous read. */
 interface PodFile {
   readonly hash?: string;
   readonly pod?: Pod;
   readonly problem?: string;
 }
 
-/** Reads a folder of static pods repeatedly. An invalid file is logged once and affects no other. */
+/**
+ * Parses a folder of static pod manifests, and caches the results between reads. An invalid file is logged
+ * once and skipped.
+ */
 export class StaticPodFolder {
   readonly #options: FolderOptions;
   #files = new Map<string, PodFile>();

@@ -18,10 +18,10 @@ export interface StaticPodsOptions {
 }
 
 /**
- * Runs the pods of a folder of manifests, with or without an API. Each has a mirror Pod in the API,
- * which shows its status. If the mirror is deleted, the pod keeps running and the mirror is
- * recreated. The pod's uid is a hash of its file: a changed file is a new pod, and a restarted
- * kubelet recognizes an unchanged one.
+ * Manages static pods, which are defined by a folder of manifests and run even while the apiserver is down.
+ * Each static pod has a mirror Pod in the API, which shows its status. If the mirror is deleted, the pod
+ * keeps running and the mirror is recreated. The pod's uid is a hash of its file: a changed file is a new
+ * pod, and a restarted kubelet recognizes an unchanged one.
  */
 export class StaticPods {
   readonly #options: StaticPodsOptions;
@@ -53,8 +53,8 @@ export class StaticPods {
   }
 
   /**
-   * Returns the pod that the kubelet is to run: the pod of a file with the status of its mirror, or else the
-   * pod of the API. Returns undefined for a mirror without a file.
+   * Returns the pod that the kubelet is to run: the static pod with this key, combined with its mirror Pod's
+   * status, or else the regular Pod from the API. Returns undefined for a mirror without a file.
    */
   get(key: string): Pod | undefined {
     const staticPod = this.#pods.get(key);
@@ -122,7 +122,10 @@ export class StaticPods {
       await api.create(mirrorOf(pod, node)).catch((error: unknown) => this.#mirrorFailed(pod, error));
   }
 
-  /** A refused mirror, such as one without its namespace, is retried and does not hold up the others. */
+  /**
+   * Logs a rejected mirror Pod, for example one whose namespace does not exist. The next check retries it,
+   * and other mirror Pods are still created.
+   */
   #mirrorFailed(pod: Pod, error: unknown): void {
     if (!(error instanceof ApiError) || ![400, 403, 404, 422].includes(error.code)) throw error;
     if (this.#refused.has(pod)) return;

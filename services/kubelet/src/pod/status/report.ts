@@ -54,8 +54,9 @@ export class StatusReporter {
   }
 
   /**
-   * Leaves a slow write running, so that an API outage stops neither probes nor restarts. Returns the delay
-   * until it must be called again, which repeats the write if that has failed.
+   * Like report(), but lets a slow write continue in the background, so that an API outage blocks neither
+   * probes nor restarts. Returns the delay after which the caller must call again, so that a failed write is
+   * retried.
    */
   async reportWithoutBlocking(pod: Pod, memory: PodMemory, sandbox: PodSandbox): Promise<number> {
     const wasWriting = memory.slowWrite !== undefined;

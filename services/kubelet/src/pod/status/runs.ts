@@ -5,7 +5,10 @@ import type { PodMemory } from '../memory.js';
 import { containersOf } from '../spec.js';
 import { terminationLogOf, terminationMessage } from './termination-message.js';
 
-/** The runs of a pod's containers by name, latest first. */
+/**
+ * The runs of a pod's containers, by container name, latest first. A run is one execution of a container, so
+ * each restart adds one.
+ */
 export type Runs = ReadonlyMap<string, readonly ContainerStatus[]>;
 
 export async function listRuns(

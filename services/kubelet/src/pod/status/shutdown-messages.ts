@@ -1,4 +1,4 @@
-/** The texts are the same as in Kubernetes. */
+/** Pod and Node status messages for graceful node shutdown, with the same wording as Kubernetes. */
 export const shutdownMessages = {
   terminated: 'Pod was terminated in response to imminent node shutdown.',
   rejected: 'Pod was rejected as the node is shutting down.',

@@ -14,7 +14,7 @@ import { isSidecar, restarts } from '../containers/restart-policy.js';
 
 /** The kubelet's knowledge about one container, in addition to the runtime's status. */
 export interface ContainerView {
-  /** Latest attempt first. */
+  /** The container's runs (one per start), latest first. */
   readonly runs: readonly RuntimeStatus[];
   /** The latest run precedes a restart of all containers (restart-all.ts). */
   readonly isOutdated?: boolean;
@@ -43,7 +43,7 @@ export interface PodView {
   readonly nowMs: number;
   /** Set if the node terminated the pod. */
   readonly failed?: { readonly reason: string; readonly message: string };
-  /** Why the amounts in the spec were not allocated. */
+  /** Why the resources requested by an in-place resize are not allocated yet. */
   readonly resizePending?: { readonly reason: string; readonly message: string } | undefined;
   readonly isRestartingAll?: boolean;
   readonly reportsPodResources?: boolean;
@@ -142,7 +142,7 @@ function restartConditionOf({ isRestartingAll }: PodView, otherwise: { reason?: 
   return condition('AllContainersRestarting', isRestartingAll ? started : otherwise);
 }
 
-/** Returns the allocated and the actuated amounts of a pod with resources of its own (KEP-5419). */
+/** Returns the allocated and the actuated amounts of a pod that sets pod-level resources (KEP-5419). */
 function podResourceStatus({ spec, status }: Pod, { reportsPodResources, containers }: PodView): PodStatus {
   if (!reportsPodResources || spec?.resources === undefined) return {};
   const isResizing = [...containers.values()].some(({ resizing }) => resizing);
@@ -199,8 +199,8 @@ function resizeConditionsOf({ resizePending, containers }: PodView): PodConditio
 }
 
 /**
- * The condition of a readiness gate is written by its owner. The pod is Ready only if
- * all of them are True (KEP-580).
+ * Returns why the pod's readiness gates are not met, or undefined. The pod is Ready only if external
+ * controllers have set every gate's condition to True (KEP-580).
  */
 function gatesNotReady(pod: Pod): { reason: string; message: string } | undefined {
   const conditions = pod.status?.conditions ?? [];
@@ -247,7 +247,7 @@ function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
   const runs = (pod.spec?.containers ?? []).map(latest);
   if (runs.some((run) => run === undefined || run.state === 'CONTAINER_CREATED')) return 'Pending';
   const exited = runs.filter((run) => run?.state === 'CONTAINER_EXITED');
-  // Sidecars end after the other containers, and the phase is final only after them.
+  // The pod stays Running until its sidecars, which stop last, have exited too.
   const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(latest);
   const hasRunningSidecar = sidecars.some((run) => run?.state === 'CONTAINER_RUNNING');
   if (hasRunningSidecar || exited.length < runs.length) return 'Running';
@@ -261,8 +261,8 @@ function podPhase(pod: Pod, view: PodView, initialized: boolean): string {
 }
 
 /**
- * Returns the first init container that has to start or end before the others may start. Initialization is
- * final once a regular container has run, even if a sidecar ends later.
+ * Returns the first init container that still has to complete or, for a sidecar, to start. Initialization is
+ * final once a regular container has run, even if a sidecar exits later.
  */
 export function unfinishedInitContainer(
   pod: Pod,

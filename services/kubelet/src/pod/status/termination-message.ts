@@ -3,23 +3,25 @@ import { DiskError, type World } from '@kubelab/world';
 import { logTail } from '../../log/reader.js';
 import type { ContainerStatus, PodSandbox } from '../../runtime/cri.js';
 
-/** Kubernetes' limits for termination messages: of the file, and of the end of the log. */
+/**
+ * Kubernetes' limits for termination messages, when read from the termination log file or from the tail of
+ * the container log.
+ */
 const messageBytesMax = 4_096;
 const logBytesMax = 2_048;
 const logLinesMax = 80;
 
 /**
- * Returns the path on this machine of the file behind terminationMessagePath, or
- * undefined for a runtime without files.
+ * Returns the host path of the file that is mounted at terminationMessagePath, or undefined for a runtime
+ * without files.
  */
 export function terminationLogOf(sandbox: PodSandbox, name: string, attempt: number): string | undefined {
   return sandbox.directory === '' ? undefined : `${sandbox.directory}/termination-log/${name}_${attempt}`;
 }
 
 /**
- * Returns the termination message of a run: the content of its termination log. If that is empty, the run
- * failed, and the policy is FallbackToLogsOnError, returns the end of its log. The runtime's own
- * message comes before it (runs.ts).
+ * Returns the content of an exited container's termination log. Falls back to the tail of the container log
+ * if the file is empty, the container failed, and the policy is FallbackToLogsOnError.
  */
 export async function terminationMessage(
   world: World,

@@ -3,7 +3,7 @@ import { deepEqual, type Pod, type PodStatus } from '@kubelab/api';
 /**
  * Whether the API still shows the status that the kubelet reported. When a node stops sending heartbeats, a
  * controller writes Ready: False to its pods. The pods themselves have not changed, so without this check the
- * kubelet would never correct it. A stale cache only causes a redundant write.
+ * kubelet would never set Ready back to True. A stale cache only causes a redundant write.
  */
 export function isCurrent(pod: Pod, { conditions = [] }: PodStatus): boolean {
   const known = pod.status?.conditions ?? [];
@@ -15,7 +15,7 @@ export function isCurrent(pod: Pod, { conditions = [] }: PodStatus): boolean {
 
 /**
  * Whether a change of the pod consists only of the kubelet's own status write (`writtenVersion`), which needs
- * no reconciliation. Pods that have terminated are excepted, because they still have to be cleaned up.
+ * no reconciliation. Always false for terminated pods, because they still have to be cleaned up.
  */
 export function isOwnWrite(pod: Pod, old: Pod | undefined, writtenVersion: string | undefined): boolean {
   const { resourceVersion, generation, deletionTimestamp, labels, annotations } = pod.metadata;

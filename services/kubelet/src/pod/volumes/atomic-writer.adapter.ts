@@ -16,14 +16,14 @@ import type { VolumeFiles } from './volume-files.js';
 import { changeOwner, makeFolder, systemCodeOf } from './volume-owner.adapter.js';
 
 /**
- * Replaces all files of a volume at once, in the directory layout of Kubernetes' volumes,
- * which programs watch for changes:
+ * Replaces all files of a volume at once, in the directory layout of Kubernetes' volumes, which programs
+ * watch for changes:
  *
  *     ..2026_01_02_03_04_05.x8Qz1k/color     the files
  *     ..data -> ..2026_01_02_03_04_05.x8Qz1k replaced by one rename
  *     color  -> ..data/color
  *
- * Files have their owners before they become visible. With `gid`, the pod's fsGroup, everything belongs to
+ * File ownership is set before the files become visible. With `gid`, the pod's fsGroup, everything belongs to
  * that group, which may read it. If no file changed, nothing is written.
  */
 export async function writePayload(

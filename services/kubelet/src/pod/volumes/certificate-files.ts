@@ -1,3 +1,5 @@
+// Builds the files for the `clusterTrustBundle` and `podCertificate` sources of a projected volume.
+
 import {
   type ClusterTrustBundleProjection,
   matchesSelector,
@@ -13,13 +15,13 @@ interface Context {
   readonly fail: (why: string) => ConfigError;
 }
 
-/** Returns the certificates of the selected ClusterTrustBundles, each once (KEP-3257). */
+/** Returns the certificates of the selected ClusterTrustBundles, without duplicates (KEP-3257). */
 export async function trustAnchors(
   { name, signerName, labelSelector, optional }: ClusterTrustBundleProjection,
   { sources, fail }: Context,
 ): Promise<string> {
   const listed = await sources.trustBundles(name ? `metadata.name=${name}` : `spec.signerName=${signerName}`);
-  // A signer without a selector has no bundles. An empty selector matches all.
+  // With a signerName, a missing labelSelector matches no bundles, and an empty selector matches all.
   const bundles = listed.filter(
     ({ metadata }) => name || (labelSelector && matchesSelector(labelSelector, metadata.labels)),
   );

@@ -2,14 +2,14 @@ import type { PersistentVolume, PersistentVolumeClaim, Pod, Volume } from '@kube
 import { ConfigError, type EnvSources } from '../sources/env.js';
 
 /**
- * The pod manager's interface to CSI volumes (`csi/` implements it). Both operations are idempotent, also
- * across restarts of the kubelet. Pods are named by their key, `namespace/name`.
+ * The pod manager's interface to CSI volumes (`csi/` implements it). setUp() and tearDown() are idempotent,
+ * also across restarts of the kubelet. Pods are named by their key, `namespace/name`.
  */
 export interface CsiVolumes {
   /**
    * Makes a volume ready for a pod, and returns its folder. Never waits for an attachment or a driver, but
    * rejects with VolumePending or ConfigError. It is called again every few seconds while the pod runs, and
-   * then expands the volume if that is due.
+   * then expands the volume if a resize is pending.
    */
   setUp(request: CsiRequest): Promise<string>;
   /**
@@ -18,8 +18,8 @@ export interface CsiVolumes {
    */
   tearDown(key: string, retainedUid?: string): Promise<void>;
   /**
-   * Returns undefined for a pod without such volumes, and false if a folder has disappeared, as with a
-   * detached disk.
+   * Whether the folders of all the pod's CSI volumes still exist. A folder disappears when its disk is
+   * detached. Returns undefined if the pod has no CSI volumes.
    */
   areIntact(uid: string): Promise<boolean | undefined>;
 }
@@ -27,7 +27,7 @@ export interface CsiVolumes {
 export interface CsiRequest {
   readonly pod: Pod;
   readonly volume: Volume;
-  /** Undefined for an inline volume. */
+  /** The PVC and its bound PersistentVolume. Undefined for an inline volume. */
   readonly bound?: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume };
   readonly token: EnvSources['serviceAccountToken'];
   /** Whether containers may already use this folder. */

@@ -25,7 +25,10 @@ export async function emptyDirOf(
   return isInMemory ? `${memoryDirectoryOf(uid)}/${name}` : `${directory}/volumes/${name}`;
 }
 
-/** Returns the least of the volume's sizeLimit, the pod's memory limit and the node's memory. 0: unknown. */
+/**
+ * Returns the size of a memory-backed emptyDir: the smallest of the volume's sizeLimit, the pod's memory
+ * limit and the node's memory. Returns 0 if none is set.
+ */
 export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, node: Allocatable): number {
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
   const isLimited = containers.every(({ resources }) => resources?.limits?.memory !== undefined);
@@ -37,8 +40,9 @@ export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, node: All
 }
 
 /**
- * Mounts a tmpfs of this size on an empty folder of emptyDirOf(). Returns false if the folder stays as it is:
- * it is on disk, has a tmpfs or files already, or the kubelet may not mount. Rejects with RuntimeError.
+ * Mounts a tmpfs of this size on a folder returned by emptyDirOf(). Returns false without mounting if the
+ * folder is on disk, is already a mount point or is not empty, or if the kubelet lacks the privilege to
+ * mount. Rejects with RuntimeError.
  */
 export async function mountMemoryVolume(world: World, directory: string, bytes: number): Promise<boolean> {
   if (!directory.startsWith(memoryDirectoryOf('')) || process.getuid?.() !== 0) return false;

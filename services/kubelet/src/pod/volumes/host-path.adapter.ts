@@ -3,8 +3,8 @@ import { dirname, join } from 'node:path';
 import { changeOwner, makeFolder, systemCodeOf, type VolumeOwner } from './volume-owner.adapter.js';
 
 /**
- * Checks the path against hostPath's `type`, and creates it if the type says so. Returns an error in
- * Kubernetes' words, or undefined if the path is valid. Rejects with the system's error if it cannot be made.
+ * Checks the path against hostPath's `type`, and creates it if the type says so. Returns Kubernetes' error
+ * message, or undefined if the path is valid. Rejects with the system's error if the path cannot be created.
  */
 export async function checkHostPath(path: string, type: string): Promise<string | undefined> {
   if (type === '') return undefined;
@@ -29,8 +29,9 @@ export async function checkHostPath(path: string, type: string): Promise<string 
 }
 
 /**
- * Returns a directory under the node's data directory for a hostPath that this machine does not have.
- * Otherwise nodes on one machine would share it, and a pod would find its data on every node.
+ * Redirects a hostPath that does not exist on this machine to a directory under the node's data directory.
+ * Otherwise all nodes on the machine would share the new directory, and a pod would see the same data on
+ * every node.
  */
 export async function separateHostPath(path: string, type: string, nodeDirectory: string): Promise<string> {
   if (!['', 'DirectoryOrCreate'].includes(type) || (await stat(path).catch(ignoreMissing))) return path;
@@ -43,9 +44,9 @@ export async function separateHostPath(path: string, type: string, nodeDirectory
 
 /**
  * Creates the folder of a volume of the local provisioner. Every user of a pod may write to it (0777, as with
- * Rancher's local-path-provisioner), so its parent is closed to the other users of the machine. A parent with
- * other files, such as /tmp, cannot be made private; there the folder belongs to the first pod's user and
- * group.
+ * Rancher's local-path-provisioner), so its parent is made inaccessible to the other users of the machine. A
+ * parent with other files, such as /tmp, cannot be made private; there the folder belongs to the first pod's
+ * user and group.
  */
 export async function makeProvisionedFolder(path: string, owner: VolumeOwner): Promise<void> {
   if (await makeParentPrivate(dirname(path))) await makeFolder(path, 0o777);
@@ -62,7 +63,7 @@ async function makeParentPrivate(parent: string): Promise<boolean> {
   const names = (await readdir(parent)).filter((name) => name !== 'disks');
   if (!names.every((name) => name.startsWith('pvc-'))) return false;
   await chmod(parent, 0o700);
-  // Open the volumes of older kubelets to all users of their pods. Such volumes have the parent's former
+  // Migrate volumes that older kubelet versions created to mode 0777. Such volumes have the parent's former
   // mode; any other mode was set by a pod and is kept.
   for (const name of names) {
     const volume = await lstat(join(parent, name)).catch(ignoreMissing);

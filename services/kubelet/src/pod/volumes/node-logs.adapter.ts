@@ -7,7 +7,8 @@ import { makeFolder, systemCodeOf } from './volume-owner.adapter.js';
 
 /*
  * Log collectors mount /var/log, /var/log/pods or /var/log/containers. Nodes share a machine, so each has a
- * /var/log of its own in its data directory. It has two hard links to the newest file of each log:
+ * /var/log of its own in its data directory. That folder holds two hard links to the newest file of each
+ * container log:
  *
  *     pods/NAMESPACE_POD_UID/CONTAINER/ATTEMPT.log
  *     containers/POD_NAMESPACE_CONTAINER-ID.log
@@ -31,7 +32,10 @@ export function collectsLogs({ spec }: Pod): boolean {
   return (spec?.volumes ?? []).some(({ hostPath }) => hostPath && belowVarLog(hostPath.path) !== undefined);
 }
 
-/** Returns the path of this machine that a hostPath stands for, and creates the node's folders of logs. */
+/**
+ * Maps a hostPath for pod logs to the node's private /var/log, which is created if needed. Other paths are
+ * returned unchanged.
+ */
 export async function nodePathOf(path: string, sandbox: PodSandbox): Promise<string> {
   const suffix = belowVarLog(path);
   if (suffix === undefined) return path;
@@ -58,9 +62,12 @@ export async function withMachineLogs(mounts: readonly Mount[], sandbox: PodSand
   return all;
 }
 
-/** Keeps the links in the node's /var/log, as long as a pod of the node mounts it. */
+/** Maintains the links in the node's /var/log while at least one pod mounts that folder. */
 export class NodeLogs {
-  /** The log file behind each link. Undefined: an earlier kubelet may have left links. */
+  /**
+   * Maps each link to its log file. Undefined until the first update, which removes stale links from before a
+   * kubelet restart.
+   */
   #linked: Map<string, string> | undefined;
   #root: string | undefined;
 

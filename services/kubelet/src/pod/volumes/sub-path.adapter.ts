@@ -9,9 +9,8 @@ import { absolutePath } from '../spec.js';
 import { systemCodeOf } from './volume-owner.adapter.js';
 
 /**
- * Creates the folders of subPaths that do not exist, and returns the mounts with their `subPath`. Containers
- * may write links to their volumes, so this rejects with ConfigError if a link leads a subPath out of its
- * volume to other files of the machine.
+ * Creates the folders of subPaths that do not exist, and returns the mounts with their `subPath`. Rejects
+ * with ConfigError if a subPath resolves outside its volume, which a container could arrange with a symlink.
  */
 export async function makeSubPaths(
   { name: container, volumeMounts = [] }: Container,

@@ -64,7 +64,7 @@ export async function volumeFiles(
   return new Map([...files].map(([path, file]) => [cleanPath(path, dependencies.fail), file]));
 }
 
-/** `./a//b` -> `a/b`. Names that begin with `..` belong to the kubelet. */
+/** `./a//b` -> `a/b`. Names that begin with `..` are reserved for the kubelet, as in `..data`. */
 function cleanPath(path: string, fail: SourceContext['fail']): string {
   const names = path.split('/').filter((name) => name !== '' && name !== '.');
   const clean = names.join('/');
@@ -112,7 +112,10 @@ function addDownwardApiFiles(
   }
 }
 
-/** A credential is private only if the pod names the user or the group that reads it (KEP-1205). */
+/**
+ * A credential file gets mode 0600 only if the pod sets fsGroup, or one runAsUser for all containers
+ * (KEP-1205).
+ */
 function credentialFile(text: string, { pod, defaultMode }: SourceContext): VolumeFile {
   const owner = volumeOwnerOf(pod);
   const mode = owner.uid === undefined && owner.gid === undefined ? defaultMode : 0o600;

@@ -19,7 +19,10 @@ const pathOnly = 0o10000000;
 
 /** Kubernetes' fsUser and fsGroup. */
 export interface VolumeOwner {
-  /** Set if all containers and init containers have the same runAsUser. Only tokens belong to this user. */
+  /**
+   * Set if all containers and init containers have the same runAsUser. Within projected volumes, only
+   * credential files are owned by this user.
+   */
   readonly uid: number | undefined;
   readonly gid: number | undefined;
 }
@@ -32,12 +35,15 @@ export function volumeOwnerOf({ spec }: Pod): VolumeOwner {
   return { uid: users.size === 1 ? uid : undefined, gid: fsGroup };
 }
 
-/** Returns the ids that files really get: none if the kubelet may not change owners. */
+/** Returns `owner`, or undefined ids if the kubelet lacks the privilege to chown files. */
 export function effectiveOwner(owner: VolumeOwner): VolumeOwner {
   return mayChangeOwners() ? owner : { uid: undefined, gid: undefined };
 }
 
-/** Changes the ids that are set. Rejects with advice if the cluster's user namespace lacks one. */
+/**
+ * Runs chown, leaving undefined ids unchanged. Rejects with an explanation if an id is not mapped in the
+ * cluster's user namespace.
+ */
 export async function changeOwner(path: string, { uid, gid }: VolumeOwner): Promise<void> {
   if (uid === undefined && gid === undefined) return;
   try {
@@ -91,9 +97,9 @@ export async function makeTerminationLog(path: string): Promise<void> {
 }
 
 /**
- * Gives all files of a writable volume to fsGroup, which may then read and write them, and new files too
- * (SetVolumeOwnership in Kubernetes' pkg/volume). The top folder changes last, so that the policy
- * OnRootMismatch repeats an interrupted change.
+ * Recursively sets a writable volume's group to fsGroup, grants the group read and write access, and sets
+ * setgid on folders (SetVolumeOwnership in Kubernetes' pkg/volume). The top folder changes last, so that the
+ * policy OnRootMismatch repeats an interrupted change.
  */
 export async function applyFsGroup(directory: string, gid: number, policy: string): Promise<void> {
   const top = await stat(directory);
@@ -127,7 +133,7 @@ function ignoreUnchangeable(error: unknown): void {
   if (!['EPERM', 'EACCES', 'EROFS', 'ENOENT'].includes(systemCodeOf(error) ?? '')) throw error;
 }
 
-/** Returns the code of an error of the system, such as ENOENT. */
+/** Returns the code of a system error, such as ENOENT. */
 export function systemCodeOf(error: unknown): string | undefined {
   const { code } = propertiesOf(error);
   return typeof code === 'string' && /^E[A-Z0-9]+$/.test(code) ? code : undefined;

@@ -20,7 +20,8 @@ export async function readVolumeText(directory: string, path: string): Promise<s
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
     const file = await open(requireInVolume(await realpath(`${volume}/${path}`)), flags);
     try {
-      // A running container may have replaced a folder by a link meanwhile.
+      // Check the opened file again: a running container may have replaced a folder with a symlink since
+      // realpath().
       if (process.platform === 'linux') requireInVolume(await readlink(`/proc/self/fd/${file.fd}`));
       const stat = await file.stat();
       if (!stat.isFile() || stat.size > bytesMax)

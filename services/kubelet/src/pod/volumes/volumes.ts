@@ -119,7 +119,8 @@ async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<st
   const owner = effectiveOwner(volumeOwnerOf(pod));
   const path = await emptyDirOf(world, volume, sandbox);
   if (path === undefined) throw fail(`medium "${medium}" is not supported`);
-  // All users of the pod may write to the emptyDir, so its parent directory is closed to other users.
+  // All users of the pod may write to the emptyDir, so its parent directory is made private, to keep out
+  // other users of the machine.
   await world.disk.makeDirectory(path.slice(0, path.lastIndexOf('/')), { private: true });
   await makeEmptyDir(path, owner);
   if (medium !== 'Memory' || (await isInUse?.(path))) return path;
@@ -197,7 +198,10 @@ export async function boundClaim(
   return { claim, volumeName };
 }
 
-/** Returns the directory of a PVC's volume, which must be bound, and `local`, `hostPath` or `csi`. */
+/**
+ * Returns the directory of a PVC's volume. The PVC must be bound to a `local`, `hostPath` or `csi`
+ * PersistentVolume.
+ */
 async function setUpClaim(podVolume: Volume, context: VolumeContext): Promise<string> {
   const { persistentVolumeClaim } = podVolume;
   const { pod, sources, fail, isInUse } = context;

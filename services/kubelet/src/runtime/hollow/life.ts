@@ -2,8 +2,9 @@ import { quantityValue } from '@kubelab/api';
 import { periodMs } from '@kubelab/world/duration';
 
 /**
- * Settings for the life of a hollow container. They are annotations of the pod: `hollow.kubelab.dev/KEY`, or
- * for one container `CONTAINER.hollow.kubelab.dev/KEY`. Durations have Go's format (`250ms`, `5s`, `1m30s`).
+ * How a hollow (simulated) container behaves. The settings come from the pod's annotations:
+ * `hollow.kubelab.dev/KEY`, or for one container `CONTAINER.hollow.kubelab.dev/KEY`. Durations have Go's
+ * format (`250ms`, `5s`, `1m30s`).
  *
  * | key            | meaning                                                                 | default                              |
  * | -------------- | ----------------------------------------------------------------------- | ------------------------------------ |
@@ -20,12 +21,12 @@ import { periodMs } from '@kubelab/world/duration';
  * | `cpu-usage`, `memory-usage` | the usage that it reports, as quantities (`250m`, `64Mi`)  | 0                                    |
  */
 export interface HollowLifecycle {
-  /** Infinity: until it is stopped. */
+  /** How long the container runs before it exits. Infinity means that it runs until it is stopped. */
   readonly runMs: number;
   readonly exitCode: number;
   readonly isOomKilled: boolean;
   readonly log: string;
-  /** Infinity: never. */
+  /** The delay until the container is ready, or Infinity if it never becomes ready. */
   readonly readyMs: number;
   readonly stopMs: number;
   readonly cpuNanoCores: number;

@@ -41,8 +41,8 @@ interface HollowSandbox {
 
 /**
  * Simulates the containers of one hollow node, without processes. The pods' annotations define how the
- * containers behave (life.ts). It stores nothing on disk; after a restart of the kubelet, `adopt` restores
- * the state from the pods' statuses. Every image can be pulled except those whose registry is below
+ * containers behave (lifecycle.ts). It stores nothing on disk; after a restart of the kubelet, `adopt`
+ * restores the state from the pods' statuses. Every image can be pulled except those whose registry is below
  * `.invalid` (RFC 2606), and those of containers with `image-pull-fails`.
  */
 export class HollowRuntime implements SimulatedRuntime {
@@ -65,7 +65,10 @@ export class HollowRuntime implements SimulatedRuntime {
     return known.sandbox;
   }
 
-  /** Applies changed settings to the running containers. Their times still count from their starts. */
+  /**
+   * Applies changed settings to the running containers. Durations are still measured from each container's
+   * original start.
+   */
   #reconfigure(known: HollowSandbox, annotations: Annotations): void {
     known.sandbox = { ...known.sandbox, annotations };
     for (const container of known.containers.values()) {
@@ -119,7 +122,8 @@ export class HollowRuntime implements SimulatedRuntime {
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const createdAtMs = this.#options.world.clock.nowMs();
     const { name, attempt, image, annotations = {} } = config;
-    // To save memory, annotations are kept only after a restart of all containers, which depends on them.
+    // To save memory, annotations are stored only if they include the restart round, which
+    // RestartAllContainers needs.
     const retained = roundAnnotation in annotations ? { annotations } : {};
     this.#addContainer({
       id,
@@ -241,7 +245,7 @@ export class HollowRuntime implements SimulatedRuntime {
     this.#onExit = onExit;
   }
 
-  /** Handles the only command, the readiness probe: it succeeds once `ready-delay` is over. */
+  /** Treats every command as the readiness probe, which succeeds once `ready-delay` is over. */
   async ExecSync(containerId: string): Promise<ExecResult> {
     const { startedMs, life } = this.#container(containerId);
     const ready = this.#options.world.clock.monotonicMs() - startedMs >= life.readyMs;

@@ -1,6 +1,8 @@
 import type { Timer, World } from '@kubelab/world';
 
-/** Entries may run this late, which is precise enough for hollow nodes. */
+/**
+ * The wheel's resolution. Callbacks may run up to one tick late, which is precise enough for hollow nodes.
+ */
 const tickMs = 100;
 
 export interface WheelEntry {
@@ -9,9 +11,9 @@ export interface WheelEntry {
 }
 
 /**
- * Runs many delayed callbacks with a single timer (Varghese and Lauck's hashed timing wheel, with spokes
- * created on demand). A callback runs at the first tick after its delay; callbacks of the same tick run in
- * the order in which they were scheduled. Without entries there is no timer.
+ * Runs many delayed callbacks with a single timer (Varghese and Lauck's hashed timing wheel, with one bucket
+ * per tick, created on demand). A callback runs at the first tick after its delay; callbacks of the same tick
+ * run in the order in which they were scheduled. Without entries there is no timer.
  */
 export class TimingWheel {
   readonly #world: World;

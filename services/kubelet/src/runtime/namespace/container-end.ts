@@ -1,3 +1,5 @@
+// Stops the containers of the namespace runtime, and detects and records their exits.
+
 import { monitorFiles } from '@kubelab/launcher';
 import type { World } from '@kubelab/world';
 import { logTail } from '../../log/reader.js';
@@ -40,8 +42,8 @@ export async function stopContainer(
   const untilMs = world.clock.monotonicMs() + timeoutMs;
   const bundle = timeoutMs > 0 ? await readBundle(world, directory) : undefined;
   const init = await firstProcessOf(world, directory);
-  // Process 1 of a pid namespace only receives signals that it handles (pid_namespaces(7)). If it does not
-  // handle this one, it runs until SIGKILL.
+  // Process 1 of a pid namespace only receives signals that it handles (pid_namespaces(7)). If it has no
+  // handler for the stop signal, it runs until SIGKILL.
   if (timeoutMs > 0 && init !== undefined) sendStopSignal(init.pid, bundle?.stopSignal ?? '');
   while (timeoutMs > 0 && world.clock.monotonicMs() < untilMs) {
     if (!(await running())) return;
@@ -73,8 +75,8 @@ export async function observeExit(
   if (text === undefined && alive) return file;
   // The container's first process still runs if only its monitor was killed.
   await killRecordedProcesses(world, directory, text === undefined ? undefined : [monitorFiles.record]);
-  // All processes of a pid namespace end with its first one. If the container shares its pid namespace, some
-  // may remain.
+  // When PID 1 exits, the kernel kills all processes in its PID namespace. A container that shares a PID
+  // namespace can leave processes behind.
   const { pid = 'CONTAINER' } = known.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
   if (pid !== 'CONTAINER' || config.linux?.securityContext.pidTarget !== undefined)
     await killContainerProcesses(directory);

@@ -34,7 +34,7 @@ const copyTimeoutMs = 1_800_000;
  */
 export const startupFiles = [...Object.values(monitorFiles), rootfsName, 'layers', 'stage', runtimeStateName];
 
-/** The parts that all containers of a node share. */
+/** The node-wide dependencies that the namespace runtime needs to prepare a container. */
 export interface NodeContext extends MonitorDependencies {
   readonly host: HostLayout;
   readonly images: NamespaceImages;
@@ -57,7 +57,7 @@ interface Target {
 
 /**
  * The content of `runtime.json` next to `config.json`. It records which OCI runtime runs the container,
- * because a later kubelet may prefer another.
+ * because the kubelet may choose a different runtime after a restart.
  */
 interface RuntimeFile extends Pick<Bundle, 'runtime' | 'cgroups'> {
   readonly stopSignal: string;
@@ -67,8 +67,8 @@ interface RuntimeFile extends Pick<Bundle, 'runtime' | 'cgroups'> {
 export const cgroupNameOf = ({ name, attempt }: ContainerConfig) => `${name}_${attempt}`;
 
 /**
- * Makes the container's folder an OCI bundle. Returns the command that mounts its files and runs it, and its
- * image with the digest. Rejects with RuntimeError.
+ * Writes an OCI bundle to the container's folder. Returns the command that mounts the root filesystem and
+ * runs the container, and the image's digest reference. Rejects with RuntimeError.
  */
 export async function prepareContainer(
   node: NodeContext,
@@ -125,7 +125,10 @@ export async function readBundle(
   return spec && record && { directory, spec, ...record };
 }
 
-/** Finds the files of an image volume, and keeps them as long as the container's `directory` exists. */
+/**
+ * Finds the files of an image volume, and protects them from garbage collection as long as the container's
+ * `directory` exists.
+ */
 async function withImageFolder({ images }: NodeContext, mount: Mount, directory: string): Promise<Mount> {
   if (mount.image === undefined) return mount;
   const image = await images.present(mount.image.reference);
@@ -214,7 +217,10 @@ async function bundleOf(
   return { directory, spec, runtime, cgroups: cgroups?.directories(...group) ?? [] };
 }
 
-/** A user namespace, as in rootless Docker, cannot mount a writable sysfs while its own is read-only. */
+/**
+ * In a user namespace, as in rootless Docker, a writable sysfs can only be mounted if the existing /sys is
+ * writable.
+ */
 async function allowsWritableSysfs(): Promise<boolean> {
   if (!isInUserNamespace()) return true;
   return (await mountTable()).some(({ path, options }) => path === '/sys' && options.includes('rw'));

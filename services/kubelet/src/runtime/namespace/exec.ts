@@ -82,7 +82,7 @@ export async function execSyncIn(
   const [stdout, stderr] = [captureOutput(streams.stdout), captureOutput(streams.stderr)];
   // Processes that the command leaves behind may continue writing, so the outputs are read to their end.
   const finished = Promise.all([stdout.ended, stderr.ended, streams.exited]).finally(() => streams.close());
-  finished.catch(() => undefined); // It is awaited after the command's end, and may reject before.
+  finished.catch(() => undefined); // Avoids an unhandled rejection before it is awaited.
   let timedOut = false;
   const limit = timers.setTimeout(() => {
     timedOut = true;
@@ -96,7 +96,7 @@ export async function execSyncIn(
   return { exitCode, output: stdout.text() + stderr.text(), timedOut };
 }
 
-/** Reads the whole stream, and keeps as much as a probe may report. */
+/** Reads the whole stream, but keeps only the first `execOutputBytesMax` bytes. */
 function captureOutput(stream: AsyncIterable<Uint8Array>): { readonly ended: Promise<void>; text(): string } {
   let retained = Buffer.alloc(0);
   const read = async () => {

@@ -35,7 +35,7 @@ export interface Bundle {
 export interface MonitorDependencies {
   readonly world: World;
   readonly launcher: Launcher;
-  /** The result of refusesPivotRoot(). */
+  /** True if a seccomp filter, such as Docker's, forbids pivot_root(2). */
   readonly withoutPivotRoot: boolean;
 }
 
@@ -49,7 +49,10 @@ const processFile = 'exec.json';
 const planFile = 'runtime.plan';
 const cgroupMountPoint = '/sys/fs/cgroup';
 
-/** Returns the command that mounts the stage and runs the container. Rejects with RuntimeError. */
+/**
+ * Returns the command that performs the mount steps in `stage` and then runs the container. Rejects with
+ * RuntimeError.
+ */
 export function runCommand(
   dependencies: MonitorDependencies,
   bundle: Bundle,
@@ -182,9 +185,9 @@ async function cgroupSteps({ disk }: World, { runtime, spec }: Bundle): Promise<
 }
 
 /**
- * Returns the groups for a command in a container. A privileged container may have made groups below its own.
- * In cgroup v2, its own group then cannot hold processes. So a command joins the group of the container's
- * first process.
+ * Returns the cgroups that an exec command joins. A privileged container may have created child cgroups, and
+ * in cgroup v2 their parent then cannot hold processes. So the command joins the current cgroup of the
+ * container's init process.
  */
 async function cgroupsOfCommand(world: World, { cgroups }: Bundle, pid: number): Promise<readonly string[]> {
   const [firstCgroup] = cgroups;
@@ -218,7 +221,10 @@ export async function startError(world: World, directory: string): Promise<strin
   return errorOfLog((await readText(world, `${directory}/${monitorFiles.error}`)) ?? '');
 }
 
-/** Returns the last error of a runtime's log. A program that cannot run is reported in runc's words. Pure. */
+/**
+ * Returns the last error of a runtime's log. crun's messages about a missing or non-executable program are
+ * rewritten to match runc's. Pure.
+ */
 export function errorOfLog(log: string): string {
   // runc logs JSON. In crun's log, each entry begins with its time.
   const entries = log.startsWith('{') ? log.split('\n').flatMap(errorOfLine) : log.split(/^\d{4}-\S+Z: /m);

@@ -1,11 +1,14 @@
 import type { ChildProcess, World } from '@kubelab/world';
 
-/** The polling interval. It is a fallback, because a terminal in between may swallow a notice. */
+/**
+ * The fallback polling interval, because a status word can get lost if the process runs under a
+ * pseudo-terminal.
+ */
 const pollMs = 100;
 
 /**
- * Receives the status words, such as `ready`, that a starting process writes to its file descriptor 3. They
- * wake the kubelet immediately, which would otherwise have to look for files every few milliseconds.
+ * Receives the status words, such as `ready`, that a starting process writes to its file descriptor 3. This
+ * saves the kubelet from polling status files every few milliseconds.
  */
 export class Notices {
   readonly #world: World;

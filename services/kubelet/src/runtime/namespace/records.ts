@@ -1,10 +1,12 @@
+// The state files that the namespace runtime stores in the kubelet's data directory.
+
 import type { ProcessReference } from '@kubelab/world';
 import type { PodSandbox } from '../cri.js';
 import type { PodNetwork } from './network/pod-network.js';
 
 /** The content of `pods/UID/sandbox.json`. */
 export interface SandboxFile extends PodSandbox {
-  /** The process that holds the pod's namespaces. Undefined: the sandbox is stopped or not started yet. */
+  /** The process that holds the pod's namespaces. Undefined if the sandbox is stopped or not started yet. */
   readonly pause: ProcessReference | undefined;
 }
 
@@ -15,7 +17,7 @@ export interface SandboxFile extends PodSandbox {
 export interface NodeFile {
   readonly bridge: PodNetwork;
   readonly cgroup: string;
-  /** The group above `cgroup`. Default: the root group. */
+  /** The parent of `cgroup`. Defaults to the root cgroup. */
   readonly cgroupRoot?: string | undefined;
 }
 

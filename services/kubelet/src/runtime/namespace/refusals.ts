@@ -2,8 +2,8 @@ import { posix } from 'node:path';
 import type { ContainerConfig } from '../cri.js';
 
 /**
- * Returns why this runtime rejects a container: a feature that would otherwise be missing
- * silently (docs/reference/runtime-behaviour.md). Pure.
+ * Returns why the namespace runtime cannot run a container, or undefined if it can. Unsupported features are
+ * rejected instead of being silently ignored (docs/reference/runtime-behaviour.md). Pure.
  */
 export function refusalOfContainer({ linux, mounts }: ContainerConfig): string | undefined {
   const [unsupported] = linux?.securityContext.unsupported ?? [];

@@ -3,10 +3,12 @@ import type { StageStep } from '@kubelab/launcher';
 import { isWithin } from '../../machine/mount-table.adapter.js';
 import type { HostLayout } from './host/host-layout.js';
 
-/** The root filesystem in a container's folder, which is its OCI bundle. */
+/** The name of the root filesystem's folder in a container's OCI bundle. */
 export const rootfsName = 'rootfs';
 
-/** The empty folders of a container with this machine's programs. */
+/**
+ * Folders that are created empty when a root filesystem is built from the host's folders instead of an image.
+ */
 const emptyFolders = [
   '/home',
   '/mnt',
@@ -26,7 +28,7 @@ export interface RootfsOptions {
   /** The container's folder. */
   readonly directory: string;
   readonly host: HostLayout;
-  /** The path of an unpacked image. Undefined: use this machine's programs. */
+  /** The path of an unpacked image. If undefined, the root filesystem is built from the host's folders. */
   readonly image: string | undefined;
   /** If false, device nodes of the image, or those that a container creates, cannot be opened. */
   readonly allowsDevices: boolean;
@@ -37,6 +39,7 @@ export interface RootfsOptions {
 export interface Rootfs {
   /** Folders to copy before the steps, because they cannot have a writable layer. */
   readonly copies: readonly (readonly [from: string, to: string])[];
+  /** The mounts, folders and links that the launcher creates, in order, before the container starts. */
   readonly steps: readonly StageStep[];
   /** Folders in the container with a writable layer of their own, besides the root directory. */
   readonly layered: readonly string[];

@@ -83,7 +83,7 @@ export interface NamespaceRuntimeOptions {
   readonly architecture: string;
   /** The folder of images from registries and files. Absolute; nodes of one machine may share it. */
   readonly imageStore: string;
-  /** Undefined: nothing is fetched from registries. */
+  /** If undefined, image pulls are disabled. */
   readonly registries: RegistrySettings | undefined;
   /** See UnpackedImages. */
   readonly separateNode?: string | undefined;
@@ -95,13 +95,13 @@ export interface NamespaceRuntimeOptions {
 /**
  * Runs containers as OCI bundles, with crun, runc or the built-in runtime (packages/launcher). Only the pause
  * process holds a pod's namespaces, and only a container's processes hold those of the container. Every mount
- * is made in one of these namespaces. When the processes end, everything that was created for them
+ * is made in one of these namespaces. When the processes exit, everything that was created for them
  * disappears, including veth pairs. `namespace.json` records what belongs to the whole node (an interface,
- * cgroups); end-node.ts removes it.
+ * cgroups); tear-down.ts removes it.
  *
- * The files on disk are those of the process runtime, the bundles, and the records `pods/UID/pause` and
- * `containers/NAME_ATTEMPT/{shim,init}`. By these, a restarted kubelet also finds processes that the previous
- * one did not record.
+ * On disk, this runtime stores the same files as the process runtime, plus the bundles and the PID records
+ * `pods/UID/pause` and `containers/NAME_ATTEMPT/{shim,init}`. The PID records let a restarted kubelet find
+ * processes that it started but had not yet recorded itself.
  */
 export class NamespaceRuntime implements ContainerRuntime {
   readonly #options: NamespaceRuntimeOptions;
@@ -109,7 +109,9 @@ export class NamespaceRuntime implements ContainerRuntime {
   readonly #network: PodNetwork;
   readonly #nodeContext: NodeContext;
   readonly #cgroups: Cgroups | undefined;
-  /** Names the container limits that have no effect on this machine, and why. Undefined: all limits apply. */
+  /**
+   * Names the container limits that have no effect on this machine, and why. Undefined if all limits apply.
+   */
   readonly unlimited: string | undefined;
   readonly ociRuntime: OciRuntimeName;
   readonly #inventory: Inventory<SandboxFile>;
@@ -178,7 +180,8 @@ export class NamespaceRuntime implements ContainerRuntime {
     };
     const runtime = new NamespaceRuntime(options, { network, cgroups, containment });
     await runtime.#inventory.loadFromDisk({
-      // Pods of earlier versions have no bundles, so they are restarted, as after a restart of the machine.
+      // Pods started by older kubelab versions have no bundles, so they are restarted, as after a restart of
+      // the machine.
       sandbox: async ({ directory }) => {
         if (!(await world.disk.exists(`${directory}/${pausePlanFile}`)))
           await killPodProcesses(world, directory);
@@ -214,8 +217,8 @@ export class NamespaceRuntime implements ContainerRuntime {
     const sandbox: SandboxFile = { ...record, additionalIps: this.#additionalIps(record) };
     this.#inventory.hold(sandbox); // Reserve the address before the first await.
     if (known?.pause !== undefined) {
-      // The process that holds the pod's namespaces was killed. Its containers end too, and the sandbox
-      // is recreated (SandboxChanged).
+      // The process that holds the pod's namespaces was killed. The pod's containers are stopped too, and the
+      // sandbox is recreated (SandboxChanged).
       log.warn({ pod: config.name, pid: known.pause.pid }, 'the pod sandbox changed and is created again');
       await this.StopPodSandbox(config.uid);
     }

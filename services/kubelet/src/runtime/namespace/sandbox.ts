@@ -13,7 +13,10 @@ import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 
 /** Kubernetes' size of /dev/shm. */
 const shmBytes = 64 * 1024 * 1024;
-/** Pods of versions before 0.6 have no such file. */
+/**
+ * The file with the launcher's instructions for the pause process. Pods started by kubelab before 0.6 do not
+ * have it.
+ */
 export const pausePlanFile = 'pause.plan';
 const startPollMs = 3;
 const startWaitMs = 20_000;
@@ -84,8 +87,8 @@ function planOf(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
 }
 
 /**
- * Kills the pause process, even if the kubelet exited before it recorded it. The pod's network and mounts
- * disappear with the process.
+ * Kills the pause process, including one that only its PID file identifies because the kubelet exited before
+ * saving the sandbox. The pod's network and mounts disappear with the process.
  */
 export async function killPauseProcess(
   world: World,

@@ -8,8 +8,8 @@ const errnoNoSuchCall = 38;
 const errnoNotPermitted = 1;
 
 /**
- * System calls that containerd's default profile refuses, by the capability that allows them. Those without
- * one are always refused.
+ * System calls that containerd's default profile refuses, by the capability that allows them. Rows with an
+ * empty capability are always denied.
  */
 const deniedSyscalls: readonly (readonly [capability: string, names: string])[] = [
   ['', '_sysctl add_key afs_syscall bdflush create_module get_kernel_syms getpmsg io_uring_enter'],
@@ -41,8 +41,8 @@ const deniedSocketFamilies = { alg: 38, vsock: 40 };
 const personalities = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
 
 /**
- * Returns the container's profile; undefined if it wants none. Rejects with RuntimeError for a missing or
- * wrong localhost profile.
+ * Returns the container's profile; undefined if the container is unconfined. Rejects with RuntimeError for a
+ * missing or invalid localhost profile.
  */
 export async function seccompProfileOf(
   { world, launcher, profilesDirectory }: MonitorDependencies & { readonly profilesDirectory: string },
@@ -127,7 +127,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
   };
 }
 
-/** Reads a localhost profile. Throws RuntimeError if the file is not one. */
+/** Reads a localhost profile. Throws RuntimeError if the file is invalid. */
 export function parseProfile(name: string, bytes: Uint8Array): SeccompProfile {
   const fail = (why: string, cause?: unknown) => loadError(name, why, cause);
   let value: unknown;

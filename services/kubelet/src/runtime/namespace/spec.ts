@@ -10,14 +10,15 @@ import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 
 /**
  * Describes a container as an OCI bundle's `config.json`, in the way of containerd's CRI plugin
- * (internal/cri/server/container_create.go). Limits are not in it, because the kubelet sets them itself.
+ * (internal/cri/server/container_create.go). The file has no resource limits, because the kubelet writes them
+ * to the cgroups itself.
  */
 
 type SecurityContext = LinuxContainerConfig['securityContext'];
 
 /**
- * The capabilities of root in a container: those of Docker and containerd without MKNOD. Those two make MKNOD
- * safe with a device cgroup, which is not available on every node here.
+ * The capabilities of root in a container: those of Docker and containerd without MKNOD. Docker and
+ * containerd make MKNOD safe with a device cgroup, which is not available on every node here.
  */
 const defaultCapabilities =
   `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE NET_RAW SETFCAP
@@ -56,10 +57,13 @@ export interface SpecInput {
   readonly devices: readonly string[];
   /** The folders of the container's cgroups, by the path at which it sees them. */
   readonly cgroups: Readonly<Record<string, string>>;
-  /** Set if the runtime puts the container into these groups. Otherwise the monitor does. */
+  /**
+   * Set if the OCI runtime moves the container into its cgroups. If undefined, kubelab's monitor process does
+   * that.
+   */
   readonly cgroupsPath: string | undefined;
   readonly writableSysfs: boolean;
-  /** No mount may let the container open a device node that it has made. */
+  /** Adds `nodev` to the mounts, so that the container cannot open device nodes that it creates. */
   readonly needsNodev: boolean;
   /** The kubelet's user namespace has a single user id (machine/user-ids.adapter.ts). */
   readonly hasSingleId: boolean;

@@ -8,7 +8,7 @@ import { hasStarted, startError } from './monitor.js';
 import { killGroup } from './sandbox.js';
 
 const startWaitMs = 30_000;
-/** Lines of the log that the error message contains if a container does not start. */
+/** How many log lines the error message includes when a container fails to start. */
 const logLinesMax = 10;
 
 /**

@@ -14,7 +14,7 @@ const safeForTuning = ['net/ipv4/tcp_slow_start_after_idle', 'net/ipv4/tcp_notse
 /** A sysctl's name uses dots or slashes as separators. No safe name has both. */
 const pathOf = (name: string) => (name.includes('/') ? name : name.replaceAll('.', '/'));
 
-/** Returns why the pod cannot have its sysctls, or undefined. Pure. */
+/** Returns an error message if the pod sets a forbidden sysctl, and undefined otherwise. Pure. */
 export function refusalOfSysctls(
   { linux, hostNetwork }: PodSandboxConfig,
   cluster: Versioned = {},
@@ -31,8 +31,9 @@ export function refusalOfSysctls(
 }
 
 /**
- * Returns the settings of a pod's namespaces by their paths below /proc/sys. As with containerd 2, every user
- * may listen on low ports and ping. `groupCount` is the number of group ids that exist here. Pure.
+ * Returns the sysctls to set in a pod's namespaces, keyed by their paths below /proc/sys. As with containerd
+ * 2, every user may listen on low ports and ping. `groupCount` is the number of group ids in the kubelet's
+ * user namespace. Pure.
  */
 export function sysctlsOf({ linux, hostNetwork }: PodSandboxConfig, groupCount: number): [string, string][] {
   const defaults = {

@@ -1,12 +1,20 @@
+// Assigns ranges of host user ids to pods with `hostUsers: false`.
+
 import type { PodSandbox, PodSandboxConfig } from '../cri.js';
 
 /** The number of user ids per pod, as in Kubernetes. */
 export const idsPerPod = 65_536;
 
-/** Whether each pod can get its own range of ids. The kubelet needs all ids of the machine for that. Pure. */
+/**
+ * Whether each pod can get its own range of ids. That requires the kubelet to have the full 32-bit id range,
+ * which a rootless cluster lacks. Pure.
+ */
 export const hasIdsForPods = (idCount: number): boolean => idCount >= 2 ** 32 - 1;
 
-/** Returns why a pod cannot have a user namespace; undefined if it can, or wants none. Pure. */
+/**
+ * Returns why a pod cannot have a user namespace. Returns undefined if there is no problem or the pod does
+ * not request a user namespace. Pure.
+ */
 export function refusalOfUserNamespace(
   { linux, hostNetwork }: PodSandboxConfig,
   idCount: number,
@@ -21,8 +29,8 @@ export function refusalOfUserNamespace(
 }
 
 /**
- * Returns the machine's id that is root in the pod's user namespace; undefined if the pod has none. It
- * follows from the pod's address, which no other pod of the machine has.
+ * Returns the host UID that root in the pod maps to, or undefined if the pod has no user namespace. The UID
+ * is derived from the last two octets of the pod IP, so that pods get distinct ranges.
  */
 export function firstHostIdOf({ linux, ip }: Pick<PodSandbox, 'linux' | 'ip'>): number | undefined {
   if (linux?.namespaceOptions.userns !== 'POD') return undefined;

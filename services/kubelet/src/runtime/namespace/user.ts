@@ -26,8 +26,9 @@ const numberOf = (text: string) => (/^\d+$/.test(text) ? Number(text) : undefine
 
 /**
  * Returns the user and groups that a container runs as. The pod's settings override the image's
- * `USER[:GROUP]`, whose names are looked up in the image's own files. The default group is the user's own
- * (CRI: run_as_username). Rejects with RuntimeError for an unknown name, and for root if the pod forbids it.
+ * `USER[:GROUP]`, whose names are looked up in the image's own files. The default group is the user's primary
+ * group (CRI: run_as_username). Rejects with RuntimeError for an unknown name, and for root if the pod
+ * forbids it.
  */
 export async function identityOf(
   world: World,

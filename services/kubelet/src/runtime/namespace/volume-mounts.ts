@@ -16,21 +16,32 @@ export interface VolumeMountsOptions {
   /** The container's folder. */
   readonly directory: string;
   readonly sandboxDirectory: string;
-  /** Each mount comes with the result of lockedOptions(), if it is read-only. */
+  /**
+   * For a read-only mount, `locked` lists the source's mount options that must be preserved (see
+   * lockedOptions()).
+   */
   readonly mounts: readonly (Mount & { readonly locked: readonly string[] })[];
-  /** The paths to which the image's links lead. Not every runtime creates the missing target of a link. */
+  /**
+   * Maps mount paths to their locations after resolving the image's symlinks. Some OCI runtimes cannot mount
+   * onto a dangling symlink.
+   */
   readonly resolved: ReadonlyMap<string, string>;
   /** The image's VOLUMEs. `content` is the folder's path without links; undefined if the image has none. */
   readonly imageVolumes: readonly { readonly path: string; readonly content: string | undefined }[];
-  /** The pod's shared memory, in the mount namespace of its pause process. Undefined: that of the machine. */
+  /**
+   * The pod's shared memory, in the mount namespace of its pause process. If undefined, the host's /dev/shm
+   * is used.
+   */
   readonly shm: { readonly source: string; readonly namespace: string } | undefined;
+  /** Whether the pod has its own user namespace (`hostUsers: false`). */
   readonly hasOwnUsers: boolean;
 }
 
 /**
- * Returns the bind mounts of a container, parent folders first, and the steps that prepare their sources.
- * A source is bound to `stage/N` first if a runtime cannot be trusted with its path or cannot map its ids.
- * The pod's mounts replace those that a container has by default. Pure.
+ * Returns the bind mounts of a container, parent folders first, and the steps that prepare their sources. A
+ * source is first bind-mounted to `stage/N` if it needs something that the OCI runtime does not provide, such
+ * as safe subPath resolution or id mapping. The pod's mounts replace those that a container has by default.
+ * Pure.
  */
 export function volumeMounts(options: VolumeMountsOptions): {
   readonly mounts: readonly OciMount[];

@@ -17,14 +17,15 @@ export interface AttachOptions {
   readonly file: ContainerFile;
   readonly directory: string;
   readonly status: () => Promise<ContainerStatus | undefined>;
-  /** Changes the size of the container's terminal. Default: resizes the terminal that `script` created. */
+  /** Changes the size of the container's terminal. Default: resizes the terminal that script(1) created. */
   readonly resize?: CommandStreams['resize'];
 }
 
 /**
- * Connects to a running container. The output is read from the container's log, from its current end on. The
- * input is a named pipe that the shim holds open. A separate `cat` process writes to it, so a container that
- * does not read its input blocks only that process, not a thread of the kubelet.
+ * Implements `kubectl attach` for a running container. The output is read from the container's log, starting
+ * at the log's current end. The input is a named pipe that the shim holds open. A separate `cat` process
+ * writes to it, so a container that does not read its input blocks only that process, not a thread of the
+ * kubelet.
  */
 export async function attachTo(world: World, options: AttachOptions): Promise<CommandStreams> {
   const { file: container, directory } = options;

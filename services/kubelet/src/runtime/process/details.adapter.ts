@@ -5,7 +5,7 @@ import type { ContainerDetails } from '../cri-stats.js';
 import { anonymousBytes, statFields } from './proc.adapter.js';
 
 const ticksPerSecond = 100;
-/** The files of this many processes are read at a time. */
+/** Reads are synchronous, so the loop yields to the event loop after this many processes. */
 const readsMax = 32;
 
 /** Returns undefined if the kubelet may not read the file, and '' if the process has exited. */
@@ -35,6 +35,7 @@ export async function processDetails(pids: readonly number[]): Promise<Container
   const isCounted = ioTexts.some(Boolean) && !ioTexts.includes(undefined);
   const sumIo = (pattern: RegExp) =>
     isCounted ? ioTexts.reduce((sum, text = '') => sum + Number(pattern.exec(text)?.[1] ?? 0), 0) : undefined;
+  // The numbers are field positions in /proc/PID/stat; see proc_pid_stat(5).
   return {
     userSeconds: sumStatFields(14, 16) / ticksPerSecond,
     systemSeconds: sumStatFields(15, 17) / ticksPerSecond,

@@ -26,8 +26,9 @@ export function exitCodeOf({ exitCode, signal }: ExitStatus): number {
 }
 
 /**
- * Replaces mounted paths in a command with the directories behind them. `kubectl cp` runs `tar c` and rejects
- * unexpected names, so an option tells tar to use the names that the files have in the container.
+ * Rewrites volume mount paths in a command to their host paths, because the process runtime does not mount
+ * volumes. `kubectl cp` runs `tar c` and rejects unexpected names, so an option tells tar to use the names
+ * that the files have in the container.
  */
 export function execArgv(command: readonly string[], mounts: ContainerConfig['mounts']): string[] {
   const [program = '', ...args] = command.map((word) => hostPathOf(word, mounts));
@@ -106,7 +107,7 @@ export async function startExec(
     try {
       if (reference !== undefined) await world.disk.remove(path);
     } catch (error) {
-      // The file stays. `killExecs` notices that its process no longer exists.
+      // A leftover record is harmless: `killExecs` removes it later.
       if (!(error instanceof DiskError)) throw error;
     }
     return exitCodeOf(status);
@@ -119,7 +120,8 @@ export async function startExec(
     endInput: () => child.endInput(),
     resize: (size) => child.resize(size),
     close: () => {
-      // After the command has exited, the processes left in its group get no signal but SIGKILL.
+      // If the command has already exited, signal the rest of its process group only if the signal is
+      // SIGKILL.
       if (!hasExited || endSignal === 'SIGKILL') child.kill(endSignal);
       child.release();
     },

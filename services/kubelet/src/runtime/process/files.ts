@@ -1,3 +1,6 @@
+// File helpers for the runtimes. A record is a versioned JSON file in which the kubelet saves state across
+// restarts.
+
 import { DamagedDocumentError, DiskError, decodeDocument, encodeDocument, type World } from '@kubelab/world';
 
 /** The format version of all records of a kubelet: sandboxes, containers, the log writer, the node. */
@@ -28,7 +31,7 @@ export async function readJson<T extends object>(world: World, path: string): Pr
 /**
  * Reads one of the kubelet's own records. A file that a power cut damaged counts as missing, because the
  * processes it describes have exited too. Rejects with NewerFormatError if a newer kubelet wrote it; an older
- * one must neither take over nor stop its containers.
+ * kubelet must not adopt or stop those containers.
  */
 export async function readRecord<T extends object>(world: World, path: string): Promise<T | undefined> {
   const text = await readText(world, path);
@@ -42,8 +45,8 @@ export async function readRecord<T extends object>(world: World, path: string): 
 }
 
 /**
- * Writes a record, so that readers always see a complete file. It does not wait until the data is on disk:
- * records describe processes, which a power cut ends as well. readRecord handles damaged files.
+ * Writes a record, so that readers always see a complete file. It skips fsync, because records describe
+ * processes, which do not survive a power failure either. readRecord handles damaged files.
  */
 export async function writeRecord({ disk, random }: World, path: string, value: object): Promise<void> {
   const temporary = `${path}.${random.id(8)}.tmp`;
@@ -57,8 +60,8 @@ export async function writeRecord({ disk, random }: World, path: string, value: 
 }
 
 /**
- * Writes a file that is created again whenever it is needed, without waiting for the disk. By default only
- * its owner can read it, because it may contain secrets.
+ * Writes a file that is created again whenever it is needed, without fsync. By default only its owner can
+ * read it, because it may contain secrets.
  */
 export async function writeScratch(
   { disk }: World,
@@ -74,7 +77,7 @@ export async function writeScratch(
   }
 }
 
-/** Returns no names for a missing folder: an exiting kubelet may have just removed the pod. */
+/** Returns an empty list for a missing folder, because an exiting kubelet may have just removed the pod. */
 export async function namesIn({ disk }: World, folder: string): Promise<readonly string[]> {
   try {
     return await disk.list(folder);

@@ -2,8 +2,9 @@ import { DiskError, parseJsonText, parseUserFile, readUserBytes, type World } fr
 import { propertiesOf } from '@kubelab/world/helpers';
 
 /**
- * An image of the catalogue, `images/NAME/image.json`. In this file, `${IMAGE_DIR}` stands for the image's
- * folder and `${NODE}` for this Node.js.
+ * A container image: either an OCI image, or an entry of the catalogue of built-in images, described by
+ * `images/NAME/image.json`. In image.json, `${IMAGE_DIR}` stands for the image's folder and `${NODE}` for
+ * this Node.js.
  */
 export interface Image {
   readonly entrypoint: readonly string[];
@@ -12,8 +13,8 @@ export interface Image {
   /** Default arguments. */
   readonly cmd?: readonly string[];
   /**
-   * Only for images of the catalogue without an entrypoint: the program that receives
-   * arguments that begin with an option.
+   * Only for images of the catalogue without an entrypoint: the program to run if the container's first
+   * argument starts with `-`.
    */
   readonly optionsTo?: readonly string[];
   /**
@@ -24,13 +25,16 @@ export interface Image {
   readonly rootfs?: string;
   /** Only for images of the catalogue that are not stand-ins: the folder with their files. */
   readonly folder?: string;
-  /** The signal that asks its containers to stop, as the image names it: `SIGQUIT`, `QUIT` or `3`. */
+  /** The image's STOPSIGNAL, such as `SIGQUIT`, `QUIT` or `3`. */
   readonly stopSignal?: string;
   /** Paths that are writable in its containers, also with a read-only root filesystem. */
   readonly volumes?: readonly string[];
-  /** Exactly this image, as `docker.io/library/nginx@sha256:...`. */
+  /** The reference with the digest, such as `docker.io/library/nginx@sha256:...`. */
   readonly imageRef?: string;
-  /** Hashes of the credentials that give access to it (pull-records.ts). Absent: it needs none. */
+  /**
+   * Hashes of the credentials with which the image was pulled (pull-records.ts). Omitted if any pod may use
+   * the image.
+   */
   readonly pulledWith?: readonly string[];
   /** The compressed size of its layers. */
   readonly sizeBytes?: number;
@@ -39,7 +43,7 @@ export interface Image {
    * pulled.
    */
   readonly isStandIn?: boolean;
-  /** Only as the result of a pull: why the registry was not reached, so that nothing was fetched. */
+  /** Set by a pull that fell back to a local image: the reason why the registry was unreachable. */
   readonly unreachable?: string;
 }
 
@@ -73,6 +77,10 @@ export function commandOf(
   return { ofImage: isOption ? (image.optionsTo ?? []) : image.entrypoint, own: args };
 }
 
+/**
+ * Looks up kubelab's built-in images, which run programs of this machine instead of bringing a root
+ * filesystem.
+ */
 export class ImageCatalogue {
   readonly #world: World;
   readonly #directory: string;

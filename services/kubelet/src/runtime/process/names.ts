@@ -8,7 +8,7 @@ import { writeScratch } from './files.js';
 export interface DnsServers {
   /** Addresses of the Service `kube-dns`, with port 53. */
   readonly service: readonly string[];
-  /** `HOST:PORT` of the servers behind it, for machines where kube-proxy may not listen on port 53. */
+  /** `HOST:PORT` of that Service's endpoints, for machines where kube-proxy may not listen on port 53. */
   readonly endpoints: MayChange<readonly string[]>;
 }
 
@@ -31,9 +31,9 @@ const withResolvConf = (file: string) => [
 ];
 
 /**
- * Lets containers find Services by name, although they share this machine's resolv.conf. Node.js programs get
- * the cluster's servers through a variable, which assets/cluster-names.cjs reads. Where mount namespaces are
- * allowed (to root, usually), every program gets a resolv.conf of its own.
+ * Lets containers of the process runtime find Services by name, although they share this machine's
+ * resolv.conf. Node.js programs get the cluster's servers through a variable, which assets/cluster-names.cjs
+ * reads. Where mount namespaces are allowed (to root, usually), every program gets a resolv.conf of its own.
  */
 export class PodDnsSetup {
   readonly #world: World;
@@ -52,7 +52,7 @@ export class PodDnsSetup {
     await writeScratch(this.#world, `${directory}/${fileName}`, text, 0o644);
   }
 
-  /** The variable is only set if the pod uses the cluster's servers. */
+  /** Returns the KUBELAB_DNS environment variable, or nothing if the pod does not use cluster DNS. */
   variables({ linux }: PodSandbox): Readonly<Record<string, string>> {
     const { service, endpoints } = this.#servers;
     const { servers = [], searches, options } = linux?.dnsConfig ?? {};
@@ -70,7 +70,10 @@ export class PodDnsSetup {
     return hasResolvConf ? [...withResolvConf(file), ...argv] : argv;
   }
 
-  /** Checks once whether the bind mount works. Without the Service's address, the file would be of no use. */
+  /**
+   * Checks once whether the bind mount works. Always false if `kube-dns` has no address, because a private
+   * resolv.conf would be useless.
+   */
   #mayBind(): Promise<boolean> {
     this.#canBind ??= this.#servers.service.length === 0 ? Promise.resolve(false) : this.#tryBind();
     return this.#canBind;
@@ -82,7 +85,7 @@ export class PodDnsSetup {
     try {
       return (await this.#world.processes.run({ command, args, ...options })).exitCode === 0;
     } catch {
-      return false; // This machine has no `unshare`, so pods keep its resolv.conf.
+      return false; // This machine has no `unshare`, so pods use the host's resolv.conf.
     }
   }
 }

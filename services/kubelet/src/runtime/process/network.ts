@@ -1,3 +1,5 @@
+// Picks pod IPs from a CIDR, and adds them to or removes them from a host interface.
+
 import { addressInCidr, parseCidr, sizeOfCidr } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
@@ -44,9 +46,9 @@ export async function runIp(world: World, args: readonly string[]): Promise<void
 }
 
 /**
- * Returns the interface that gets the addresses of pods; undefined for addresses that the machine has anyway.
- * The node's own network interface is unsuitable, because it disappears or returns with another name when the
- * network is disconnected. Other machines reach the addresses by a route.
+ * Returns the interface to which pod IPs are added, or undefined in loopback mode, where they are already
+ * local addresses. The node's own network interface is unsuitable, because it disappears or returns with
+ * another name when the network is disconnected. Other machines reach the addresses by a route.
  */
 export const deviceOf = (mode: NetworkMode): string | undefined => (mode === 'interface' ? 'lo' : undefined);
 

@@ -1,8 +1,8 @@
 import { type ContainerConfig, terminationPathAnnotation } from '../cri.js';
 
 /**
- * Replaces the path of a mount at the beginning of `text` with the directory behind it, because there is no
- * mount namespace. The longest matching path is used.
+ * If `text` starts with a volume's mount path, replaces that prefix with the volume's host path. The process
+ * runtime does this instead of mounting volumes. The longest matching path is used.
  */
 export function hostPathOf(text: string, mounts: ContainerConfig['mounts']): string {
   const mount = [...mounts]

@@ -2,10 +2,7 @@ import { readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
 
-/**
- * Linux' USER_HZ, which is 100 on every architecture that Node.js supports, and
- * the page size of rss in proc(5).
- */
+/** The length of a clock tick in /proc. USER_HZ is 100 on every architecture that Node.js supports. */
 const tickNanos = 10_000_000;
 const pageBytes = 4_096;
 /** The number of files that are read at a time. */
@@ -23,8 +20,8 @@ export interface ProcessRow {
 
 /**
  * Lists all processes of this machine. Returns undefined where there is no /proc (outside Linux). The kernel
- * generates these files within microseconds. Reading them in a thread of the pool would take ten times as
- * long, so they are read synchronously, with pauses for other work.
+ * generates these files within microseconds. Reading them through libuv's thread pool would take ten times as
+ * long, so they are read synchronously, yielding to the event loop between batches.
  */
 export async function processTable(): Promise<ProcessRow[] | undefined> {
   const names = await readdir('/proc').catch(() => undefined);
@@ -70,8 +67,8 @@ export async function anonymousBytes(pids: readonly number[]): Promise<number> {
 }
 
 /**
- * Like anonymousBytes(), but shared pages count only once, as in a cgroup. The kernel looks at each
- * page for it, so this takes much longer. Kernels before 5.3 do not report it.
+ * Like anonymousBytes(), but shared pages count only once, as in a cgroup. The kernel has to walk every page,
+ * so this takes much longer. Falls back to anonymousBytes() on kernels before 5.3.
  */
 export async function proportionalAnonymousBytes(pids: readonly number[]): Promise<number> {
   let bytes = 0;
@@ -96,6 +93,7 @@ export function statFields(text: string): (number: number) => number {
 export function parseStat(text: string): ProcessRow | undefined {
   if (!text.includes(')')) return undefined;
   const field = statFields(text);
+  // Fields 14 to 17 are utime, stime, cutime and cstime.
   const ticks = field(14) + field(15) + field(16) + field(17);
   return {
     pid: Number.parseInt(text, 10),

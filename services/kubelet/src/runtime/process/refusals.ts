@@ -1,8 +1,9 @@
 import type { ContainerConfig, PodSandboxConfig } from '../cri.js';
 
 /**
- * Returns why this runtime rejects a pod: a feature whose absence the pod would notice only when it fails.
- * docs/reference/runtime-behaviour.md lists the settings that are ignored instead, such as limits. Pure.
+ * Returns why the process runtime cannot run a pod, or undefined if it can. Ignoring these settings would
+ * make the pod fail in confusing ways. docs/reference/runtime-behaviour.md lists the settings that are
+ * ignored instead, such as limits. Pure.
  */
 export function refusalOfSandbox({ linux }: PodSandboxConfig): string | undefined {
   const { pid, userns } = linux?.namespaceOptions ?? {};

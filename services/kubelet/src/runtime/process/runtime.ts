@@ -52,14 +52,14 @@ export interface ProcessRuntimeOptions {
   readonly shared?: SharedNode | undefined;
   readonly nodeIp: string;
   readonly network: NetworkMode;
-  /** The interface that gets the pods' addresses. Absent: `network` decides. */
+  /** The interface that gets the pods' addresses. The default depends on `network`. */
   readonly addressDevice?: string | undefined;
   readonly path: string;
   readonly nodePath: string;
   readonly preloadPath: string;
-  /** Undefined: pods resolve names like this machine. */
+  /** If undefined, pods use the machine's resolver configuration. */
   readonly dns?: DnsServers | undefined;
-  /** Tells users why a pod cannot have an image that the catalogue does not have. */
+  /** The error message for an image that is not built in. This runtime cannot pull from registries. */
   readonly noRegistries?: string | undefined;
 }
 
@@ -72,7 +72,7 @@ interface Command {
   readonly argv: readonly string[];
   readonly env: Record<string, string>;
   readonly workingDirectory: string;
-  /** Returns the command line of another command for the same container. */
+  /** Wraps a command, such as an exec, so that it runs with the container's resolv.conf and environment. */
   complete(words: readonly string[]): Promise<readonly string[]>;
 }
 
@@ -190,7 +190,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const input = stdin === true || tty === true ? `${directory}/stdin` : '';
     // Create the pipe before anybody can attach; otherwise the writer would create a regular file.
     if (input !== '') await makePipe(world, input);
-    // Left over from a start that a kubelet did not finish.
+    // Remove the marker file that an interrupted start may have left behind.
     await world.disk.remove(`${directory}/${interruptedFile}`);
     await this.#logs.ensure();
     const child = await world.processes.spawn({

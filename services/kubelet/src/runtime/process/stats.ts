@@ -1,3 +1,6 @@
+// Measures the resource usage of containers from /proc. A container's leaders are the root processes from
+// which all its other processes descend.
+
 import type { ContainerFile } from '../container-file.js';
 import type { ContainerStats, StatsRequest } from '../cri-stats.js';
 import type { SharedNetworkPod } from '../socket-sources.js';

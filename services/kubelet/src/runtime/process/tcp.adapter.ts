@@ -4,7 +4,7 @@ import { RuntimeError, type TcpStreams } from '../cri.js';
 
 const connectTimeoutMs = 10_000;
 
-/** Connects to a port of a pod. Each side may close its half of the connection first. */
+/** Connects to a pod's port for port forwarding. Supports half-closed connections. */
 export async function connectTcp(host: string, port: number): Promise<TcpStreams> {
   const socket = connect({ host, port, allowHalfOpen: true, noDelay: true });
   await new Promise<void>((resolve, reject) => {

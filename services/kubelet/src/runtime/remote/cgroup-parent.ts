@@ -1,7 +1,7 @@
 import { type GrpcChannel, GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { calls, fromPairs } from './messages.js';
 
-/** The cgroup parent with systemd, which creates a slice when the first unit names it. */
+/** The parent for the systemd cgroup driver. systemd creates the slice on first use. */
 const systemdParent = '/kubelab.slice';
 /**
  * containerd's default. It must be set explicitly, because containerd does not measure pods without a parent.
@@ -9,8 +9,8 @@ const systemdParent = '/kubelab.slice';
 const cgroupfsParent = '/k8s.io';
 
 /**
- * Returns the `cgroup_parent` for pods. A runtime that lets systemd make its cgroups needs a slice.
- * Rejects with GrpcError.
+ * Returns the `cgroup_parent` for pods. The value depends on the CRI runtime's cgroup driver: the systemd
+ * driver requires a slice. Rejects with GrpcError.
  */
 export async function cgroupParentOf(channel: GrpcChannel, timeoutMs: number): Promise<string> {
   try {
@@ -19,7 +19,7 @@ export async function cgroupParentOf(channel: GrpcChannel, timeoutMs: number): P
   } catch (error) {
     if (!(error instanceof GrpcError && error.code === grpcCode.unimplemented)) throw error;
   }
-  // containerd 1 lacks that call, but its verbose status has its configuration.
+  // containerd 1 does not implement RuntimeConfig, so read the configuration from its verbose status.
   const { info } = await channel.call(calls.status, { verbose: true }, timeoutMs);
   return usesSystemd(fromPairs(info).config) ? systemdParent : cgroupfsParent;
 }

@@ -5,7 +5,10 @@ import { writeScratch } from '../process/files.js';
 import { toMs } from './convert.js';
 import { type Container, fromPairs, type RemoteStatus } from './messages.js';
 
-/** Converts the runtime's status of a container, and records its exit in `directory`. */
+/**
+ * Converts a CRI runtime's container status to the kubelet's type. If the container has exited, also writes
+ * its exit code to `directory`.
+ */
 export async function containerStatus(
   world: World,
   { id, directory }: { readonly id: string; readonly directory: string },

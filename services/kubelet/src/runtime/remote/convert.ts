@@ -1,3 +1,5 @@
+// Converts the kubelet's sandbox and container configs to CRI messages for containerd and CRI-O.
+
 import type {
   ContainerConfig,
   LinuxContainerConfig,
@@ -7,7 +9,10 @@ import type {
 } from '../cri.js';
 import { type RemoteContainerConfig, type SandboxConfig, toPairs } from './messages.js';
 
-/** The labels by which a kubelet finds its pods again, with the names that crictl shows. */
+/**
+ * The labels by which a restarted kubelet finds its pods. crictl understands the `io.kubernetes.*` labels
+ * too.
+ */
 export const labels = {
   node: 'kubelab.dev/node',
   uid: 'io.kubernetes.pod.uid',
@@ -86,7 +91,9 @@ function namespaces({ hostNetwork, linux }: PodSandboxConfig) {
   return { network: hostNetwork ? 'NODE' : 'POD', pid, ipc } as const;
 }
 
-/** The user of an image, by number or name. Empty: the runtime finds out. */
+/**
+ * The user of an image, by number or name. If both are omitted, the runtime reads the user from the image.
+ */
 export interface ImageUser {
   readonly runAsUser?: { readonly value: number };
   readonly runAsUsername?: string;

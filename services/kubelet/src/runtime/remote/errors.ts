@@ -1,3 +1,5 @@
+// Maps the gRPC errors of a CRI runtime (containerd or CRI-O) to RuntimeErrors.
+
 import { GrpcError, grpcCode } from '@kubelab/wire/grpc';
 import { RuntimeError } from '../cri.js';
 

@@ -7,8 +7,8 @@ interface RemoteImage {
 }
 
 /**
- * Returns the image's user if the pod only sets a group, which runtimes refuse without a user. Checks
- * runAsNonRoot, which CRI leaves to the kubelet. Inspects the image only if necessary.
+ * CRI runtimes reject runAsGroup without a user, so this returns the image's user if the pod sets only the
+ * group. Also enforces runAsNonRoot, which CRI leaves to the kubelet. Inspects the image only if necessary.
  */
 export async function imageUserOf(
   { linux }: ContainerConfig,

@@ -1,3 +1,5 @@
+// Creates and rotates the log files that a CRI runtime (containerd or CRI-O) writes container output to.
+
 import type { World } from '@kubelab/world';
 import { partsOf, removePart } from '../../log/parts.js';
 import { runScriptFile } from '../namespace/shell.js';

@@ -3,7 +3,10 @@ import type { ContainerConfig, Mount, PodSandbox } from '../cri.js';
 import { removeWithMounts } from '../mounts.adapter.js';
 import { bindSubPath } from './sub-path.adapter.js';
 
-/** Adds the pod's own files to the mounts, unless a volume replaces them. CRI names images by their ids. */
+/**
+ * Returns a container's mounts for a CRI runtime. Adds /etc/hosts and /etc/resolv.conf unless a volume
+ * replaces them, bind-mounts each subPath below `subPaths`, and resolves image volumes to image ids.
+ */
 export async function containerMounts(
   world: World,
   { directory: pod }: PodSandbox,
@@ -16,7 +19,7 @@ export async function containerMounts(
   const fileMounts = Object.entries(files)
     .filter(([containerPath]) => !taken.has(containerPath))
     .map(([containerPath, name]) => ({ containerPath, hostPath: `${pod}/${name}` }));
-  await removeWithMounts(world, subPaths); // Left over if the runtime refused to create the container before.
+  await removeWithMounts(world, subPaths); // Cleans up after a failed earlier attempt.
   const mounts = await Promise.all(
     config.mounts.map(async (mount, index): Promise<Mount> => {
       const { image } = mount;

@@ -1,3 +1,5 @@
+// Sets up and tears down a node whose pods run in an external CRI runtime, such as containerd or CRI-O.
+
 import type { World } from '@kubelab/world';
 import { RuntimeError } from '../cri.js';
 import { removeWithMounts } from '../mounts.adapter.js';
@@ -8,7 +10,7 @@ import type { RuntimeHandler } from './messages.js';
 import { RemoteRuntime, type RemoteRuntimeOptions } from './runtime.js';
 import { subPathsFolder } from './sub-path.adapter.js';
 
-/** The record of what has to be removed with the node. */
+/** Stores the runtime's socket and the node's network, so that teardown works without the kubelet. */
 const nodeFileName = 'remote.json';
 interface NodeFile {
   readonly socket: string;
@@ -54,9 +56,10 @@ export async function openRemoteNode(
 }
 
 /**
- * Stops the pods of this data directory in their runtime, which keeps its records of them for the next start.
- * For use after the kubelet has stopped permanently. Does nothing for nodes of another runtime. Idempotent.
- * If the runtime does not respond, for example because it was removed, returns a message that says so.
+ * Stops the node's pods and removes its network. The stopped sandboxes stay in the runtime for the next
+ * start. For use after the kubelet has stopped permanently. Does nothing for nodes of another runtime.
+ * Idempotent. If the runtime does not respond, for example because it was removed, returns a message that
+ * says so.
  */
 export async function endRemoteNode(world: World, dataDirectory: string): Promise<string | undefined> {
   const node = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);

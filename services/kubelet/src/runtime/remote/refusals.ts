@@ -7,8 +7,9 @@ interface RuntimeFeatures {
 }
 
 /**
- * Returns why a container is not created. A runtime ignores fields of the interface that are newer than
- * itself, so this asks for its `status` or `version` if the container needs one of them.
+ * Returns why the CRI runtime cannot run a container, or undefined if it can. An older runtime silently
+ * ignores newer CRI fields, so the runtime's features or version are checked if the container needs such a
+ * field.
  */
 export async function refusalOf(
   { runtimeHandler = '' }: PodSandboxConfig,
@@ -31,7 +32,10 @@ export async function refusalOf(
   return undefined;
 }
 
-/** CRI does not report these features, so this lists the first versions with them. */
+/**
+ * The first runtime versions that support image volumes, without and with a subPath. CRI has no feature flag
+ * for image volumes.
+ */
 const imageVolumesSince = new Map([
   ['containerd', { whole: '2.1', subPath: '2.2' }],
   ['cri-o', { whole: '1.31', subPath: '1.33' }],

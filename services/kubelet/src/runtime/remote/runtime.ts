@@ -81,7 +81,8 @@ export interface RemoteRuntimeOptions {
 /**
  * Runs pods with a runtime that implements Kubernetes' Container Runtime Interface, such as containerd or
  * CRI-O. Its CNI plugins create the pods' network. Here a sandbox's id is the pod's uid, and a container's id
- * is `UID_NAME_ATTEMPT`, as in the other runtimes. All records are labels of the runtime's own objects.
+ * is `UID_NAME_ATTEMPT`, as in the other runtimes. The kubelet stores its state in labels and annotations on
+ * the runtime's sandboxes and containers.
  */
 export class RemoteRuntime implements ContainerRuntime {
   readonly #unusedImages = new UnusedImages();
@@ -106,7 +107,7 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   /**
-   * Returns why the runtime cannot run pods yet, if it cannot, and its handlers. Older runtimes, such as
+   * Returns the runtime's handlers, and a `problem` if the runtime is not ready. Older runtimes, such as
    * containerd 1, do not report handlers. To be called before the first pod runs.
    */
   async status(): Promise<{
@@ -156,7 +157,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   /**
    * After the data directory was moved, the runtime knows the pod's stopped sandboxes under another node's
-   * label. They are removed, because they block the names of the new ones.
+   * label. They are removed, because their names would conflict with the new sandbox.
    */
   async #removeStaleSandboxes(uid: string): Promise<void> {
     const filter = { labelSelector: toPairs({ [labels.uid]: uid }) };

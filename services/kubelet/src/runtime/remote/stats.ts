@@ -1,12 +1,14 @@
+// Converts the container and pod statistics of a CRI runtime to the kubelet's types.
+
 import { RuntimeError } from '../cri.js';
 import type { ContainerStats, PodSandboxStats } from '../cri-stats.js';
 import { LateError } from './errors.js';
 import type { RemotePodStats, RemoteStats } from './messages.js';
 
-/** The containers or sandboxes of this kubelet, by its own ids. */
+/** Maps the kubelet's id of each container or sandbox to the CRI runtime's id. */
 type RemoteIds = Iterable<readonly [id: string, { readonly remoteId: string }]>;
 
-/** Pairs the runtime's records with the kubelet's ids, and leaves out those that it does not know. */
+/** Pairs the runtime's records with the kubelet's ids, and drops records that have no kubelet id. */
 function withKnownIds<T extends { readonly attributes?: { readonly id: string } | undefined }>(
   records: readonly T[],
   known: RemoteIds,
@@ -50,8 +52,9 @@ export function toSandboxStats(records: readonly RemotePodStats[], known: Remote
 }
 
 /**
- * containerd fails the whole list if it cannot measure a single pod, for example one that is terminating.
- * Then the pods are requested one by one. Rejects with the list's error if none can be measured.
+ * containerd fails the whole list if it cannot measure a single pod, for example one that is terminating. In
+ * that case, this function requests each pod's statistics separately. Rejects with the list's error if none
+ * can be measured.
  */
 export async function listPodStats(
   list: (uid?: string) => Promise<readonly RemotePodStats[]>,

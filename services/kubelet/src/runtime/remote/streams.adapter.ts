@@ -1,3 +1,5 @@
+// A SPDY client for the streaming server of a CRI runtime, which serves exec, attach and port-forward.
+
 import { request } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ByteTransport, SpdyClient } from '@kubelab/wire/spdy';
@@ -15,7 +17,7 @@ export async function openCommand(
   const error = await open('error');
   const stdin = wanted.stdin ? await open('stdin') : undefined;
   const stdout = await open('stdout');
-  // A terminal has one output.
+  // With a TTY, stderr is merged into stdout.
   const stderr = wanted.tty ? undefined : await open('stderr');
   const resize = wanted.tty ? await open('resize') : undefined;
   const exited = exitCodeOf(error.data).finally(() => connection.close());
@@ -82,7 +84,7 @@ function upgrade(url: string, protocol: string): Promise<Socket> {
     });
     upgradeRequest.on('upgrade', (_response, socket: Socket, head) => {
       socket.setTimeout(0);
-      socket.on('error', () => undefined); // The reader of the transport notices the end.
+      socket.on('error', () => undefined); // transportOf() turns a socket error into EOF.
       if (head.length > 0) socket.unshift(head);
       resolve(socket);
     });

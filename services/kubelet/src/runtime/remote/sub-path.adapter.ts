@@ -9,10 +9,10 @@ import { runMountTool } from '../mounts.adapter.js';
 export const subPathsFolder = 'subpaths';
 
 /**
- * Mounts a subPath at `target` for the runtime, which would follow links in the volume. Each folder is opened
- * relative to its parent and without following links, so a container cannot escape from the volume by
- * replacing a folder with a link meanwhile. `target` must not be a mount point already: creating it as an
- * empty file would truncate the mounted file.
+ * Bind-mounts a volume's subPath at `target`. The CRI runtime is given `target` instead of the subPath,
+ * because it would follow symlinks in the volume. Each folder is opened relative to its parent and without
+ * following links, so a container cannot escape from the volume by replacing a folder with a link meanwhile.
+ * `target` must not be a mount point already: creating it as an empty file would truncate the mounted file.
  */
 export async function bindSubPath(
   world: World,

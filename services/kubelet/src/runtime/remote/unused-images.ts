@@ -2,27 +2,27 @@
 interface RemoteImage {
   readonly id: string;
   readonly repoTags: readonly string[];
-  /** The runtime needs the image itself, such as the pause image. */
+  /** Set by the runtime for images that must never be removed, such as the pause image. */
   readonly pinned: boolean;
 }
 
 /** Kubernetes' --minimum-image-ttl-duration: a pod that has just pulled an image is about to use it. */
 const unusedMinMs = 120_000;
 /**
- * containerd before 1.7 does not pin the image of pause containers, nor does it list these containers.
- * Without the image, no pod can start on a machine that reaches no registry.
+ * Pause images are never removed. containerd before 1.7 neither pins them nor lists pause containers, so they
+ * would look unused. Without the image, no pod can start on a machine that reaches no registry.
  */
 const pauseImagePattern = /[/-]pause:[^/]+$/;
 
 /**
- * Remembers when each image was last used. The Container Runtime Interface does not report this, so an image
- * that is new to this kubelet counts as used when it is first seen.
+ * Tracks when each image was last used, for image garbage collection. The Container Runtime Interface does
+ * not report this, so an image that is new to this kubelet counts as used when it is first seen.
  */
 export class UnusedImages {
   readonly #lastUsedMs = new Map<string, number>();
 
   /**
-   * Returns the images that may be removed, the longest unused first. `used` has the ids and names of the
+   * Returns the images that may be removed, least recently used first. `used` has the ids and names of the
    * images of all containers.
    */
   select(images: readonly RemoteImage[], used: ReadonlySet<string>, nowMs: number): RemoteImage[] {

@@ -1,7 +1,7 @@
 import type { ListeningSocket, PodSockets, SocketFlow } from '@kubelab/history/sockets';
 import type { KernelSocket } from '@kubelab/launcher/sockets';
 
-/** Limit of each list of a pod. Stalled flows are kept first. */
+/** The maximum number of flows, and of listeners, reported per pod. Stalled flows take priority. */
 const entriesMax = 64;
 const stallMsMin = 1_000;
 
@@ -9,7 +9,10 @@ export interface SocketLists {
   readonly tcp: readonly KernelSocket[];
   /** Undefined if the kernel has no sock_diag for UDP. */
   readonly udp: readonly KernelSocket[] | undefined;
-  /** Connections that appear for the first time may be older than the previous sample. */
+  /**
+   * True if the previous reading did not scan for new connections. A newly seen connection may then be older
+   * than one sampling period, so its bytes are not counted.
+   */
   readonly isLate?: boolean;
 }
 
@@ -24,8 +27,12 @@ interface SampleTime {
   readonly periodMs: number;
 }
 
-/** Turns successive readings of one pod's sockets into flows. */
+/**
+ * Turns successive readings of one pod's sockets into flows. A flow sums the TCP connections that have the
+ * same direction, peer address and server port.
+ */
 export class FlowTracker {
+  /** The connections of the previous reading, by socket cookie (the kernel's unique id of a socket). */
   #byCookie = new Map<number, TrackedConnection>();
 
   next(
@@ -67,7 +74,7 @@ function isExternalConnection(
   return state !== 'listening' && inode !== 0 && !isInternal;
 }
 
-/** With SO_REUSEPORT, several sockets share an address. */
+/** Lists each listening address once. With SO_REUSEPORT, several sockets share an address. */
 function listeningOf(
   protocol: ListeningSocket['protocol'],
   sockets: readonly KernelSocket[],
@@ -112,7 +119,7 @@ function isStalled({ state, retries, sinceAckMs }: KernelSocket, before: KernelS
   // The first SYN is repeated after a second.
   if (state === 'connecting') return retries > 0;
   if (retries === 0 || sinceAckMs < stallMsMin) return false;
-  // A single probe may just be on its way.
+  // One outstanding retry may just be a probe in flight, so require a second retry or a second reading.
   return (
     retries > 1 || (before !== undefined && before.retries > 0 && sinceAckMs > before.sinceAckMs + stallMsMin)
   );

@@ -16,8 +16,9 @@ const tcpListenersRequest = tcpSocketsRequest('listening');
 const udpRequests = [udpListenersRequest('INET'), udpListenersRequest('INET6')];
 
 /**
- * Reads the sockets of one network namespace. Finding new connections takes a scan of the whole machine's
- * hash table, which costs up to a millisecond. Looking up known connections costs microseconds.
+ * Reads the sockets of one network namespace. Finding new connections takes a scan of the kernel's
+ * machine-wide TCP hash table, which costs up to a millisecond. So between scans, only the known connections
+ * are looked up, which costs microseconds.
  */
 export class NetworkReader {
   readonly #table: SocketTable;

@@ -16,7 +16,10 @@ export class SharedNetwork {
   #sandboxByInode = new Map<number, string>();
   /** Pods with a process whose files the kubelet may not list. */
   #unreadable = new Set<string>();
-  /** The cookies of the sockets at the latest search, and at the previous sample. */
+  /**
+   * The cookies (unique kernel ids) of the sockets that existed at the latest search, and at the previous
+   * sample.
+   */
   #searchedCookies = new Set<number>();
   #previousCookies = new Set<number>();
 
@@ -47,7 +50,7 @@ export class SharedNetwork {
     for (const { sandbox, leaders } of pods) {
       const processes = processTreeOf(table, await leaders());
       try {
-        // A zombie has no memory, and only root may list its files.
+        // Skip zombie processes, recognized by an RSS of 0, because only root may list their files.
         const inodes = processes
           .filter(({ rssBytes }) => rssBytes > 0)
           .flatMap(({ pid }) => socketInodesOf(pid));

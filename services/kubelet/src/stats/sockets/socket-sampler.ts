@@ -9,9 +9,9 @@ import { NetworkReader } from './network-reader.js';
 import { SharedNetwork } from './shared-network.adapter.js';
 
 const retryMs = 30_000;
-/** A node with more pods is sampled less often, to limit the cost. */
+/** A node with more than `pods` pods is sampled only every `sampleMs`, to limit the CPU cost. */
 const busyNode = { pods: 10, sampleMs: 3_000 };
-/** On a node with more pods than this, they take turns at being scanned for new connections. */
+/** How many pods are scanned for new connections in each sample. The least recently scanned pods go first. */
 const scansPerSample = 5;
 
 interface SocketSamplerDependencies {
@@ -21,7 +21,10 @@ interface SocketSamplerDependencies {
   readonly nodeName: string;
 }
 
-/** Adds the sockets of the node's pods to the kubelet's journal. */
+/**
+ * Periodically records each pod's listening ports and TCP connections in the kubelet's telemetry journal, so
+ * that traffic between pods can be observed.
+ */
 export class SocketSampler {
   readonly #dependencies: SocketSamplerDependencies;
   readonly #table = new SocketTable();

@@ -6,6 +6,10 @@ import { LogCollector } from '../../log/log-collector.js';
 import type { Behaviour } from '../behaviour.js';
 import { script, TestPod, world } from '../harness.js';
 
+/**
+ * Tests that each runtime's container logs are shipped to history-0, the cluster's central log store.
+ * `LogCollector` stands in for the store, and prefixes lines with `o` (stdout) or `e` (stderr).
+ */
 export const centralLogs: readonly Behaviour[] = [
   {
     name: 'history-0 gets the output of init, ephemeral and restarted containers, also of a deleted pod',

@@ -9,7 +9,7 @@ const strictProfile = {
   securityContext: { seccompProfile: { type: 'Localhost', localhostProfile: 'strict.json' } },
 };
 
-/** Protection of the machine from containers: user namespaces and seccomp filters. */
+/** Tests of how each container runtime protects the host: user namespaces and seccomp filters. */
 export const confinement: readonly Behaviour[] = [
   {
     name: 'hostUsers: false: root in the pod is an unprivileged host user, and owns its volumes',
@@ -36,7 +36,7 @@ export const confinement: readonly Behaviour[] = [
       const firstIds = new Set<string>();
       for (const pod of pods) {
         await pod.until('started or refused', () => pod.events().find((text) => /Started|Failed/.test(text)));
-        // The file system of this machine cannot map ids, which the event must say.
+        // Skip the test if an event reports that the host's file system does not support ID mapping.
         if (pod.events().some((text) => /needs (idmapped mounts|overlayfs)/.test(text))) return;
         const text = await pod.untilLogged('complete');
         assert.match(text, /0:0 \/usr\n0:0 \/data\n0:0 \/etc\/hosts\n7:8 \/data\/new\n/);
@@ -89,6 +89,7 @@ export const confinement: readonly Behaviour[] = [
         ...neverRestart,
         containers: [{ name: 'main', command, securityContext }],
       });
+      // 38 is ENOSYS.
       assert.equal(await pod.output(), '38');
     },
   },

@@ -263,8 +263,8 @@ export const files: readonly Behaviour[] = [
         ...neverRestart,
         containers: [script('for n in 1 2 3; do echo out $n; echo err $n >&2; done; printf last')],
       });
-      // The two outputs are separate pipes: the order is kept within each, but not
-      // between them, as in Kubernetes.
+      // stdout and stderr are separate pipes: the order is kept within each, but not between them, as in
+      // Kubernetes.
       const linesOfStream = async (stream: string) =>
         (await pod.output()).match(new RegExp(`${stream} \\d`, 'g'))?.join();
       assert.equal(await linesOfStream('out'), 'out 1,out 2,out 3');
@@ -327,7 +327,8 @@ export const files: readonly Behaviour[] = [
       await session.write(new TextEncoder().encode('typed\n'));
       assert.match(await output, /\d+ \d+[\s\S]*<typed>/);
       assert.equal(await session.exited, 3);
-      // A command may exit before its terminal is read. Its output must still be complete, and must end.
+      // A command may exit before its terminal is read. Its output must still be complete, and the stream
+      // must close.
       for (let round = 0; round < 5; round += 1) {
         const short = await pod.talk(['echo', 'short'], true);
         assert.match(await textOf(short.stdout), /^short\r\n/);

@@ -3,9 +3,10 @@ import type { Container } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
 import { type Node, script, TestPod, textOf } from '../harness.js';
 
+/** The runtimes that skip most of these tests, with the reason. */
 const not = { process: 'processes have no OCI images' };
 
-/** Starts a pod of the image of app-image.ts. */
+/** Starts a pod that runs the test image defined in app-image.ts. */
 const createAppPod = (node: Node, name: string, container: Container, spec: object = {}) =>
   TestPod.create(node, name, {
     restartPolicy: 'Never',
@@ -20,7 +21,7 @@ const withImageVolume = (node: Node, name: string, reference: string, container:
     containers: [{ volumeMounts: [{ name: 'image', mountPath: '/image' }], ...container }],
   });
 
-/** Tests of the settings and files of an image, together with those of the pod. */
+/** Tests of image volumes, and of how image settings such as USER and VOLUME combine with the pod spec. */
 export const imageSettings: readonly Behaviour[] = [
   {
     name: 'an image volume mounts an image or one of its directories, read-only (containerd 2.2 and later)',

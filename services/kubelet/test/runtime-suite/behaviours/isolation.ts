@@ -36,7 +36,10 @@ async function httpGetWithRetry(host: string): Promise<string> {
   }
 }
 
-/** Tests of the pods' own network, processes, users and resources, and of rejected features. */
+/**
+ * Tests of how each container runtime isolates the network, processes, file system and users of a pod, and of
+ * the settings that it rejects.
+ */
 export const isolation: readonly Behaviour[] = [
   {
     name: 'two pods listen on the same port, each at its own address',
@@ -240,7 +243,7 @@ export const isolation: readonly Behaviour[] = [
     name: 'a device node that a container creates gives it no access to the host’s devices',
     not: { process: 'containers use the host’s file system' },
     run: async (node) => {
-      // This is /dev/kmsg, which anybody may open for writing.
+      // Character device 1:11 is /dev/kmsg, which any user may open for writing.
       const text = `for at in /node /dev/node /data/node; do
         mknod $at c 1 11 && echo made; (: >$at) 2>/dev/null || echo closed; done; echo >/dev/null`;
       const pod = create(node, 'devices', {

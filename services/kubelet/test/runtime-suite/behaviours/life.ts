@@ -6,8 +6,8 @@ const neverRestart = { restartPolicy: 'Never' };
 const create = TestPod.create;
 const withDataVolume = { volumes: [{ name: 'data', emptyDir: {} }] };
 /**
- * Uses the working directory, because only the namespace runtime resolves mounted
- * paths in the middle of a script.
+ * Mounts the data volume as the working directory, so that scripts can use relative paths. The process
+ * runtime does not translate absolute mount paths inside a script.
  */
 const inDataVolume = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
 const sh = (text: string) => ({ exec: { command: ['sh', '-c', text] } });
@@ -287,7 +287,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
     name: 'a missing program: RunContainerError with runc’s text',
     run: async (node) => {
       const pod = create(node, 'absent', { containers: [{ name: 'main', command: ['no-such-program'] }] });
-      // The back-off replaces this reason soon.
+      // Search all reported statuses, because CrashLoopBackOff soon replaces RunContainerError.
       const waiting = await pod.until('waits', () =>
         pod
           .reported()

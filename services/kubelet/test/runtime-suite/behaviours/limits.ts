@@ -84,7 +84,7 @@ export const limits: readonly Behaviour[] = [
       const [fromMs, from] = [world.clock.monotonicMs(), await cpuUsedNs()];
       await world.timers.sleep(1_500);
       const tookMs = world.clock.monotonicMs() - fromMs;
-      // The quota is 5 ms in 100 ms. The cost of the start may fall into the first period.
+      // A limit of 50m allows 5 ms of CPU time per 100 ms. The margin covers container startup.
       assert.ok(
         ((await cpuUsedNs()) - from) / 1e6 < tookMs * 0.15 + 20,
         `${((await cpuUsedNs()) - from) / 1e6} of ${tookMs} ms`,

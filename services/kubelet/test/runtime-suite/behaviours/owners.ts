@@ -4,9 +4,10 @@ import { localProvisioner, type PodSpec, provisionedByAnnotation, type Volume } 
 import type { Behaviour } from '../behaviour.js';
 import { type Node, script, TestPod } from '../harness.js';
 
+/** The runtimes that skip these tests, with the reason. */
 const not = { process: 'everything runs as the kubelet’s user' };
 
-/** Returns the output of a script that has the volume at /v. */
+/** Runs a shell script in a pod that mounts `volume` at /v, and returns its output. */
 function runWithVolume(
   node: Node,
   name: string,

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { nodeNames } from '../../../src/runtime/namespace/records.js';
 
-/** Reads the limit from the kernel, for both versions of cgroups. */
+/** Reads the PID limit of a pod from its cgroup, on cgroup v1 or v2. */
 export async function readPodPidsMax(dataDirectory: string, uid: string): Promise<string> {
   const { cgroup } = nodeNames(dataDirectory);
   const read = (root: string) => readFile(`${root}/${cgroup}/${uid}/pids.max`, 'utf8');

@@ -36,7 +36,7 @@ export const processes: readonly Behaviour[] = [
       const pod = create(node, 'preload', { containers: [{ name: 'main', command: ['sleep', '60'], env }] });
       await pod.ready();
       const lines = (await pod.exec('echo', 'hi')).trim().split('\n');
-      // The container's own `echo` complains once, if it has a dynamic loader.
+      // Only `echo` itself may warn about the missing library, which it does if it is dynamically linked.
       assert.deepEqual(
         lines.filter((line) => !line.includes('library.so')),
         ['hi'],
@@ -66,7 +66,7 @@ export const processes: readonly Behaviour[] = [
       const session = await pod.talk(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
       assert.equal(await session.exited, 0);
       session.close();
-      // containerd kills only the command's own process, and not those of its group.
+      // containerd kills only the command's own process, not its process group.
       const slow = await node.kubelet.runtime.ExecSync(
         await pod.containerId(),
         node.name === 'cri' ? ['sleep', '772'] : ['sh', '-c', 'sleep 772; :'],

@@ -24,7 +24,7 @@ const withAppArmor = (node: Node, name: string) =>
     containers: [script('true')],
   });
 
-/** Tests of the less common fields of pods. */
+/** Tests of less common pod spec fields, run against each container runtime. */
 export const settings: readonly Behaviour[] = [
   {
     name: 'a container’s own restartPolicy and restartPolicyRules override the pod’s policy',

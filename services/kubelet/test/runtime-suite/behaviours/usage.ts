@@ -9,7 +9,10 @@ import { type Node, TestPod, world } from '../harness.js';
 
 const mebibyte = 2 ** 20;
 
-/** Reads /metrics/cadvisor. The returned function looks up a series of the pod; a missing one is NaN. */
+/**
+ * Reads /metrics/cadvisor. The returned function looks up the pod's value of the metric `container_<name>`,
+ * or NaN if the metric is missing.
+ */
 export async function scrapeCadvisor({ kubelet: { runtime }, directory }: Node, pod: string) {
   const cadvisor = new Cadvisor({ world, log, runtime, machine: readMachine(), dataDirectory: directory });
   const lines = (await cadvisor.page()).split('\n').filter((line) => line.includes(`pod="${pod}"`));
@@ -30,6 +33,7 @@ const nodeScriptSpec = (source: string) => ({
   containers: [{ name: 'main', image: 'node', args: ['-e', source] }],
 });
 
+/** Tests of the CPU, memory and network usage that /metrics/cadvisor reports with each container runtime. */
 export const usage: readonly Behaviour[] = [
   {
     name: '/metrics/cadvisor has the CPU time and the memory of a container',

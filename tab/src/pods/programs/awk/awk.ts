@@ -11,6 +11,10 @@ import { inputValue, unescapeString } from './values.js';
 
 const assignmentSyntax = /^([A-Za-z_]\w*)=(.*)$/s;
 
+/**
+ * The `awk` command of the simulated shell. It supports the subset that docs/reference/browser-shell.md
+ * describes.
+ */
 export async function awk(task: Task, args: readonly string[]): Promise<number> {
   const options = new Options(args, 'F= v= f=', { endAtWord: true });
   const programFiles = options.all('f').map((name) => readFile(task, name));

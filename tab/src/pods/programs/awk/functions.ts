@@ -1,4 +1,5 @@
-// The operators and functions that need only the values of their arguments.
+// The binary operators and built-in functions of awk that need no interpreter state. The empty operator is
+// concatenation.
 import { checkLength, UnsupportedError } from '../../system/errors.js';
 import { asciiCharacter } from '../../system/escapes.js';
 import { applyFormat } from '../../system/format.js';
@@ -62,7 +63,10 @@ function index(text: string, part: string): number {
   return position < 0 ? 0 : [...text.slice(0, position)].length + 1;
 }
 
-/** Implementations of awk disagree about fractions, and about the length after a start below 1. */
+/**
+ * Implements substr(). Rejects fractions, and a length with a start below 1, because awk implementations
+ * differ in these cases.
+ */
 function substring(text: string, bounds: readonly number[]): string {
   const [start = 1, length] = bounds;
   if (!bounds.every(Number.isInteger)) throw new UnsupportedError('substr() with a fraction');

@@ -5,7 +5,7 @@ import { type Expression, isTarget, type Statement, type Target, wholeRecord } f
 import { compileRegex, inputValue, isTrue, splitText, toNumber, toText, type Value } from './values.js';
 
 /**
- * The limit of steps for the whole run. A timeout cannot work, because no time passes in the cluster while
+ * The limit of steps for the whole run. A timeout cannot work, because simulated time does not advance while
  * awk computes.
  */
 const stepsMax = 2_000_000;
@@ -15,7 +15,7 @@ export type Jump = 'next' | 'exit' | 'break' | 'continue' | undefined;
 
 type ExpressionOf<Kind> = Extract<Expression, { kind: Kind }>;
 
-/** Runs statements and evaluates expressions. */
+/** Executes the syntax tree of an awk program for the simulated shell. */
 export class Machine {
   readonly memory = new Memory();
   exitCode = 0;

@@ -14,7 +14,10 @@ const regexLiteral = /\/(\\.|\[\^?\]?(\[:\w+:\]|\\.|[^\]\\\n])*\]|[^/\\\n[])*\//
 
 const bareAssignment = (place: string) => new UnsupportedError(`an assignment ${place} without parentheses`);
 
-/** Each method parses one level of precedence, from the lowest to the highest. */
+/**
+ * A recursive-descent parser for awk expressions. Each method parses one level of precedence, from the lowest
+ * to the highest.
+ */
 export class ExpressionParser {
   readonly #source: Source;
   /** After `print`, a `>` outside of parentheses is a redirection. */

@@ -8,7 +8,10 @@ const emptyStatement: Statement = { kind: 'block', statements: [] };
 const printRecord: Statement = { kind: 'print', args: [wholeRecord] };
 const endOfStatement = /(?=$|[;}\n])/y;
 
-/** Throws ProgramError for a syntax error, and UnsupportedError for syntax outside of the subset. */
+/**
+ * Parses a program for the simulated shell's awk. Throws ProgramError for a syntax error, and
+ * UnsupportedError for valid awk that is not implemented.
+ */
 export function parseAwk(text: string): AwkProgram {
   if (text.length > lengthMax)
     throw new ProgramError(`a program may have at most ${lengthMax} characters`, 2);

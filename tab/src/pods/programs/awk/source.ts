@@ -4,14 +4,14 @@ import { isFunctionName } from './syntax.js';
 
 const depthMax = 64;
 const keywords = /^(BEGIN|END|if|else|while|for|in|break|continue|next|exit|delete|printf?)$/;
-/** The names that POSIX awk, mawk or gawk define, and that are outside of the subset. */
+/** The names that POSIX awk, mawk or gawk define, but that the simulated awk does not implement. */
 const unsupportedNames: readonly (readonly [names: RegExp, kind: string])[] = [
   [/^(function|func|return|getline|do|nextfile|switch|BEGINFILE|ENDFILE)$/, 'keyword'],
   [/^(match|system|close|fflush|s?rand|sin|cos|atan2|exp|log|gensub|strftime|systime|mktime)$/, 'function'],
   [/^(RS|RT|RSTART|RLENGTH|CONVFMT|OFMT|ENVIRON|ARG[CV]|IGNORECASE|FPAT|FIELDWIDTHS|PROCINFO)$/, 'variable'],
 ];
 
-/** Throws UnsupportedError if awk gives the name a meaning that is outside of the subset. */
+/** Throws UnsupportedError if the name is an awk built-in that is not implemented. */
 export function checkName(name: string): void {
   const refusal = unsupportedNames.find(([names]) => names.test(name));
   if (refusal !== undefined) throw new UnsupportedError(`the ${refusal[1]} ${name}`);
@@ -21,7 +21,7 @@ export function checkName(name: string): void {
 export class Source extends Scanner {
   #depth = 0;
 
-  /** Skips blanks and a comment first. */
+  /** Skips blanks and a comment, then consumes and returns the next token if it matches. */
   token(pattern: RegExp): string | undefined {
     this.accept(/([ \t\r]|\\\n)*(#.*)?/y);
     return this.take(pattern);

@@ -19,7 +19,7 @@ const numberPrefix = /^[ \t\n]*[-+]?(\d+(\.\d*)?|\.\d+)(e[-+]?\d+)?/i;
 export function inputValue(text: string): Value {
   const prefix = numberPrefix.exec(text)?.[0];
   const isNumeric = prefix !== undefined && /^[ \t]*$/.test(text.slice(prefix.length));
-  // A hash such as 12e4567 is too large for a number.
+  // Text such as the hash 12e4567 would parse as Infinity, so it stays a string.
   return isNumeric && Number.isFinite(Number(prefix)) ? { text, number: Number(prefix) } : text;
 }
 
@@ -49,7 +49,10 @@ export function compare(left: Value, right: Value): number {
   return toText(left) < toText(right) ? -1 : 1;
 }
 
-/** Implementations of awk disagree about these results: some print `inf`, and others exit. */
+/**
+ * Rejects Infinity and NaN, because awk implementations handle them differently: some print `inf`, and others
+ * exit.
+ */
 export function finite(value: number): number {
   if (!Number.isFinite(value))
     throw new UnsupportedError('division by zero, and other infinite or undefined results');

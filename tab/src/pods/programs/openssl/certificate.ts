@@ -1,4 +1,5 @@
-// Writes keys (RFC 5208) and self-signed certificates (RFC 5280). All DER values are hexadecimal text.
+// For the simulated `openssl` command: encodes keys (RFC 5208) and self-signed certificates (RFC 5280). All
+// DER values are hexadecimal text.
 
 import { createHash } from 'node:crypto';
 import { ProgramError } from '../../system/errors.js';

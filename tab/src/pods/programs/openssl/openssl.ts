@@ -1,4 +1,5 @@
-// The two uses of openssl in tutorials about Secrets: passwords, and self-signed certificates.
+// The `openssl` command of the simulated shell. It supports what tutorials about Secrets need: random
+// passwords and self-signed certificates.
 
 import type { Program } from '../../system/contract.js';
 import { ProgramError } from '../../system/errors.js';

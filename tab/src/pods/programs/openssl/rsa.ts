@@ -1,4 +1,5 @@
-// RSA (RFC 8017) from a run's random numbers. The browser's own keys would differ when the run is replayed.
+// RSA key generation and signing (RFC 8017) for the simulated `openssl` command. Keys come from the
+// simulation's seeded random numbers, because WebCrypto keys would differ in each replay.
 
 import type { Random } from '@kubelab/world';
 
@@ -42,7 +43,10 @@ function modPow(base: bigint, exponent: bigint, modulus: bigint): bigint {
   return result;
 }
 
-/** Returns the greatest common divisor. The inverse is valid if that is 1. */
+/**
+ * Returns the greatest common divisor and the modular inverse of `value`. The inverse is valid only if the
+ * divisor is 1.
+ */
 function extendedGcd(value: bigint, modulus: bigint): { divisor: bigint; inverse: bigint } {
   let [a, b, x, y] = [value % modulus, modulus, 1n, 0n];
   while (b !== 0n) [a, b, x, y] = [b, a % b, y, x - (a / b) * y];

@@ -12,14 +12,14 @@ interface EditorOptions {
   readonly commands: readonly Command[];
   readonly lines: AsyncIterator<Line>;
   readonly write: (text: string) => void;
-  /** `-n` */
+  /** The option `-n`, which turns off automatic printing. */
   readonly isQuiet: boolean;
 }
 
 /** How a command affects the rest of the script. `end` skips the rest, because the input has ended. */
 type Outcome = 'proceed' | 'delete' | 'quit' | 'end';
 
-/** Applies a script to one stream of lines. */
+/** Executes a parsed sed script on one stream of lines, for the simulated shell. */
 export class Editor {
   readonly #options: EditorOptions;
   /** The line number at which each open range started. */
@@ -51,7 +51,9 @@ export class Editor {
     return false;
   }
 
-  /** Reads ahead only on demand, so that the lines of a watch appear immediately. */
+  /**
+   * Reads ahead only on demand, so that streamed lines, as from `kubectl get --watch`, appear immediately.
+   */
   async #isLastLine(): Promise<boolean> {
     this.#lookahead ??= await this.#options.lines.next();
     return this.#lookahead.done === true;
@@ -154,7 +156,7 @@ export class Editor {
     const start = this.#openRanges.get(command);
     if (start !== undefined) return this.#continueRange(command, last, start);
     if (first.kind === 'line') {
-      // `d` or `n` may have skipped the line itself.
+      // The range can also open on a later line, because `d` or `n` may have skipped its first line.
       if (this.#lineNumber < first.number || this.#startedRanges.has(command)) return false;
       this.#startedRanges.add(command);
     } else if (!(await this.#matches(first))) {

@@ -5,12 +5,15 @@ import { Scanner } from '../../system/scanner.js';
 import type { Action, Address, Command, EndAddress, Pattern, Substitution } from './syntax.js';
 
 const depthMax = 32;
-/** The commands of GNU sed that are outside of the subset. */
+/** The commands of GNU sed that the simulated sed does not implement. */
 const unsupportedCommand = /[hHgGxbtT:yDPrRwWlzeFQv]/;
 /** A bracket expression may contain the delimiter, as in `s/[^/]+//`. */
 const bracketExpression = /\[\^?\]?(\[:\w+:\]|[^\]\n])*\]/y;
 
-/** Throws ProgramError for a syntax error, and UnsupportedError for syntax outside of the subset. */
+/**
+ * Parses a sed script. Throws ProgramError for a syntax error, and UnsupportedError for valid sed that is not
+ * implemented.
+ */
 export function parseSed(script: string, { isExtended }: { readonly isExtended: boolean }): Command[] {
   if (/^#n(\n|$)/.test(script)) throw new UnsupportedError('#n on the first line; use -n');
   return new Parser(script, isExtended).commands(0);
@@ -152,7 +155,7 @@ class Parser {
       if (token === undefined) throw unterminated();
       if (token === delimiter) return text;
       const isEscapedDelimiter = token === `\\${delimiter}`;
-      // Versions of sed disagree about whether the result is an operator.
+      // Versions of sed disagree about whether such an escaped delimiter is a literal or a regex operator.
       if (isEscapedDelimiter && (this.#isExtended ? /[.*^$|+?(){}]/ : /[.*^$]/).test(delimiter)) {
         throw new UnsupportedError(`${token} in a regular expression that is delimited by ${delimiter}`);
       }

@@ -9,6 +9,7 @@ import { parseSed } from './parse.js';
 const inPlaceWithSuffix = /^(-[nEr]*i|--in-place(?==))=?(.+)$/s;
 const missingFileCode = 2;
 
+/** The `sed` command of the simulated shell. It supports a subset of GNU sed. */
 export async function sed(task: Task, args: readonly string[]): Promise<number> {
   const suffix = args.map((word) => inPlaceWithSuffix.exec(word)?.[2]).findLast(Boolean);
   if (suffix !== undefined && /[*/]/.test(suffix)) throw new UnsupportedError('* and / in the suffix of -i');

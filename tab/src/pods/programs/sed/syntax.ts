@@ -1,8 +1,11 @@
+// The syntax tree of a sed script. parse.ts builds it and editor.ts executes it.
+
 import type { Regex } from '../../system/regex.js';
 
 export interface Pattern {
   readonly regex: Regex;
   readonly groupCount: number;
+  /** Whether the pattern repeats a group. References to groups are then unsupported. */
   readonly hasAmbiguousGroups: boolean;
 }
 
@@ -18,11 +21,12 @@ export type EndAddress = Address | { readonly kind: 'offset'; readonly count: nu
 export interface Substitution {
   readonly kind: 's';
   readonly pattern: Pattern | undefined;
-  /** Texts and the numbers of groups. Group 0 is the whole match. */
+  /** Literal strings, and numbers that refer to capture groups. Group 0 is the whole match. */
   readonly replacement: readonly (string | number)[];
   /** The first match to replace, counting from 1. */
   readonly occurrence: number;
   readonly isGlobal: boolean;
+  /** The `p` flag. */
   readonly prints: boolean;
 }
 

@@ -8,7 +8,7 @@ import { jobControl } from './job-control.js';
 import { read } from './read.js';
 import { variableBuiltins } from './variables.js';
 
-/** The builtins of bash that are outside of the subset. */
+/** The builtins of bash that the simulated shell does not implement. */
 export const unsupportedBuiltins: ReadonlySet<string> = new Set([
   'bg',
   'bind',
@@ -38,7 +38,7 @@ export const unsupportedBuiltins: ReadonlySet<string> = new Set([
   'umask',
 ]);
 
-/** Builtins of bash that are programs here, because they do not touch the shell. */
+/** Builtins of bash that are implemented as ordinary programs, because they need no shell state. */
 const builtinPrograms = ['echo', 'printf', 'test', '[', 'true', 'false', 'pwd'];
 
 const source: Builtin = (task, [name, ...more], shell) => {

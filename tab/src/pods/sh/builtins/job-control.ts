@@ -1,3 +1,5 @@
+// The builtins of the simulated shell that manage background jobs and signals.
+
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { containerOf, fork, notFoundCode, onAbort, printLines, runProgram } from '../../system/task.js';
@@ -49,7 +51,10 @@ const pkill: Builtin = async (task, args, { state }) => {
   return matching.length > 0 ? 0 : 1;
 };
 
-/** Other signals may be listed together with TERM, because nothing sends them to a simulated container. */
+/**
+ * Only TERM can be trapped. Additional signals are accepted and ignored, because nothing sends them to a
+ * simulated container.
+ */
 const trap: Builtin = (task, [script = '', ...signals], shell) => {
   const event = signals.find((name) => /^(0|EXIT|ERR|DEBUG|RETURN)$/i.test(name));
   if (event !== undefined) throw new UnsupportedError(`trap on ${event}`);

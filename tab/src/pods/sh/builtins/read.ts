@@ -6,6 +6,7 @@ import { defaultSeparators, joinPieces, type Piece, splitFields } from '../field
 import { define } from '../state.js';
 import type { Builtin } from './contract.js';
 
+/** The `read` builtin of the simulated shell: reads a line from stdin and splits it into variables. */
 export const read: Builtin = async (task, args) => {
   const options = new Options(args, 'r p=', { endAtWord: true });
   const names = options.words;
@@ -27,7 +28,7 @@ export const read: Builtin = async (task, args) => {
   return isComplete ? 0 : 1;
 };
 
-/** Unless the line is raw, a backslash protects the next character or continues the line. */
+/** Without `-r` (`isRaw`), a backslash escapes the next character or continues the line. */
 async function readLine(task: Task, isRaw: boolean): Promise<{ pieces: Piece[]; isComplete: boolean }> {
   let line = '';
   let isComplete = false;

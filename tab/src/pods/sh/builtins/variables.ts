@@ -1,3 +1,5 @@
+// The builtins of the simulated shell that change variables, options and positional arguments.
+
 import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { assign, define, takeOptions } from '../state.js';

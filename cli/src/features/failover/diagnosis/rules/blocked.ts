@@ -1,4 +1,7 @@
-/** Rollouts, drains and replacements that cannot proceed. */
+/**
+ * Diagnosis rules for failover tests: they detect drains, rollouts and pod replacements that cannot proceed.
+ * `row` is the failed test case.
+ */
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { addReplica, change, hostnameKey, spreadReplicas } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';

@@ -1,4 +1,7 @@
-/** Errors that continue although Kubernetes has done its part. */
+/**
+ * Diagnosis rules for failover tests: they detect errors caused by application logic, such as a missing
+ * timeout or reconnect, that persist although ready pods are available. `row` is the failed test case.
+ */
 import { humanDuration } from '@kubelab/chaos';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
@@ -22,7 +25,7 @@ export function hungClient(row: Row): Finding[] {
     .filter(({ fromMs, toMs }) => toMs - fromMs >= hangMsMin)
     .map((hang) => ({
       id: 'no-timeout',
-      // The client may also have retried without reporting it.
+      // Not certain, because the client may have been retrying without logging it.
       certainty: 'likely',
       explains: [hang],
       evidence: `One operation was pending for ${humanDuration(hang.toMs - hang.fromMs)} without a result.`,

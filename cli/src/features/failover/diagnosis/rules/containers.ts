@@ -1,4 +1,7 @@
-/** Containers that exit, are killed, or never serve again. */
+/**
+ * Diagnosis rules for failover tests: they detect containers that exit, are killed by a probe, or hang after
+ * a restart. `row` is the failed test case. A "bystander" is a pod that the fault did not target.
+ */
 import type { Container } from '@kubelab/api';
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
@@ -24,7 +27,10 @@ const faultCodes = [137, 255];
 const signalCodes = [0, 137, 143];
 const stuckMsMin = 15_000;
 
-/** A container that does not stay up fails the row even if the client notices nothing. */
+/**
+ * Returns the client errors since `fromMs`, or undefined if there are none. An empty list would discard the
+ * finding, but a crashing container fails the test even without client errors.
+ */
 function symptomsSince(row: Row, fromMs: number): Attempt[] | undefined {
   const symptoms = symptomsIn(row, { fromMs: fromMs - propagationMs, toMs: row.result.toMs });
   return symptoms.length === 0 ? undefined : symptoms;
@@ -91,7 +97,10 @@ interface ProbeKill {
   readonly isInferred?: true;
 }
 
-/** Events are rate-limited, and lost in an API outage, so a restart after a signal counts too. */
+/**
+ * Finds a restart caused by a failed probe. Events can be rate-limited or lost in an API outage, so a probe
+ * kill is also inferred from a restart after a signal.
+ */
 function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeKill | undefined {
   const event = eventsOf(row, pod, probeKill).find(({ timeMs }) => timeMs > row.startMs);
   const named = spec.containers.find(({ name }) => event?.message.startsWith(`Container ${name} `));
@@ -143,7 +152,7 @@ function killedAtStartup(
   const probe = { httpGet, tcpSocket, grpc, exec, periodSeconds: 2, failureThreshold: 150 };
   return {
     id: 'probe-kills-startup',
-    // The container might never have finished starting.
+    // Not certain, because the container might not have started even with more time.
     certainty: 'likely',
     workload,
     explains: symptomsSince(row, startedMs),
@@ -153,7 +162,10 @@ function killedAtStartup(
   };
 }
 
-/** Events and statuses arrive only after an API outage, so their times say nothing. */
+/**
+ * Reports a probe kill during an API outage. It uses the fault's start time, because Events and statuses are
+ * delayed until the outage ends.
+ */
 function killedWithoutApi(row: Row, workload: WorkloadRecord, kill: ProbeKill): Finding[] {
   return killedBystander(row, workload, kill).map((finding) => ({
     ...finding,

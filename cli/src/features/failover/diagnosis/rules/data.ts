@@ -1,4 +1,7 @@
-/** Distinguishes the causes of data loss by the times at which the lost writes were acknowledged. */
+/**
+ * Diagnosis rules for a failed failover test case (`row`). They distinguish the causes of data loss by the
+ * times at which the lost writes were acknowledged.
+ */
 import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
@@ -25,7 +28,8 @@ export function lostWrites(row: Row): Finding[] {
   const { figures, limits, faults } = row.result;
   const writes = writesOf(row);
   const lost = writes.filter(({ isLost }) => isLost);
-  // The counts differ if redaction has masked values.
+  // Also gives up if this count differs from the report's, which happens when values in the saved log were
+  // redacted.
   if (lost.length <= (limits.lostWrites ?? 0) || lost.length !== figures?.lostWrites) return [];
   const faultAfter = ({ timeMs }: Write): FaultPeriod | undefined =>
     faults.find(({ toMs }) => toMs + propagationMs >= timeMs) ?? faults.at(-1);

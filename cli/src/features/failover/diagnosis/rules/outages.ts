@@ -1,4 +1,6 @@
-/** Explains why a workload had no available pod. */
+/**
+ * Diagnosis rules for a failed failover test case (`row`). They explain why a workload had no available pod.
+ */
 import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod, Period } from '../../contract.js';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
@@ -30,7 +32,7 @@ import { budgetText } from './blocked.js';
 
 /** After an outage, the callers may need this long to become ready again. */
 const callerRecoveryMsMax = 15_000;
-/** A pod's status and the client's lines may be this far apart. */
+/** The tolerance when timestamps of pod statuses are compared with those in the client's log. */
 const marginMs = 300;
 
 interface Outage extends Period {
@@ -70,7 +72,7 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
       eventsOf(row, pod, /Readiness probe failed/).find(({ timeMs }) => timeMs > fault.fromMs),
     );
     if ((fault.pods === undefined && fault.kind !== 'api') || failures.length === 0) return [];
-    // Events are rate-limited, so the pods' states decide.
+    // Uses container statuses to check that the pods kept running, because Events are rate-limited.
     const isRunning = ({ changes }: PodRecord): boolean =>
       !at(changes, fromMs)?.isTerminating &&
       JSON.stringify(at(changes, fromMs)?.containers) ===
@@ -134,7 +136,8 @@ function findingsOf(row: Row, outage: Outage, certainty: Finding['certainty']): 
 function reasonsOf(row: Row, outage: Outage): Reason[] {
   const { workload, fault, pods, text } = outage;
   const [pod] = pods;
-  // Steps do not record which pods they hit.
+  // Custom scenario steps do not record their target pods, so a terminating pod or a NotReady node also
+  // counts.
   const isLost = (item: PodRecord): boolean =>
     isHit(fault, item) ||
     item.changes.some(({ isTerminating }) => isTerminating) ||

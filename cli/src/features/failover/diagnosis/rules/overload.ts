@@ -1,8 +1,14 @@
-/** Keeps a slow test machine from being reported as a mistake of the application. */
+/**
+ * Diagnosis rules for a failed failover test case (`row`). They attribute timeouts to an overloaded test
+ * machine instead of blaming the application.
+ */
 import { healthyMs } from '../../client/metrics.js';
 import { type Attempt, type Finding, overlaps, type Row, successRate } from '../row.js';
 
-/** A lack of CPU time causes timeouts, and a few error responses if an inner tier times out. */
+/**
+ * Returns whether most symptoms are timeouts or stalls. Some error responses are allowed, because under
+ * overload a backend's timeout can reach the client as an error.
+ */
 function areMostlySlow(symptoms: readonly Attempt[]): boolean {
   return (
     symptoms.filter(({ result }) => result === 'timeout' || result === 'stall').length > 0.6 * symptoms.length
@@ -12,7 +18,7 @@ function areMostlySlow(symptoms: readonly Attempt[]): boolean {
 export function overloadedMachine(row: Row): Finding[] {
   const { symptoms, result } = row;
   const report = row.overload ?? result.incidents.find(({ origin }) => origin === 'overload')?.title;
-  // An overload does not end when a fault is healed.
+  // If the errors stop when a fault is healed, the fault caused them rather than overload.
   const followsFault = result.faults.some(
     (fault) =>
       fault.healedMs !== undefined &&
@@ -32,7 +38,7 @@ export function overloadedMachine(row: Row): Finding[] {
   ];
 }
 
-/** Drops the guesses about errors that an overloaded machine explains as well. */
+/** Wraps a rule, and drops its unconfirmed findings if overload could explain the same errors. */
 export function unlessOverloaded(rule: (row: Row) => Finding[]): (row: Row) => Finding[] {
   return (row) =>
     rule(row).filter(
@@ -41,7 +47,10 @@ export function unlessOverloaded(rule: (row: Row) => Finding[]): (row: Row) => F
     );
 }
 
-/** If the machine caused some of a row's timeouts, the other timeouts prove nothing either. */
+/**
+ * If overload was diagnosed, lowers the certainty of other findings that rest mostly on timeouts from
+ * `observed` to `likely`.
+ */
 export function downgradeTimeoutFindings(findings: readonly Finding[]): readonly Finding[] {
   if (!findings.some(({ id }) => id === 'overload')) return findings;
   return findings.map((finding) =>

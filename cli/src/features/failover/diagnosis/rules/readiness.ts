@@ -1,4 +1,7 @@
-/** Pods that get requests although they cannot handle them. */
+/**
+ * Diagnosis rules for a failed failover test case (`row`). They detect pods that received requests while they
+ * could not handle them.
+ */
 import { humanDuration } from '@kubelab/chaos';
 import { socketSampleMs } from '@kubelab/history/sockets';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
@@ -26,7 +29,7 @@ import {
   servicesOf,
 } from '../timeline.js';
 
-/** A probe that needs no longer than this is not worth tuning. */
+/** A readiness probe that detects a failure within this time is not reported as too slow. */
 const fastProbeSeconds = 10;
 
 export function unreadyEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
@@ -73,7 +76,8 @@ export function frozenEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
     return periodsWhere(row, [pod], getsRequests).flatMap((period): Finding[] => {
       const defect = probeDefect(row, workload, pod, period.toMs - period.fromMs);
       if (defect === undefined) return [];
-      // If nothing succeeds, the other replicas do not serve either, and a probe would not be enough.
+      // The cause is certain only if some requests succeeded. Otherwise the other replicas also failed, and a
+      // better probe would not be enough.
       const isBalanced =
         services.some(({ isHeadless }) => !isHeadless) && (successRate(row, period) ?? 0) > 0.1;
       return [
@@ -139,13 +143,14 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
       // Samples are taken at intervals, so the port was still closed one interval before it was seen open.
       const closedMs = isClosed ? open.timeMs - socketSampleMs - readyMs : 0;
       const period = { fromMs: readyMs, toMs: burst.at(-1)?.toMs ?? readyMs };
-      // Errors that never stop, or that had begun before, have another cause.
+      // Errors that never stop, or that began before the pod became ready, have another cause.
       if (!row.attempts.some(({ result, fromMs }) => result === 'ok' && fromMs > period.toMs + propagationMs))
         return [];
       const logged = loggedError(pod, period);
       if (probe && !logged && (successRate(row, { fromMs: readyMs - 1_000, toMs: readyMs - 300 }) ?? 0) < 1)
         return [];
-      // A probe of the same port proves that the port was open.
+      // Requires a longer delay if the pod has a probe, because a passing probe suggests that the port was
+      // already open.
       const isLate = closedMs > (probe ? socketSampleMs : 500);
       const observation = isLate
         ? `${nameOf(pod)} became ready at least ${humanDuration(closedMs)} before it listened on port ${port}.`

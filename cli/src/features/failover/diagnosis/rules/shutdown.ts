@@ -1,4 +1,7 @@
-/** Errors at the moment at which a deleted pod stops. */
+/**
+ * Diagnosis rules for a failed failover test case (`row`). They detect client errors caused by pods that do
+ * not shut down gracefully.
+ */
 import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { containerChange, delayShutdown } from '../remedies.js';
@@ -34,7 +37,8 @@ function shutdownsOf(row: Row, workload: WorkloadRecord): Shutdown[] {
     const graceMs = graceSeconds(workload) * 1_000;
     const exitedMs = exit?.timeMs ?? pod.removedMs ?? row.result.toMs;
     const hasHookFailed = eventsOf(row, pod, /^FailedPreStopHook/).some(
-      // A hook also fails when the grace period ends.
+      // Counts only early failures, because a hook that is cut off by the grace period also reports a
+      // failure.
       ({ timeMs }) => timeMs < deletedMs + Math.min(propagationMs, graceMs - marginMs),
     );
     const hookMs = hasHookFailed ? 0 : (preStopSeconds(container) ?? 0) * 1_000;
@@ -48,7 +52,8 @@ export function abruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
   const { container } = serverOf(row, workload);
   return shutdownsOf(row, workload).map((shutdown): Finding => {
     const { pod, deletedMs, exitedMs, delayMs, wasKilled, hasHookFailed } = shutdown;
-    // Later operations can reach the pod only over a connection that was already open.
+    // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
+    // over existing connections.
     const routed = row.symptoms.filter(
       ({ fromMs, toMs }) => fromMs <= deletedMs + propagationMs && toMs >= deletedMs + delayMs - marginMs,
     );
@@ -90,7 +95,10 @@ export function abruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
   });
 }
 
-/** All containers of a pod get SIGTERM independently, each after its own preStop hook. */
+/**
+ * Detects sidecars that stop while the main container is still serving. All containers of a pod get SIGTERM
+ * independently, each after its own preStop hook.
+ */
 export function earlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
   const withoutPreStop = workload.spec.containers.filter(({ lifecycle }) => lifecycle?.preStop === undefined);
   return shutdownsOf(row, workload)

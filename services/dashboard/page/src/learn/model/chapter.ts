@@ -1,6 +1,7 @@
 import type { Illustration } from '@kubelab/chaos';
 import { Lexer, type MarkedToken, type Token } from 'marked';
 
+/** A Markdown file from docs/course, split into sections that the dashboard shows as pages. */
 export interface Chapter {
   /** The name of its file, without `.md`. */
   readonly name: string;
@@ -12,6 +13,7 @@ export interface Chapter {
 interface Section {
   readonly title: string;
   readonly blocks: readonly Token[];
+  /** What the topology diagram shows and highlights for this section. */
   readonly stage: Illustration;
 }
 
@@ -32,7 +34,10 @@ export function directivesOf(token: Token): ReadonlyMap<string, readonly string[
   return new Map(pairs.map(([, name = '', words = '']) => [name, words.trim().split(/\s+/)]));
 }
 
-/** `show` lasts until a later section has its own. `add`, `highlight` and `view` are for one section. */
+/**
+ * Derives each section's diagram settings from its directives. `show` applies until a later section overrides
+ * it. `add`, `highlight` and `view` apply to one section only.
+ */
 function withStages(sections: readonly Omit<Section, 'stage'>[]): Section[] {
   let parts: readonly string[] = ['all'];
   return sections.map((section) => {

@@ -1,5 +1,9 @@
 import type { LabSummary, Lesson, ScenarioEvent } from '@kubelab/chaos';
 
+/**
+ * The progress of a lab, built from its scenario events. The dashboard derives the lab's slides from this
+ * state.
+ */
 export interface LabRun {
   readonly lab: LabSummary;
   /** The state and latest message of each step, by its number, which counts from 1. */
@@ -47,7 +51,8 @@ export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
   const slides: LabSlide[] = [{ kind: 'goal', steps: between(0, lessons[0]?.step) }];
   for (const [at, reached] of lessons.entries()) {
     slides.push({ kind: 'question', ...reached });
-    // After a reload, only the steps show that the question was answered.
+    // Stop at an unanswered question. A reload loses predictions, so a question also counts as answered if
+    // its step has started.
     if (reached.expected === undefined && !steps.has(reached.step)) break;
     const end = lessons[at + 1]?.step;
     const isComplete = end !== undefined || result !== undefined;
@@ -70,7 +75,7 @@ export function stepRowsOf(run: LabRun, numbers: readonly number[]): { shown: St
   const folded: StepRow[] = [];
   for (const [number, { state, text }] of run.steps) {
     if (!numbers.includes(number)) continue;
-    // A number after the last step stands for a problem in the cleanup or in the verdict.
+    // A number after the last step stands for a problem in the cleanup or in the final correctness check.
     const { sentence = 'The lab cleans up and checks the result.', isRoutine = false } =
       run.lab.outline[number - 1] ?? {};
     const rows = isRoutine && state === 'passed' ? folded : shown;

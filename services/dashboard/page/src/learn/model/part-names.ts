@@ -1,3 +1,6 @@
+// Finds words in a guide's text, such as "scheduler" or "node-1", that name parts of the topology diagram, so
+// that hovering over a word can highlight its box.
+
 import { partsOfComponent, type Scene } from '../../model/scene.js';
 
 const partsByWord = new Map(
@@ -21,7 +24,7 @@ const partsByWord = new Map(
 const instances = /(?:node|apiserver|scheduler|controller-manager|etcd-raft|kube-proxy|dns)-\d+/;
 const names = new RegExp(`\\b(${instances.source}|(?:${[...partsByWord.keys()].join('|')})s?)\\b`);
 
-/** Returns the part of the diagram that a word names, if the scene has it. */
+/** Returns the part of the diagram that a word names, if that part is currently shown. */
 export function partNamed(word: string, { show, highlight = [] }: Scene): string | undefined {
   const object = [...highlight, ...(show ?? [])].find((part) => part.endsWith(`/${word}`));
   if (object !== undefined || names.exec(word)?.[0] !== word) return object;
@@ -31,7 +34,7 @@ export function partNamed(word: string, { show, highlight = [] }: Scene): string
   return show === undefined || show.some(isShown) ? part : undefined;
 }
 
-/** Splits a text into pieces. The first name of each part is a piece with that part. */
+/** Splits a text at the names of diagram parts. `part` is set only on the first mention of each part. */
 export function withPartNames(text: string, scene: Scene): { text: string; part: string | undefined }[] {
   const pieces = text.split(names);
   const parts = pieces.map((piece) => partNamed(piece, scene));

@@ -5,7 +5,10 @@ import { clockSpeed } from '../../cluster-clock.js';
 import type { FaultInput } from '../../model/fault-fields.js';
 import { onRewind } from '../../tab/tab.js';
 
-/** The faults and the verdict of chaos-0, which are followed while the dashboard is open. */
+/**
+ * The dashboard's client for the chaos service (chaos-0). Injects and heals faults, and streams fault records
+ * and the verdict, a live correctness check.
+ */
 const retryMs = 2_000;
 const recordsMax = 400;
 const engine = 'chaos-0';
@@ -19,7 +22,7 @@ export const activeFaults = computed(() =>
   faults.value.filter(({ state }) => state === 'active' || state === 'injecting'),
 );
 export const verdict = signal<VerdictReport | undefined>(undefined);
-/** Why the faults are unknown, or '' while they are followed. */
+/** The error that closed the fault stream, or '' if there is none. */
 export const chaosError = signal('');
 /** The result of the last command. Screen readers announce it. */
 export const chaosMessage = signal('');
@@ -102,8 +105,8 @@ export async function heal(id?: string): Promise<void> {
 export async function setVerdict(on: boolean): Promise<void> {
   await showingErrors(async () => {
     const report = await call<VerdictReport>(engine, on ? 'verdict.start' : 'verdict.stop');
-    // The reply to a stop still has the last result as its state, and may arrive after the stream has
-    // reported `off`.
+    // Force the state to `off`: the response to verdict.stop still carries the last result, and may arrive
+    // after the stream has reported `off`.
     verdict.value = on ? report : { ...report, state: 'off' };
   });
 }

@@ -62,7 +62,7 @@ export function FaultButtons(props: {
 }) {
   const busy = useSignal(false);
   useEffect(startChaos, []);
-  // The result of an earlier command was about another target.
+  // Clear the status message when the target changes, because the message refers to the previous target.
   useLayoutEffect(() => {
     chaosMessage.value = '';
   }, [props.name]);
@@ -95,7 +95,7 @@ export function FaultButtons(props: {
   );
 }
 
-/** The faults on the page of a Pod or, without a namespace, of a Node. */
+/** The fault buttons on the detail page of a Pod or a Node. An empty namespace means a Node. */
 export function ObjectFaults({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const isNode = namespace === '';
   const targetsObject = ({ targets, pods = [] }: FaultRecord) =>

@@ -13,7 +13,7 @@ import { components } from '../live.js';
 import { chaosError, inject } from './chaos.js';
 
 /**
- * A single form for all kinds of faults, which keeps the input for each kind.
+ * The form for injecting faults. It remembers the input for each kind of fault. A URL such as
  * `#/chaos?kind=disk&target=etcd-raft-0` fills it in.
  */
 export function FaultForm() {

@@ -99,7 +99,10 @@ export function FaultHistory({ past }: { readonly past: readonly FaultRecord[] }
   );
 }
 
-/** Switches aria-live off, because the number changes too often to be announced. */
+/**
+ * Shows how often the fault has taken effect. aria-live is off, because the number changes too often to be
+ * announced.
+ */
 function Hits({ record }: { readonly record: FaultRecord }) {
   if (record.hits === undefined) return null;
   return (

@@ -11,7 +11,9 @@ const stateBadges: Readonly<Record<VerdictReport['state'], readonly [string, str
   undecided: ['Undecided', 'warn'],
 };
 
-/** Shows the results of the live verdict. */
+/**
+ * Shows the verdict: the results of the correctness checks that test clients run while faults are injected.
+ */
 export function VerdictPanel() {
   const busy = useSignal(false);
   const report = verdict.value;

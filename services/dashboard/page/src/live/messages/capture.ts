@@ -4,7 +4,10 @@ import { later } from '../../objects/clock.js';
 import { storedList } from '../../ui/stored.js';
 import { requestContents } from '../live.js';
 
-/** The capture outlasts a short visit to another view, where the user may cause the messages. */
+/**
+ * How long message contents are still captured after the view closes, so that the user can trigger messages
+ * in another view and come back to inspect them.
+ */
 const lingerMs = 300_000;
 
 const optOut = storedList(localStorage, 'kubelab-no-contents');

@@ -53,6 +53,7 @@ export function MessageDialog({
   useEffect(() => dialog.current?.showModal(), []);
   const { opened, error } = useMessageDetails(wanted);
   const { from, to, kind, key, timeMs } = opened ?? wanted;
+  // `trace` is a W3C traceparent. The suffix -01 marks a sampled trace.
   const traceId = opened?.trace?.endsWith('-01') === true ? opened.trace.slice(3, 35) : undefined;
   return (
     <dialog ref={dialog} class="card opened" aria-label="Message" onClose={close}>

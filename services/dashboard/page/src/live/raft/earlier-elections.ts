@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { queryHistory } from '../../past.js';
 import { components } from '../live.js';
 
-/** Each incident takes a request, so only the latest ones are searched. */
+/** Only this many recent incidents are searched, because loading each incident takes a request. */
 const incidentsMax = 20;
 
 export interface EarlierElections {
@@ -15,11 +15,14 @@ export interface EarlierElections {
     readonly term: number;
     readonly incident: number;
   }[];
-  /** Why history-0 could not be read, or ''. */
+  /** The error from the history service, or ''. */
   readonly error: string;
 }
 
-/** Reads the elections in the incident reports, which include those before the dashboard was opened. */
+/**
+ * Loads past Raft elections from the incident reports, so that the Raft view can list elections from before
+ * the dashboard was opened.
+ */
 export function useEarlierElections(): EarlierElections {
   const [found, setFound] = useState<EarlierElections>({ elections: [], error: '' });
   const isHistoryReady = components.value.some(({ component, ready }) => component === 'history' && ready);

@@ -21,7 +21,10 @@ const labelRoom = 12;
 
 type Boxes = ReadonlyMap<string, Box>;
 
-/** Replaces the topology when a guide shows only the etcd members. */
+/**
+ * Draws the etcd members with their terms, election timers and logs. Replaces the topology diagram when a
+ * guide shows only the etcd members.
+ */
 export function ElectionDiagram(props: {
   readonly selected: string;
   readonly select: (what: string) => void;
@@ -29,7 +32,7 @@ export function ElectionDiagram(props: {
 }) {
   const frame = useRef<HTMLDivElement>(null);
   const size = useSize(frame);
-  // Reading the signal redraws the diagram after each report of the members.
+  // Reading the signal redraws the diagram whenever an etcd member reports its state.
   void raftChanges.value;
   const states = components.value.filter(({ component }) => component === 'etcd-raft');
   const names = states.map(({ name }) => name);

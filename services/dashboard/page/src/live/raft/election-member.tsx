@@ -10,7 +10,7 @@ import { raftHistory } from './history.js';
 import { shortName } from './short-name.js';
 import { Votes } from './votes.js';
 
-/** A member in the election diagram, with its term, timer, role, votes and latest log entries. */
+/** An etcd member in the election diagram, with its term, timer, role, votes and latest log entries. */
 export function ElectionMember(props: {
   readonly moment: RaftMoment;
   readonly momentMs: number;
@@ -23,7 +23,7 @@ export function ElectionMember(props: {
 }) {
   const { card, momentMs } = props;
   const { name } = props.moment;
-  // The last report of a member that has stopped responding says nothing about its present state.
+  // Ignore the last reported status of a member that is down or not responding, because that status is stale.
   const status = card.look === 'down' || card.look === 'silent' ? undefined : props.moment.status;
   const reported = useElectionTimer({ history: raftHistory, name, momentMs, isLive: true });
   const timer = status && reported;

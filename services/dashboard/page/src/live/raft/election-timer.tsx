@@ -12,12 +12,17 @@ const lowShare = 0.45;
 interface ElectionTimerProps {
   readonly history: RaftHistory;
   readonly name: string;
+  /** The point in the Raft history to show. */
   readonly momentMs: number;
-  /** The moment is the present, so the timer keeps running until the next report. */
+  /**
+   * True if `momentMs` is the current time. The timer then counts down between the member's status reports.
+   */
   readonly isLive: boolean;
 }
 
-/** Returns a member's timer, which runs down between reports. Undefined: it has none, or it is unknown. */
+/**
+ * Returns an etcd member's election timer, or undefined if the member has no timer or the timer is unknown.
+ */
 export function useElectionTimer({
   history,
   name,

@@ -5,8 +5,8 @@ import { onRewind } from '../../tab/tab.js';
 import { components, onRaft } from '../live.js';
 
 /**
- * The Raft history since the dashboard was opened, recorded in every view. `raftChanges` increases with each
- * addition.
+ * The Raft history since the dashboard was opened, recorded whichever view is open. `raftChanges` increases
+ * with each addition.
  */
 export let raftHistory = new RaftHistory();
 export const raftChanges = signal(0);
@@ -17,12 +17,15 @@ export const memberStates = computed(() =>
 );
 
 /**
- * The time of the latest report. A busy page handles reports late, so the page's clock would be too far
- * ahead.
+ * The server's timestamp of the latest Raft report. The time of receipt is not used, because a busy browser
+ * processes reports late.
  */
 let reportedMs = 0;
 
-/** The present. The dashboard's clock is rounded and can lag, so it may be behind the latest report. */
+/**
+ * Returns the current time, but never a time before the latest Raft report. The dashboard's clock is rounded
+ * and can lag.
+ */
 export function raftNowMs(): number {
   return Math.max(reportedMs, clusterNowMs());
 }

@@ -7,7 +7,7 @@ import type { RaftMoment } from '../../model/raft-history.js';
 import { onFlow } from '../live.js';
 import { shortName } from './short-name.js';
 
-/** An arrow stays for this long after its last message. */
+/** An arrow remains visible for this long after its last message. */
 const recentMs = 5_000;
 
 /** Draws each member's vote and the recent Raft messages as arrows between the members. */
@@ -72,7 +72,10 @@ export function RaftArrows({
   );
 }
 
-/** Returns one flow for each sender, receiver and kind. The members' reports cause the redraws. */
+/**
+ * Returns one flow for each sender, receiver and kind. Does not trigger a render, because the members' status
+ * reports already do so.
+ */
 function useRecentMessages(): Flow[] {
   const latest = useMemo(() => new Map<string, Flow & { readonly atMs: number }>(), []);
   useEffect(

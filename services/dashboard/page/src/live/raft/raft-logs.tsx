@@ -2,12 +2,12 @@ import { type RaftMoment, termAt } from '../../model/raft-history.js';
 import { shortName } from './short-name.js';
 
 const cellCount = 36;
-/** Free cells to the right of the newest entry, for the next ones. */
+/** Empty cells to the right of the newest entry, which leave room for new entries. */
 const spareCells = 2;
 
 /**
- * Shows the ends of all members' logs below each other: the terms of the entries, which of them are appended,
- * committed and applied, and how far the leader believes the others to be.
+ * Shows the tail of each etcd member's Raft log, one row per member: each entry's term, whether it is
+ * appended, committed or applied, and the leader's match index for each follower.
  */
 export function RaftLogs({ moments }: { readonly moments: readonly RaftMoment[] }) {
   const last = Math.max(0, ...moments.map(({ status }) => status?.lastIndex ?? 0));

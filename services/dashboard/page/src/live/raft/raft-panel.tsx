@@ -20,7 +20,7 @@ interface RaftPanelProps {
   /** The end of the time line: the current time, or the end of a recording. */
   readonly nowMs: number;
   readonly title?: string;
-  /** Set if a recording has its own time slider. */
+  /** The time to show, when the recording player controls it. The panel then hides its time slider. */
   readonly atMs?: number;
   /** Absent in a recording. */
   readonly earlier?: EarlierElections;
@@ -28,7 +28,7 @@ interface RaftPanelProps {
   readonly states?: readonly ComponentState[];
 }
 
-/** Shows the members, logs and time line of a live or recorded history. */
+/** Shows the etcd members, their Raft logs and a timeline, for a live cluster or a recording. */
 export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }: RaftPanelProps) {
   const chosen = useSignal<number | undefined>(undefined);
   const span = history.span();

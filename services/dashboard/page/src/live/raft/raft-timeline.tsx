@@ -11,12 +11,12 @@ const legend = {
   gone: 'no response',
 };
 
-/** The selected moment. Undefined: the present. */
+/** The time selected with the slider, or undefined to follow the current time. */
 export interface SelectedTime {
   value: number | undefined;
 }
 
-/** Shows the role of each member over time, with a slider. */
+/** Shows the Raft role of each etcd member over time, with a slider. */
 export function RaftTimeline(props: {
   readonly history: RaftHistory;
   readonly fromMs: number;

@@ -12,12 +12,15 @@ import { RecordedMessages } from './recorded-messages.js';
 
 const speeds = [0.1, 0.5, 1, 4, 16] as const;
 const rateWindowMs = 1_000;
-/** Longer gaps between two frames (while another tab was shown) are shortened to this. */
+/** Longer gaps between two frames (while the browser tab was hidden) are capped at this value. */
 const frameMsMax = 250;
 const tabs = ['Topology', 'Raft', 'Messages', 'Faults'] as const;
 const nothingHidden: ReadonlySet<MessageGroup> = new Set();
 
-/** Provides the playback's current time, and the message flows while it plays. */
+/**
+ * Drives the playback. `t` is the position in milliseconds from the start of the recording. `onFlow`
+ * subscribes to the messages being played.
+ */
 function usePlaying(playback: Playback) {
   const t = useSignal(0);
   const playing = useSignal(false);
@@ -122,7 +125,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
 
 function faultOrNone(fault: unknown, targets: readonly string[]) {
   try {
-    // Older recordings of simulations have other kinds of faults, which also name their groups.
+    // Treat any fault with `groups` as a partition, because older simulation recordings use other kind names.
     const hasGroups = typeof fault === 'object' && fault !== null && 'groups' in fault;
     return [{ fault: parseFault(hasGroups ? { kind: 'partition', groups: fault.groups } : fault), targets }];
   } catch {

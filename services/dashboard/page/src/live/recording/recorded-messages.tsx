@@ -6,10 +6,11 @@ import type { Playback } from '../../model/playback.js';
 const shownMax = 300;
 const lookBackMs = 10_000;
 
-/** Lists the messages of the last seconds before the current moment, latest first. */
+/** Lists a recording's messages from the 10 seconds before the playback position, latest first. */
 export function RecordedMessages(props: {
   readonly playback: Playback;
   readonly t: number;
+  /** A component name, a link such as `apiserver-0|etcd-raft-1`, or '' for all messages. */
   readonly selected: string;
   readonly clear: () => void;
 }) {

@@ -8,10 +8,7 @@ import './recording.css';
 import { messageOf } from '@kubelab/world/helpers';
 import { Player } from './player.js';
 
-/**
- * Kept while the dashboard is open, so that the recording is still there after a visit to another view. Files
- * never leave this machine.
- */
+/** The loaded recording. This is module state, so that it survives a switch to another view. */
 const opened = signal<{ readonly name: string; readonly playback: Playback } | undefined>(undefined);
 
 const bytesMax = 100 * 2 ** 20;
@@ -37,6 +34,9 @@ async function textOf(file: File): Promise<string> {
   return new Blob(chunks).text();
 }
 
+/**
+ * Lets the user open and play a recording of a cluster. The file is read in the browser and is not uploaded.
+ */
 export default function RecordingView() {
   const error = useSignal('');
   const isDraggingOver = useSignal(false);

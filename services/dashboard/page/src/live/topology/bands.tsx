@@ -16,7 +16,10 @@ const failingMs = 4_000;
 const kindTitles = { service: 'Service', ingress: 'Ingress', workload: 'Pods' };
 const TrafficLayer = onDemand(async () => (await import('./traffic-layer.js')).TrafficLayer);
 
-/** The bands of Services and Ingresses with their cards, their clients, and the connections between them. */
+/**
+ * Draws the topology diagram's horizontal rows (bands) for Services, Ingresses and workloads: a header card
+ * for each row, the external clients, and the connections between them.
+ */
 export function Bands(props: {
   readonly chart: Chart;
   readonly selected: string;
@@ -93,7 +96,8 @@ export function Bands(props: {
 }
 
 /**
- * Returns the workloads that call each Service. Their lines share rails, so the diagram does not show this.
+ * Returns the workloads that call each Service. The callers are listed as text, because their lines overlap
+ * in the diagram.
  */
 function callersOf({ pods }: Chart, sinceMs: number): Map<string, Set<string>> {
   const callers = new Map<string, Set<string>>();

@@ -3,8 +3,8 @@ import { instanceNamed } from '@kubelab/topology';
 import { linkKey } from '../../model/rates.js';
 
 /**
- * Returns the links that active faults block or slow down, which the diagram marks. The first instance of a
- * kind among a fault's `targets` is the instance that `leader` or `active KIND` meant.
+ * Returns the links that active faults block or slow down, which the diagram marks. A role such as `leader`
+ * or `active scheduler` resolves to the first instance of that kind in the fault's `targets`.
  */
 export function brokenLinks(
   faults: readonly { readonly fault: Fault; readonly targets?: readonly string[] }[],
@@ -17,7 +17,8 @@ export function brokenLinks(
   for (const { fault, targets = [] } of faults) {
     const matching = (target: string) => instancesOf(target, names, targets);
     if (fault.kind === 'link') {
-      // Leave out faults that affect all links of a component: fifteen dashed lines would not help anybody.
+      // Leave out faults that affect all links of a component: so many dashed lines would clutter the
+      // diagram.
       if (fault.from !== '*' && fault.to !== '*') add(matching(fault.from), matching(fault.to));
     } else if (fault.kind === 'isolate') {
       add(

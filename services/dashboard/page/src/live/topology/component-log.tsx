@@ -11,8 +11,8 @@ const linesShown = 6;
 const pollMs = 2_000;
 
 /**
- * Shows the latest log lines of a component, latest first. history-0 has them even while the component is
- * down.
+ * Shows the latest log lines of a component, latest first. The lines come from the history service, so they
+ * are available even while the component is down.
  */
 export function ComponentLog({ name }: { readonly name: string }) {
   const lines = useSignal<readonly LogLine[] | undefined>(undefined);
@@ -68,7 +68,10 @@ export function ComponentLog({ name }: { readonly name: string }) {
 /** The fields that every line of a component has. */
 const commonFields = new Set(['level', 'time', 'msg', 'name', 'component', 'instance', 'pid', 'hostname']);
 
-/** Returns the message of a logger's JSON, followed by its own fields. Other text stays as it is. */
+/**
+ * Formats a JSON log line as its message followed by key=value pairs, without the common fields. Other text
+ * is returned unchanged.
+ */
 function formatLogLine(text: string): string {
   try {
     const fields: Record<string, unknown> = JSON.parse(text);

@@ -8,7 +8,7 @@ import { components } from '../live.js';
 import { ComponentLog } from './component-log.js';
 import { SideHead } from './side-head.js';
 
-/** The most common process faults. The chaos view offers the others. */
+/** The most common process faults. The chaos view offers all other faults. */
 const actions: readonly {
   readonly kind: 'kill' | 'pause' | 'stop' | 'restart';
   readonly title: string;
@@ -20,6 +20,9 @@ const actions: readonly {
   { kind: 'restart', title: 'Restart', hint: 'the component shuts down gracefully and restarts' },
 ];
 
+/**
+ * The side panel for the component selected in the topology diagram: its state, fault buttons, log and links.
+ */
 export function ComponentPanel(props: {
   readonly name: string;
   readonly members: readonly MemberMoment[];

@@ -6,6 +6,7 @@ import { moveAlong, type Track, trackOf } from '../../model/track.js';
 /** Limits the number of moving dots, and how many connections of one report are animated. */
 const dotsMax = 120;
 const perReportMax = 7;
+/** The start times of dots that are added together are staggered over this period. */
 const spreadMs = 100;
 /** The dot of a retry starts this long after the dot of the previous attempt. */
 const retryMs = 150;

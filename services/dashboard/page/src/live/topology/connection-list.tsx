@@ -25,7 +25,10 @@ export function ResultBadge({ connection }: { readonly connection: Connection })
   return <span class={`badge badge-${tones[resultOf(connection)]}`}>{resultOf(connection)}</span>;
 }
 
-/** The latest connections of a selection. The list stops updating while it is hovered or focused. */
+/**
+ * Lists the latest connections of the Service or Ingress selected in the topology diagram, or all
+ * connections. The list stops updating while it is hovered or focused.
+ */
 export function ConnectionList(props: {
   readonly selected: string;
   readonly select: (what: string) => void;

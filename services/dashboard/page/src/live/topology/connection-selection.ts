@@ -1,10 +1,13 @@
 import type { Connection } from '@kubelab/telemetry/connections';
 import { connections } from '../connections.js';
 
-/** The selected connection stays open after newer ones have pushed it out of the list. */
+/**
+ * Caches the selected connection, so that its panel stays open after it is evicted from the list of recent
+ * connections.
+ */
 let opened: Connection | undefined;
 
-/** Returns the connection that `connection/ID` selects. */
+/** Returns the connection selected in the topology view, if `selected` has the form `connection/ID`. */
 export function connectionOf(selected: string): Connection | undefined {
   const [kind, id] = selected.split('/');
   if (kind !== 'connection') return undefined;
@@ -12,7 +15,10 @@ export function connectionOf(selected: string): Connection | undefined {
   return opened?.id === id ? opened : undefined;
 }
 
-/** A selected Service, Ingress or connection hides the other connections. */
+/**
+ * Returns a predicate that matches the selected connection, or the connections of the selected Service or
+ * Ingress. Without a selection, all connections match.
+ */
 export function isSelectedBy(selected: string): (connection: Connection) => boolean {
   const [, kind, key] = /^(\w+)\/(.*)$/.exec(selected) ?? [];
   return ({ id, service, hops }) => {

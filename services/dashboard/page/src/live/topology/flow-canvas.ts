@@ -1,3 +1,6 @@
+// Draws the links of the topology diagram on a canvas, and animates messages as "sparks": short lines that
+// travel along a link.
+
 import { bottomOf } from '../../model/boxes.js';
 import type { Flow } from '../../model/flows.js';
 import { groupOf, type MessageGroup, messageGroups } from '../../model/kinds.js';
@@ -9,7 +12,10 @@ import { moveAlong, type Track, trackOf } from '../../model/track.js';
 /** Limit of visible sparks. Additional messages make sparks wider instead. */
 const sparksMax = 1_200;
 const sparksPerFlow = 3;
-/** The server reports message counts at this interval. The sparks of one report start spread over it. */
+/**
+ * The server reports message counts at this interval. The start times of a report's sparks are staggered over
+ * the interval.
+ */
 const spreadMs = 100;
 const pixelsPerMs = 0.42;
 const flightMsMin = 260;
@@ -30,7 +36,7 @@ export interface DrawnLink {
   readonly look: (typeof linkStyles)[number];
 }
 
-/** The time by which sparks move. */
+/** The clock that drives the animation. */
 export interface SparkClock {
   nowMs(): number;
   isPaused(): boolean;
@@ -67,9 +73,9 @@ export class FlowCanvas {
   /** If the user prefers reduced motion, there are no sparks. */
   readonly #reducedMotion: boolean;
   #layout: Layout | undefined;
-  /** Changes when a card moves. Other changes of the layout leave the sparks alone. */
+  /** A fingerprint of the scale and the card positions. The canvas is reset only when this value changes. */
   #signature = '';
-  /** Created when the link is first drawn. By the link's key. */
+  /** The geometry of each link, by link key. Computed when the link is first drawn. */
   #lines = new Map<string, Line>();
   #links: readonly DrawnLink[] = [];
   /** The keys of `#links`. Messages on other links get no sparks. */
@@ -108,7 +114,7 @@ export class FlowCanvas {
     this.#lines = new Map();
     this.#scale = scale;
     const ratio = Math.min(devicePixelRatio, 2);
-    // The rows of pods below the last card may be many screens high.
+    // End the canvas at the last card, because the pod rows below it may be many screens high.
     const linksHeight =
       Math.max(layout.bus.y + layout.bus.height, bottomOf([...layout.places.values()])) + sparkLength;
     const [width, height] = [layout.width * scale, linksHeight * scale];
@@ -142,7 +148,8 @@ export class FlowCanvas {
   }
 
   flow(flows: readonly Flow[]): void {
-    // Messages arrive during a pause only when the user steps. The frozen sparks have then been delivered.
+    // Messages arrive during a pause only when the user steps. Clear the frozen sparks, because their
+    // messages have been delivered by then.
     if (this.#clock.isPaused()) this.#sparks = [];
     if (this.#reducedMotion || this.#clock.isPaused()) return;
     this.#animate();
@@ -236,7 +243,7 @@ export class FlowCanvas {
       context.setLineDash(style === 'faulty' ? [6, 5] : []);
       for (const link of this.#links) if (link.look === style) stroke(link.key);
     }
-    // A line has the colour of the message on it, which leads the eye to its sender and its receiver.
+    // Colour each link like the message that travels on it, so that the sender and receiver are easy to find.
     const faulty = this.#links
       .filter(({ look }) => look === 'faulty')
       .map(({ key }) => this.#line(key)?.path);

@@ -20,7 +20,10 @@ export interface RecentIncidents {
   readonly error: string;
 }
 
-/** Follows the incidents of the last hour, and corrects the times of activity entries with their steps. */
+/**
+ * Polls the incidents of the last hour. Also corrects the timestamps in the activity feed, using the times in
+ * the matching incident's timeline.
+ */
 export function useIncidents(): RecentIncidents {
   const receivedMs = useSignal<number | undefined>(undefined);
   const recent = useSignal<RecentIncidents>({ incidents: [], receivedMs, error: '' });

@@ -36,7 +36,10 @@ function useMessages(edge: readonly [string, string], isFrozen: () => boolean): 
   return shown.value;
 }
 
-/** Lists the messages of a link and offers faults for it. `NAME|*` stands for all links of a component. */
+/**
+ * Lists the messages between two components and offers network faults. `link` has the form `A|B`. `NAME|*`
+ * stands for all links of a component.
+ */
 export function LinkPanel({ link, close }: { readonly link: string; readonly close: () => void }) {
   const [a = '', b = ''] = link.split('|');
   const kind = useSignal('');
@@ -44,7 +47,7 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
   useEffect(() => {
     if (linkedFilter === null) return;
     kind.value = linkedFilter;
-    // A link's filter must not stay for the next panel.
+    // Remove the filter from the URL, so that it does not apply to the next panel that opens.
     setQuery({ filter: undefined });
   }, [linkedFilter]);
   const isPaused = useSignal(false);

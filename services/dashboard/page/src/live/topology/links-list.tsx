@@ -2,7 +2,10 @@ import { rateText } from '../../model/format.js';
 import type { LinkRate } from '../../model/rates.js';
 import { SideHead } from './side-head.js';
 
-/** Lists all links as buttons, busiest first. This replaces the diagram for keyboards and screen readers. */
+/**
+ * Lists the network links between components as buttons, busiest first. This replaces the diagram for
+ * keyboards and screen readers.
+ */
 export function LinksList(props: {
   readonly links: readonly LinkRate[];
   readonly select: (what: string) => void;

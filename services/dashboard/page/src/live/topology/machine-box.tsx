@@ -12,8 +12,8 @@ import { Pod } from './pod.js';
 import { highlightClass } from './scene.js';
 
 /**
- * The box of a machine: the state of its node, and its pods. The cards of its components are drawn on top of
- * it.
+ * A machine's box in the topology diagram, with its node status and pods. The cards of the machine's
+ * components are drawn separately, on top of the box.
  */
 export function MachineBox(props: {
   readonly box: Machine;
@@ -21,7 +21,9 @@ export function MachineBox(props: {
   readonly load: BoxContents | undefined;
   readonly placeholder: string | undefined;
   readonly kubelet: Card['look'];
-  /** Docker has a container for the machine, with a name of its own. */
+  /**
+   * Whether the machine is a Docker container. If so, the header shows the container name, such as machine-1.
+   */
   readonly isContainer: boolean;
   /** The node's kubelet is not a component of kubelab, so the box has no cards. */
   readonly isForeign: boolean;
@@ -91,7 +93,9 @@ export function MachineBox(props: {
   );
 }
 
-/** The node's zone, size and taints. The badge next to its name already shows a cordon. */
+/**
+ * The node's zone, size and taints. Omits the unschedulable taint, because the status badge already shows it.
+ */
 function Facts({ node, isForeign }: { readonly node: NodeCard; readonly isForeign: boolean }) {
   const taints = node.taints.filter(({ key }) => key !== 'node.kubernetes.io/unschedulable').map(taintText);
   const facts = [...(isForeign ? ['external kubelet'] : []), nodeFacts(node)].filter(Boolean).join(' · ');

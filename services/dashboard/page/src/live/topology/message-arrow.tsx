@@ -7,7 +7,9 @@ import { moveAlong, trackOf } from '../../model/track.js';
 import { nextMessage } from '../next-message.js';
 import { boxStyle } from './box-style.js';
 
-/** Marks the next message of a paused cluster: its sender, its route and its receiver. */
+/**
+ * While the cluster is paused, draws the next message to be delivered as an arrow on the topology diagram.
+ */
 export function MessageArrow({ layout }: { readonly layout: Layout }) {
   const message = nextMessage.value;
   if (message === undefined) return null;

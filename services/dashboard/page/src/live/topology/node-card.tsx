@@ -4,6 +4,7 @@ import { partsOfComponent } from '../../model/scene.js';
 import { boxStyle } from './box-style.js';
 import { highlightClass } from './scene.js';
 
+/** The clickable card of one component, such as apiserver-0, in the topology diagram. */
 export function NodeCard(props: {
   readonly place: Placed;
   readonly card: Card;

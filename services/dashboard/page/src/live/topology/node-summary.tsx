@@ -7,7 +7,10 @@ import { Pod } from './pod.js';
 const nodesMax = 3;
 const podsMax = 3;
 
-/** Lists nodes and their pods, failing ones first. On a phone, they are at the bottom of a tall diagram. */
+/**
+ * A short list of nodes and their pods, unhealthy first. Shown above the topology on phones, where the
+ * diagram's nodes are off screen.
+ */
 export function NodeSummary({ placement: { nodes, pods } }: { readonly placement: Placement }) {
   if (pods.length === 0 || nodes.length === 0) return null;
   const isDown = (node: string) =>

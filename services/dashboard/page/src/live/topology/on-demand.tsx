@@ -1,7 +1,10 @@
 import { signal } from '@preact/signals';
 import type { ComponentType } from 'preact';
 
-/** Returns a component whose code is loaded when it is first shown. Until then it is empty. */
+/**
+ * Returns a component whose code is loaded when it is first shown. The component renders nothing until its
+ * code has loaded.
+ */
 export function onDemand<Props extends object>(
   load: () => Promise<ComponentType<Props>>,
 ): ComponentType<Props> {

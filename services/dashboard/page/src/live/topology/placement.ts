@@ -15,7 +15,10 @@ export interface BoxContents {
   readonly pods: readonly PodCell[];
 }
 
-/** The cluster's pods by the box in which they are drawn. */
+/**
+ * The nodes, pods and Service rows that the topology diagram draws, and the machine box to which each node
+ * and pod belongs.
+ */
 export interface Placement {
   loadOf(box: string): BoxContents;
   boxOf(node: string): string;
@@ -25,14 +28,14 @@ export interface Placement {
   /** There are more rows or pods than the diagram can show. */
   readonly isCut: boolean;
   readonly hasOtherNodes: boolean;
-  /** Nodes that have a box of their own although their kubelet is not a component. */
+  /** Nodes that get a separate box although their kubelet is not run by kubelab. */
   readonly foreignNodes: readonly string[];
   readonly unscheduled: readonly PodCell[];
-  /** The replacements that got their nodes with the latest change. */
+  /** The replacement pods that were scheduled in the latest update. */
   readonly moves: readonly PodMove[];
   /** Why the nodes and pods may be outdated, or ''. */
   readonly error: string;
-  /** The text that stands in for the pods until they have been listed. */
+  /** The text shown instead of the pods until they have been listed. */
   readonly placeholder: string | undefined;
   readonly nodes: readonly NodeCard[];
 }
@@ -43,7 +46,9 @@ const slicesWithoutSelector = {
 };
 const emptyBox: BoxContents = { nodes: [], pods: [] };
 
-/** Follows the nodes and the application while the topology is shown. `names` are the components. */
+/**
+ * Watches nodes, pods, Services and Ingresses while the topology is shown. `names` are the component names.
+ */
 export function usePlacement(names: readonly string[], show: Scene['show'], filter: string): Placement {
   const [podFeed, nodeFeed] = [usePods(''), useNodes()];
   const [podsVersion = 0, nodesVersion = 0] = [podFeed?.version.value, nodeFeed?.version.value];

@@ -46,7 +46,10 @@ const PodLinks = onDemand(async () => (await import('./pod-links.js')).PodLinks)
 
 const isObserver = (name: string) => instanceNamed(name)?.description.observer === true;
 
-/** The load balancer's connections have their own lines, and DNS queries come from the kube-proxies. */
+/**
+ * Matches links that the canvas omits: load balancer traffic is drawn as connections, and DNS queries are
+ * drawn from the kube-proxies.
+ */
 const isDrawnElsewhere = (key: string) => /load-balancer|^client\|dns/.test(key);
 
 /** Maintains the canvas with its links and flows. */
@@ -83,7 +86,8 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
   useEffect(() => {
     const broken = brokenLinks(faults, names);
     const isAbsent = (name: string) => absent.split(',').includes(name);
-    // Observers poll every component. Their links would hide the others, so they appear only when selected.
+    // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
+    // appear only when selected.
     const isWanted = ({ key, a, b }: LinkRate) =>
       planned.has(key) ||
       [key, a, b].includes(selected) ||

@@ -5,7 +5,7 @@ import type { PodMove } from '../../model/pod-places.js';
 const flightMs = 1_800;
 const arcHeight = 26;
 const staggerMs = 140;
-/** The maximum number of simultaneous animations. Further replacement pods appear without one. */
+/** The maximum number of simultaneous animations. Further replacement pods appear without animation. */
 const flightsMax = 40;
 const markMs = 4_000;
 

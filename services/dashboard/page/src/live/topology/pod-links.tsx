@@ -19,12 +19,15 @@ import { activeFaults } from '../chaos/chaos.js';
 import { failures } from '../connections.js';
 import { flowsError, observedFlows, podProblems } from './pod-traffic-state.js';
 
-/** With more links, only the broken ones get a label. */
+/** If there are more links than this, only broken links get a label. */
 const labelledMax = 16;
-/** A kube-proxy that dies never reports the end of a stall, so its reports expire. */
+/**
+ * How long a report of a stalled connection is valid. Reports must expire, because a crashed kube-proxy never
+ * reports that a stall has ended.
+ */
 const stallReportMs = 60_000;
 
-/** Draws the open connections between pods, and finds the pods that are cut off. */
+/** Draws the open connections between pods, and publishes the unreachable pods in `podProblems`. */
 export function PodLinks(props: {
   readonly chart: Chart;
   /** Includes the pods that are not drawn. */
@@ -41,7 +44,7 @@ export function PodLinks(props: {
   const links = useMemo(() => podLinksOf(flows, cuts, chart), [flows, cuts, chart]);
   useEffect(() => {
     const problems = podProblemsOf(flows, cuts, failures.peek().flatMap(unresponsivePodOf));
-    // Each assignment renders all pods again.
+    // Assign only on a change, because each assignment re-renders all pods.
     if (JSON.stringify([...problems]) !== JSON.stringify([...podProblems.peek()]))
       podProblems.value = problems;
   }, [flows, cuts]);
@@ -97,7 +100,7 @@ function unresponsivePodOf(connection: Connection): string[] {
 function followFlows(): () => void {
   const unmounted = new AbortController();
   const refresh = async () => {
-    // Simulated pods have no kernel sockets.
+    // Skip polling for an in-browser cluster, whose simulated pods have no kernel sockets.
     if (tab.peek() !== undefined) return;
     try {
       observedFlows.value = podFlows(

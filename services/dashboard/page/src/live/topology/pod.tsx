@@ -14,9 +14,9 @@ export function Pod(props: {
   readonly pod: PodCell;
   readonly look: PodLook;
   readonly box?: Box;
-  /** Its node is NotReady, so its state is unknown. */
+  /** The pod's node is NotReady, so the pod's state is unknown. */
   readonly isLost: boolean;
-  /** Its kubelet does not respond, although the API still lists the node as Ready. */
+  /** The pod's kubelet does not respond, although the API still lists the node as Ready. */
   readonly isUnconfirmed?: boolean;
 }) {
   const { pod, look, box, isLost } = props;
@@ -27,7 +27,7 @@ export function Pod(props: {
   const isUnconfirmed = props.isUnconfirmed === true && (tone === 'ready' || tone === 'starting');
   const reported = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${known}`;
   const state = `${problem?.state ?? reported}${restarts > 0 ? `, ${counted(restarts, 'restart')}` : ''}`;
-  // The end of a name tells the pods of a workload apart, so a long name is cut before it.
+  // Always show the name's suffix, which distinguishes the pods of a workload. Only the prefix is truncated.
   const end = name.slice(name.lastIndexOf('-') + 1).slice(-6);
   return (
     <a

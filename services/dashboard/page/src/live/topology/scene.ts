@@ -1,10 +1,13 @@
 import { signal } from '@preact/signals';
 import type { Scene } from '../../model/scene.js';
 
-/** The parts to show and highlight. A guide sets it, and resets it to `{}` when it closes. */
+/**
+ * Which parts of the topology diagram are shown and highlighted. An open chapter, lab or exercise sets this
+ * signal. `{}` shows everything.
+ */
 export const scene = signal<Scene>({});
 
-/** A part that is highlighted besides those of the scene, such as the name under the pointer; or ''. */
+/** The diagram part whose name the user is hovering over in a guide, or ''. It is highlighted too. */
 export const pointedPart = signal('');
 
 /** Returns the CSS class for an element if any of its names in `parts` is highlighted, or else ''. */

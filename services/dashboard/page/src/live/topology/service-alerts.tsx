@@ -5,7 +5,10 @@ import { emptyServices } from '../service-health.js';
 
 const shownMax = 2;
 
-/** Names the Services without endpoints. Each links to its report, or to the command that explains it. */
+/**
+ * Lists the Services without ready endpoints. Each entry links to the incident report or, if there is none,
+ * shows a `kubelab why` command.
+ */
 export function ServiceAlerts({ incidents }: { readonly incidents: readonly IncidentSummary[] }) {
   const incidentOf = (service: string) =>
     incidents.findLast(

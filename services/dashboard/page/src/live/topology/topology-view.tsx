@@ -37,7 +37,7 @@ const Details = onDemand(async () => (await import('./details.js')).Details);
 const ElectionDiagram = onDemand(async () => (await import('../raft/election-diagram.js')).ElectionDiagram);
 const NodeSummary = onDemand(async () => (await import('./node-summary.js')).NodeSummary);
 const ConnectionsStrip = onDemand(async () => (await import('./connections-strip.js')).ConnectionsStrip);
-/** Kept while the dashboard is open, so that the links are still known after a visit to another view. */
+/** The message rate of each link. This is module state, so that it survives a switch to another view. */
 let rates = new Rates();
 onRewind(() => {
   rates = new Rates();
@@ -47,8 +47,9 @@ onFlow((flows) => {
 });
 
 /**
- * `#/?select=...` opens a panel next to the diagram (details.tsx), and `?show=application` leaves out the
- * control plane. The view fills its container, which is a flex column of any width.
+ * The dashboard's main view: a live diagram of the cluster. `#/?select=...` opens a panel next to the diagram
+ * (details.tsx), and `?show=application` leaves out the control plane. The view fills its container, which is
+ * a flex column of any width.
  */
 export default function TopologyView() {
   const hidden = useSignal<ReadonlySet<MessageGroup>>(new Set());
@@ -135,7 +136,7 @@ export default function TopologyView() {
   );
 }
 
-/** Returns the links between the drawn components, busiest first, also those without messages so far. */
+/** Returns the links between the drawn components, busiest first, including links without messages so far. */
 function useLinks(names: readonly string[]): readonly LinkRate[] {
   const measured = useSignal<readonly LinkRate[]>(rates.list(clusterNowMs()));
   useEffect(() => {
@@ -217,7 +218,7 @@ function toggled(set: ReadonlySet<MessageGroup>, group: MessageGroup): ReadonlyS
   return next;
 }
 
-/** Shows the active faults, and a warning if nodes and pods cannot be followed. */
+/** Shows the active faults, and a warning if nodes and pods cannot be watched. */
 function Problems({ error }: { readonly error: string }) {
   const faults = activeFaults.value;
   return (

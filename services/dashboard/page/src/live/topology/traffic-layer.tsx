@@ -15,7 +15,7 @@ const markMs = 30_000;
 const linesMax = 300;
 const cachedRoutesMax = 2_000;
 
-/** Draws the recent connections: lines, moving dots, and a mark where one has failed. */
+/** Draws the recent connections: lines, moving dots, and a mark where a connection has failed. */
 export function TrafficLayer(props: {
   readonly chart: Chart;
   readonly selected: string;
@@ -55,7 +55,7 @@ export function TrafficLayer(props: {
         marks.set(`${line.mark.x},${line.mark.y}`, { connection, ...line.mark });
     }
   }
-  // Beyond the limit, good lines are left out first.
+  // Beyond the limit, successful connections are dropped first.
   const ordered = [...lines].sort((a, b) => Number(b.isFailed) - Number(a.isFailed)).slice(0, linesMax);
   return (
     <>

@@ -6,7 +6,10 @@ import { noMachine } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import type { Placement } from './placement.js';
 
-/** Arranges the diagram in its frame. The layout changes only if the numbers of its parts do. */
+/**
+ * Lays out the topology diagram to fit `frame`. The layout is recomputed when the frame, the components or
+ * the row sizes change, but not when only a pod's status changes.
+ */
 export function useChart(
   names: readonly string[],
   placement: Placement | undefined,

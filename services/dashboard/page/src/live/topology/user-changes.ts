@@ -16,8 +16,8 @@ const changesPerPollMax = 200;
 const linesMax = 30;
 
 /**
- * Follows the writes of users since an hour ago, latest first, with repetitions folded. history-0 keeps them,
- * so they survive a reload.
+ * Polls the history service for the API writes that users made in the last hour. Returns activity feed
+ * entries, latest first, with repeats merged.
  */
 export function useUserChanges(): readonly ActivityEntry[] {
   const changes = useSignal<readonly ActivityEntry[]>([]);
@@ -41,7 +41,8 @@ export function useUserChanges(): readonly ActivityEntry[] {
         const lines = fresh.map((change) => activityEntryOf(change, session.peek()?.user)).reverse();
         changes.value = foldRepeats([...lines, ...changes.peek()]).slice(0, linesMax);
       } catch (error) {
-        // The incidents next to these lines report that history-0 cannot be read.
+        // Ignore request errors: the adjacent incident list already reports when the history service is
+        // unavailable.
         if (!(error instanceof ApiError || error instanceof TypeError)) throw error;
       }
     }, pollMs);

@@ -19,7 +19,10 @@ interface CausalTreeProps {
   readonly choose: (span: SpanRecord) => void;
 }
 
-/** Shows every span below its cause, sorted by time, with its position on the time axis. */
+/**
+ * Shows a trace as a waterfall: each span is nested below the span that caused it, and has a bar on the time
+ * axis.
+ */
 export function CausalTree({ nodes, indent, startMs, endMs, chosen, choose }: CausalTreeProps) {
   const closed = useSignal<ReadonlySet<string>>(new Set());
   const rows = rowsOf(nodes, closed.value);

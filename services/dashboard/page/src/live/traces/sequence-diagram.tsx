@@ -26,7 +26,7 @@ interface Row extends SequenceArrow {
   readonly y: number;
 }
 
-/** Shows the messages of a trace from top to bottom. */
+/** Shows a trace as a sequence diagram, with one vertical lane per component and one arrow per message. */
 export function SequenceDiagram(props: {
   readonly nodes: readonly TimelineNode[];
   readonly startMs: number;
@@ -93,7 +93,9 @@ export function SequenceDiagram(props: {
   );
 }
 
-/** Shows the duration, unless the name fills the available space. The tooltip contains it in any case. */
+/**
+ * Shows the duration, unless the name fills the available space. The tooltip always includes the duration.
+ */
 function DurationLabel({ span, room }: { readonly span: SpanRecord; readonly room: number }) {
   const text = durationText(span.endMs - span.startMs);
   return (span.name.length + text.length) * letterWidth > room ? null : <span class="muted">{text}</span>;
@@ -108,9 +110,9 @@ function rowsOf(arrows: readonly SequenceArrow[]): Row[] {
   });
 }
 
-/** The position of a label: above its arrow, or next to the dot of a component's own step. */
+/** The position of a label: above its arrow, or next to the dot that marks a span within one component. */
 function labelPlace(from: number, to: number, y: number, laneWidth: number): Record<string, string> {
-  // To the left, because the last lane has no room to its right.
+  // Place the label left of the dot, because the last lane has no room to its right.
   if (from === to)
     return { top: `${y - 9}px`, left: `${to - laneWidth + 10}px`, width: `${laneWidth - 18}px` };
   const width = Math.max(laneWidth, Math.abs(to - from)) - 14;

@@ -26,6 +26,7 @@ interface TraceResponse {
   readonly orphans: readonly TraceNode[];
   /** The components that did not respond, whose spans are missing. */
   readonly silent: readonly string[];
+  /** Whether spans were dropped because the trace is too large. */
   readonly isCut: boolean;
 }
 
@@ -78,6 +79,7 @@ const detailLevels: readonly {
   { id: 'all', title: 'Every span', hint: 'Includes Raft, admission and Events', of: (nodes) => nodes },
 ];
 
+/** Shows one trace as a causal tree or a sequence diagram, with a panel for the selected span. */
 export function TraceDetail({ traceId }: { readonly traceId: string }) {
   const { answer, error } = useTrace(traceId);
   const chosen = useSignal<SpanRecord | undefined>(undefined);

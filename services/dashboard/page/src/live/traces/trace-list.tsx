@@ -31,7 +31,7 @@ const example = {
   },
 };
 
-/** `#/traces?search=deployment/web&failed=1` */
+/** Lists the recorded traces. The filters are in the URL, as in `#/traces?search=deployment/web&failed=1`. */
 export function TraceList() {
   const routine = useSignal(false);
   const { query } = route.value;
@@ -130,7 +130,7 @@ function TraceTable({ traces }: { readonly traces: readonly TraceSummary[] }) {
   );
 }
 
-/** Shows the latest of several equal requests, and the others on request. */
+/** Shows a group of identical requests as one row, the latest, which expands on click. */
 function TraceGroup({ traces }: { readonly traces: readonly TraceSummary[] }) {
   const isOpen = useSignal(false);
   return (

@@ -4,13 +4,16 @@ const podFields = ['namespace', 'pod', 'container', 'node', 'owner', 'selector']
 const textFields = ['component', ...podFields, 'grep', 'traceId'] as const;
 const timeFields = ['sinceMs', 'untilMs'] as const;
 
-/** The state of the view. The URL's query uses the same names: `#/logs?namespace=default&pod=web-1`. */
+/**
+ * The filters of the dashboard's Logs view. The URL's query uses the same names:
+ * `#/logs?namespace=default&pod=web-1`.
+ */
 export interface LogViewState extends LogFilter {
   /** If absent, the view follows the log unless the period has an end. */
   readonly paused?: true | undefined;
 }
 
-/** Ignores values that cannot be right, such as a time that is not a number. */
+/** Ignores invalid values, such as a time that is not a number. */
 export function parseLogViewState(query: URLSearchParams): LogViewState {
   const given = (name: string) => query.get(name) || undefined;
   const time = (name: string) =>
@@ -29,7 +32,10 @@ export function logsLink(address: LogViewState): string {
   return text === '' ? '#/logs' : `#/logs?${text}`;
 }
 
-/** Applies changes. Conditions for pods and for components exclude each other, so the newer ones win. */
+/**
+ * Merges changes into the state. Pod filters and component filters are mutually exclusive, so setting one
+ * kind clears the other.
+ */
 export function changed(address: LogViewState, changes: LogViewState): LogViewState {
   const noPods = Object.fromEntries(podFields.map((name) => [name, undefined]));
   if (changes.component || changes.of === 'components')

@@ -1,5 +1,6 @@
 import type { LogResponse } from '@kubelab/history/logs';
 
+/** The number of log lines per time bucket, which the Logs view draws as a bar chart. */
 export type Counts = NonNullable<LogResponse['histogram']>;
 
 export const bucketsWanted = 90;
@@ -9,7 +10,10 @@ export function endOf({ fromMs, bucketMs, counts }: Counts): number {
   return fromMs + bucketMs * counts.length;
 }
 
-/** Counts new lines. The histogram grows to the right, and its buckets double when there are too many. */
+/**
+ * Returns a histogram that also counts the given line timestamps. Appends buckets as needed, and doubles the
+ * bucket width when there would be more than `bucketsMax`.
+ */
 export function withTimes(histogram: Counts, timesMs: readonly number[]): Counts {
   const { fromMs } = histogram;
   let { bucketMs } = histogram;

@@ -7,7 +7,10 @@ const pageLines = 1_000;
 /** Without `sinceMs`, the histogram goes back this far, or to the first line of the view. */
 const countedMs = 3_600_000;
 
-/** Reads the lines of one filter from history-0. Its methods reject with the errors of `queryLogs`. */
+/**
+ * Pages through the log lines that match a filter, using the history service. Its methods reject with the
+ * errors of `queryLogs`.
+ */
 export class LogReader {
   readonly #queryLogs: (query: LogQuery) => Promise<LogResponse>;
   readonly #filter: LogFilter;
@@ -28,7 +31,7 @@ export class LogReader {
     this.#position = response.position;
   }
 
-  /** Counting reads the whole period, so it is requested after the lines, and only once. */
+  /** Loads the histogram. This scans the whole time range, so call it only once, after `readFirst`. */
   async count(nowMs: number): Promise<void> {
     const { sinceMs, untilMs = nowMs } = this.#filter;
     const countSince = async (fromMs: number) => {
@@ -63,7 +66,8 @@ export class LogReader {
     const before = this.log?.before;
     if (before === undefined) return;
     const response = await this.#queryLogs({ before, limit: pageLines });
-    // New lines may have pushed out the first ones meanwhile.
+    // Discard the page if new lines evicted the oldest rows during the request, because it would no longer be
+    // adjacent to them.
     if (this.log?.before === before) this.log.addOlder(response);
   }
 }

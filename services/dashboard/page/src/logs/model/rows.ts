@@ -4,13 +4,16 @@ import type { Gap } from '@kubelab/history/status';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { stripAnsiCodes } from '../../objects/model/log-lines.js';
 
-/** The lines and gaps that the view holds, oldest first. At the limit, new rows push out the oldest. */
+/**
+ * The rows of the Logs view, oldest first. A row is a log line or a gap, which marks missing lines. At the
+ * limit, new rows evict the oldest rows.
+ */
 export class LogRows {
   readonly #max: number;
   readonly #seen = new SeenGaps();
   #rows: readonly LogEntry[] = [];
   #firstNumber = 0;
-  /** Gaps before the first line, which appear with the older lines. */
+  /** Gaps that precede the first line. They are held back until older lines are loaded. */
   #earlierGaps: readonly Gap[] = [];
   #older: string | undefined;
   #hasDropped = false;
@@ -33,7 +36,10 @@ export class LogRows {
     return this.#older !== undefined || this.#hasDropped;
   }
 
-  /** The value of `before` for older lines. Undefined if there are none, or if no more fit in. */
+  /**
+   * The cursor for requesting older lines. Undefined if there are no older lines or the row limit has been
+   * reached.
+   */
   get before(): string | undefined {
     return this.#hasDropped || this.#rows.length >= this.#max ? undefined : this.#older;
   }

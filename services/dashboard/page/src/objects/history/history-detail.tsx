@@ -24,8 +24,9 @@ interface State {
 }
 
 /**
- * Returns undefined if the state is unknown. With `isExact`, only a state that was written at that very
- * revision counts. The store may still have a state that the history lacks; only operators may ask it.
+ * Loads an object at a revision, or returns undefined if that state is unknown. With `isExact`, the object
+ * must have been written at exactly that revision. Tries the history service first and then etcd, which only
+ * operators may read.
  */
 async function stateAt(
   { group, resource, namespace, name }: ObjectLocation,
@@ -50,7 +51,7 @@ interface StatePair {
   readonly after: State | undefined;
 }
 
-/** Reads the two states again whenever `key` changes. */
+/** Loads an object's before and after states, and reloads them whenever `key` changes. */
 function useStatePair(key: string, read: (signal: AbortSignal) => Promise<State | undefined>[]) {
   const [pair, setPair] = useState<StatePair | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);

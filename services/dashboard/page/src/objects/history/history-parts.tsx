@@ -1,3 +1,5 @@
+// The widgets of the History view, which steps through past changes to API objects.
+
 import type { Change } from '@kubelab/history/changes';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
@@ -9,12 +11,12 @@ const barCount = 80;
 /** The number of rows drawn before and after the selected one. */
 const rowsAround = 60;
 
-/** A slider whose steps are changes. Arrow keys, Page Up and Down, Home and End move it. */
+/** A slider with one position per recorded change. Arrow keys, Page Up and Down, Home and End move it. */
 export function Slider(props: {
   readonly changes: readonly Change[];
   readonly index: number;
   readonly live: boolean;
-  /** The revision with which the chosen one is compared. */
+  /** The revision with which the selected revision is compared. */
   readonly pinned: number | undefined;
   readonly onMove: (index: number) => void;
   readonly onPin: () => void;

@@ -18,7 +18,10 @@ import { useChanges } from './use-changes.js';
 /** Leases and Events are left out by default, because they would hide other changes. */
 const noisyResources = ['leases.coordination.k8s.io', 'events'];
 
-/** Shows the changes that history-0 has kept, each with its time, its author and its consequences. */
+/**
+ * The "Time travel" view: past changes to API objects from the history service, each with its time, author
+ * and diff.
+ */
 export default function HistoryView() {
   useKinds();
   const { query } = route.value;
@@ -84,7 +87,7 @@ export default function HistoryView() {
   );
 }
 
-/** Events have two groups, and are stored in the core group. */
+/** Events are served in two API groups, but are stored in the core group. */
 function storedGroup({ group }: { readonly group: string }): string {
   return group === 'events.k8s.io' ? '' : group;
 }

@@ -8,7 +8,10 @@ const refreshMs = 2_000;
 /** Limit of changes that the dashboard stores. */
 const changesMax = 2_000;
 
-/** Reads the latest changes that match, and then those that history-0 stores later. */
+/**
+ * Loads the latest object changes that match `query` from the history service, and then polls for new
+ * changes.
+ */
 export function useChanges(query: ChangeQuery) {
   const [page, setPage] = useState<ChangeList | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);

@@ -1,7 +1,7 @@
 /**
- * Items by key, maintained by a list and its watch. Beyond `itemsMax` items, further keys are only counted in
- * `overflow`. Several events at a time cause few redraws, because views read
- * `version` only when the page is drawn.
+ * A bounded cache of API objects by key, filled by a list request and updated by a watch. Beyond `itemsMax`
+ * items, further keys are only counted in `overflow`. Changes notify nobody, so the caller can batch many
+ * watch events into one render.
  */
 export class Collection<Item extends { readonly key: string }> {
   readonly #itemsMax: number;

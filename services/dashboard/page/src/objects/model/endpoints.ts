@@ -1,5 +1,6 @@
 import type { Endpoint, EndpointSlice, Service } from '@kubelab/api';
 
+/** One row in the Endpoints tab of a Service. */
 export interface EndpointRow {
   readonly address: string;
   readonly name: string | undefined;

@@ -1,3 +1,5 @@
+// Helpers of the History view, which lists past changes to API objects and selects one with a slider.
+
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { yamlText } from '@kubelab/api/yaml-text';
 import { sortChanges } from '@kubelab/history/change-order';
@@ -58,7 +60,7 @@ export interface ChangeRow {
   /** The position of the change on the slider. */
   readonly index: number;
   readonly group: string;
-  /** The size of the group in its latest row, and 1 in its other rows. */
+  /** For the newest row of a group, the number of changes in the group. For all other rows, 1. */
   readonly count: number;
 }
 
@@ -105,7 +107,7 @@ export function barsOf(changes: readonly Change[], count: number): Bar[] {
   return bars;
 }
 
-/** Returns the slider's position for a revision: the last change up to it. */
+/** Returns the slider's position for a revision: the index of the last change at or before that revision. */
 export function indexAt(changes: readonly Change[], revision: number): number {
   const exact = changes.findLastIndex((change) => change.revision === revision);
   return exact >= 0
@@ -116,7 +118,7 @@ export function indexAt(changes: readonly Change[], revision: number): number {
       );
 }
 
-/** Returns the local time of day, after the date unless that is the date of `nowMs`. */
+/** Formats a local time. Includes the date unless it is the same day as `nowMs`. */
 export function momentText(timeMs: number, nowMs: number): string {
   const dayOf = (ms: number) => new Date(ms).toLocaleDateString('en', { month: 'short', day: 'numeric' });
   return `${dayOf(timeMs) === dayOf(nowMs) ? '' : `${dayOf(timeMs)}, `}${clockText(timeMs)}`;

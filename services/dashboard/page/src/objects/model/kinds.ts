@@ -76,10 +76,7 @@ export function pathOf(
   return `${base}${scope}/${kind.resource}${name}`;
 }
 
-/**
- * Returns `pods` or `deployments.apps`, which identifies the kind in the dashboard's addresses and in
- * kubectl.
- */
+/** Returns `pods` or `deployments.apps`, which identifies the kind in the dashboard's URLs and in kubectl. */
 export function kindKey({ group, resource }: Pick<Kind, 'group' | 'resource'>): string {
   return group === '' ? resource : `${resource}.${group}`;
 }
@@ -124,8 +121,8 @@ export function commonKinds(kinds: readonly Kind[]): Kind[] {
 }
 
 /**
- * Finds kinds by a few letters. An exact name ranks first, then a match at the beginning of a name, then one
- * anywhere in the key. An empty text returns all kinds, the common ones first.
+ * Searches kinds by a partial name. An exact name ranks first, then a match at the beginning of a name, then
+ * one anywhere in the key. An empty text returns all kinds, the common ones first.
  */
 export function searchKinds(kinds: readonly Kind[], text: string): Kind[] {
   const wanted = text.trim().toLowerCase();

@@ -1,6 +1,4 @@
-/**
- * A line of a difference: unchanged, removed or added. Line numbers in the old and the new text start at 1.
- */
+/** A line of a diff: unchanged, removed or added. Line numbers in the old and the new text start at 1. */
 export interface DiffLine {
   readonly kind: 'same' | 'removed' | 'added';
   readonly text: string;
@@ -9,8 +7,8 @@ export interface DiffLine {
 }
 
 /**
- * If more lines differ, the whole text is shown as removed and added, because
- * the search takes quadratic time.
+ * If more lines than this differ, the whole changed region is shown as removed and added, because the search
+ * takes quadratic time.
  */
 const editsMax = 1_000;
 
@@ -55,12 +53,12 @@ interface Reach {
   readonly along: Int32Array;
 }
 
-/** -1: no path has reached this diagonal yet. */
+/** Returns -1 if no path has reached diagonal `k` yet. */
 function reachOn({ d, along }: Reach, k: number): number {
   return along[k + d] ?? -1;
 }
 
-/** Stores the reach of every round, so that the path can be followed back. */
+/** Runs the Myers search. Stores the frontier of every round for `backtrack`. */
 function edits(a: readonly string[], b: readonly string[]): DiffLine['kind'][] {
   const replaceAll = (): DiffLine['kind'][] => [
     ...a.map(() => 'removed' as const),
@@ -113,7 +111,10 @@ function backtrack(rounds: readonly Reach[], aLength: number, bLength: number): 
 
 export type Folded = DiffLine | { readonly kind: 'folded'; readonly lines: number };
 
-/** Keeps the changed lines with `contextLines` lines of context, and counts the others. */
+/**
+ * Keeps the changed lines with `contextLines` lines of context, and replaces each run of remaining lines with
+ * its line count.
+ */
 export function fold(lines: readonly DiffLine[], contextLines: number): Folded[] {
   const near = new Array<boolean>(lines.length).fill(false);
   for (const [at, line] of lines.entries())

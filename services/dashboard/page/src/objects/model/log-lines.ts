@@ -26,7 +26,7 @@ export class LogLines {
   #rest = '';
   #count = 0;
   #last = { time: '', lines: 0 };
-  /** The number of lines with the last time that the new stream will repeat. */
+  /** The number of lines with the latest timestamp that the new stream will repeat. */
   #repeated = 0;
 
   constructor(max: number, showTimes: boolean) {
@@ -53,8 +53,7 @@ export class LogLines {
   }
 
   /**
-   * Starts a new stream after a request with `wanted`. The stream repeats a line that the
-   * previous one had not completed.
+   * Call when a new stream opens. Discards any partial line, because the new stream sends that line again.
    */
   begin(): void {
     this.#rest = '';
@@ -85,7 +84,7 @@ export class LogLines {
     const pieceLength = textOffset(line) + lineCharactersMax;
     let rest = line;
     while (rest.length > pieceLength) {
-      // A character beyond U+FFFF has two units, which stay together.
+      // A character beyond U+FFFF is a surrogate pair, which must not be split.
       const end = (rest.codePointAt(pieceLength - 1) ?? 0) > 0xffff ? pieceLength - 1 : pieceLength;
       this.#add(to, rest.slice(0, end));
       rest = `${line.slice(0, textOffset(line))}${rest.slice(end)}`;

@@ -2,7 +2,7 @@ import type { Node, NodeCondition, Taint } from '@kubelab/api';
 import { quantityValue } from '@kubelab/api/quantity';
 import { type Amounts, add, bytesText, cpuText, type PodCell, zeroAmounts } from './pods.js';
 
-/** The data that the view of nodes stores per node. */
+/** The data that the Nodes view stores per node. */
 export interface NodeCard {
   readonly key: string;
   readonly name: string;
@@ -48,10 +48,13 @@ export function nodeCard(node: Node, status: string): NodeCard {
   };
 }
 
-/** With more foreign nodes than this, they share the box of the hollow nodes. */
+/**
+ * The topology draws a separate box for at most this many nodes with an external kubelet. Beyond that, they
+ * share one box with the hollow (simulated) nodes.
+ */
 const foreignNodesMax = 8;
 
-/** Returns the real nodes whose kubelet is not one of the components, such as one that joined by kubeadm. */
+/** Returns the real nodes whose kubelet is not run by kubelab, such as a node that joined with kubeadm. */
 export function foreignNodesOf(nodes: readonly NodeCard[], components: readonly string[]): string[] {
   const foreign = nodes.filter(({ name, labels }) => labels.type !== 'hollow' && !components.includes(name));
   return foreign.length > foreignNodesMax ? [] : foreign.map(({ name }) => name).sort();
@@ -111,7 +114,10 @@ export function nodeLoads(
   });
 }
 
-/** The parts of a bar, relative to the allocatable amount. `over`: more is requested than available. */
+/**
+ * The requested and used fractions of a node's allocatable CPU or memory, capped at 1. `over` is true if the
+ * requests exceed the allocatable amount.
+ */
 export interface Share {
   readonly requested: number;
   readonly used: number | undefined;

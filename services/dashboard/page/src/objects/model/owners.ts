@@ -19,7 +19,7 @@ export interface OwnerRef {
 export interface TreeNode {
   readonly object: Owned;
   readonly children: readonly TreeNode[];
-  /** A referenced owner that does not exist. */
+  /** True for a referenced owner that was not found. */
   readonly missing: boolean;
   /** Whether this is the object whose tree is shown. */
   readonly isSubject: boolean;
@@ -29,9 +29,9 @@ export interface TreeNode {
 const depthMax = 16;
 
 /**
- * Returns the trees that contain an object: from each topmost owner, along the path to the object, and
- * everything that it owns. There are several if the object has several owners. Owners that are not in `all`
- * (in another namespace, or deleted) appear as missing.
+ * Builds the ownerReference trees of `subject`. Each tree leads from a topmost owner down to `subject` and
+ * includes all dependents of `subject`. There are several trees if the object has several owners. Owners that
+ * are not in `all` (in another namespace, or deleted) appear as missing.
  */
 export function ownerTrees(all: readonly Owned[], subject: Owned): TreeNode[] {
   const byUid = new Map(all.map((object) => [object.uid, object]));

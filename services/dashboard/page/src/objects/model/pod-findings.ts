@@ -1,12 +1,12 @@
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/api';
 
-/** One statement about a pod's state. */
+/** One diagnosis in a pod's Status tab, such as a crash loop or a failing probe. */
 export interface Finding {
   readonly tone: 'bad' | 'warn' | 'good';
   /** The reason as Kubernetes names it, if there is one: `CrashLoopBackOff`. */
   readonly title: string;
   readonly text: string;
-  /** The container that it is about. */
+  /** The affected container. */
   readonly container?: string;
 }
 
@@ -16,7 +16,7 @@ interface PodEvent {
   readonly count: number;
 }
 
-/** Reasons for which every container waits at first. */
+/** Waiting reasons that are part of a normal startup. */
 const normalWaits = new Set(['ContainerCreating', 'PodInitializing']);
 const exitMeanings: Readonly<Record<number, string>> = {
   126: 'the command cannot be executed',

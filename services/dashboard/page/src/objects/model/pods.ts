@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import { quantityValue } from '@kubelab/api/quantity';
 
-/** The colours of a pod's cell. */
+/** A pod's simplified state, which determines its colour in the dashboard. */
 export type PodTone = 'ready' | 'starting' | 'pending' | 'failed' | 'done' | 'deleting';
 
 /**
@@ -67,7 +67,7 @@ export function podCell(pod: Pod, status: string): PodCell {
 
 function workloadOf({ metadata }: Pod): string {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
-  // A Node owns the mirrors of its static pods.
+  // A mirror pod is owned by its Node, which is not a workload.
   if (owner === undefined || owner.kind === 'Node') return metadata.name;
   const hash = `-${metadata.labels?.['pod-template-hash']}`;
   return owner.name.endsWith(hash) ? owner.name.slice(0, -hash.length) : owner.name;

@@ -1,4 +1,7 @@
-/** Limits the number of concurrent requests. The others wait in order, one for each open list. */
+/**
+ * Limits the number of concurrent requests. Further requests wait in FIFO order. The queue needs no limit,
+ * because each displayed object list has only one request at a time.
+ */
 export class RequestSlots {
   #free: number;
   readonly #waiting: (() => void)[] = [];

@@ -9,7 +9,7 @@ export interface Patch {
   readonly body: unknown;
 }
 
-/** Changes the template by an annotation with the time, like `kubectl rollout restart`. */
+/** Restarts the pods by adding a timestamp annotation to the pod template, like `kubectl rollout restart`. */
 export function restartPatch(nowMs: number): Patch {
   const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(nowMs).toISOString() };
   return {
@@ -36,7 +36,7 @@ export function cordonPatch(unschedulable: boolean): Patch {
 }
 
 /**
- * Returns to a revision, like `kubectl rollout undo`. For a Deployment, the patch contains the template of
+ * Rolls back to a revision, like `kubectl rollout undo`. For a Deployment, the patch contains the template of
  * the revision's ReplicaSet without its hash label. For other workloads it is the patch in the
  * ControllerRevision. Returns undefined for any other object.
  */

@@ -39,10 +39,7 @@ export interface Table {
   readonly continueToken: string;
 }
 
-/**
- * Returns undefined if the value is not a Table. After the first Table of a
- * watch, the others have no columns.
- */
+/** Returns undefined if the value is not a Table. In a watch, only the first Table has column definitions. */
 export function parseTable(value: unknown): Table | undefined {
   if (!isObject(value) || value.kind !== 'Table') return undefined;
   const metadata = isObject(value.metadata) ? value.metadata : {};
@@ -89,7 +86,10 @@ function cellOf(value: unknown): Cell {
   return value === null || value === undefined ? null : JSON.stringify(value);
 }
 
-/** Returns the current text of a cell. Ages increase even if nothing changes. */
+/**
+ * Returns the current text of a cell. The Age column is computed from `nowMs`, because the server's value
+ * goes stale.
+ */
 export function cellText(row: Row, column: Column, at: number, nowMs: number): string {
   if (column.name === 'Age' && !Number.isNaN(row.createdMs)) return formatAge(nowMs - row.createdMs);
   const cell = row.cells[at];

@@ -66,7 +66,10 @@ export interface MatrixColumn {
 export interface Matrix {
   readonly columns: readonly MatrixColumn[];
   readonly rows: readonly MatrixRow[];
-  /** Rejections without node names: of the whole cluster, or of more nodes than are stored by name. */
+  /**
+   * Rejections that have no row: a plugin rejected all nodes at once, or more nodes than the scheduler
+   * records by name.
+   */
   readonly others: readonly {
     readonly plugin: string;
     readonly reasons: readonly string[];
@@ -75,8 +78,8 @@ export interface Matrix {
 }
 
 /**
- * Arranges a decision as nodes by plugins. A rejected node has the reason in the plugin's column,
- * a feasible one has the scores.
+ * Builds the table of the "Why this node?" view, with a row per node and a column per scheduler plugin. A
+ * rejected node has the reason in the plugin's column, a feasible one has the scores.
  */
 export function whyMatrix(decision: Decision): Matrix {
   const scorers = decision.scores[0]?.plugins ?? [];

@@ -159,7 +159,7 @@ export type ProgressState = 'complete' | 'progressing' | 'paused' | 'stalled';
 
 export interface Progress {
   readonly state: ProgressState;
-  /** A sentence for people. */
+  /** The status message to display. */
   readonly text: string;
   readonly done: number;
   readonly total: number;
@@ -261,8 +261,8 @@ export interface RevisionGroup {
 }
 
 /**
- * Returns the groups of a workload. A Deployment has one for each ReplicaSet that has or wants pods, and one
- * for the newest. Others have one for each revision label.
+ * Groups a workload's pods by revision. A Deployment has a group for its newest ReplicaSet and for each
+ * ReplicaSet with actual or desired pods. Other kinds have a group per revision label.
  */
 export function revisionGroups(
   workload: Workload,

@@ -20,7 +20,7 @@ interface EventLine {
   readonly isExpired?: boolean;
 }
 
-/** Follows the Events about one object. Returns them latest first. */
+/** Watches the Events about one object. Returns them latest first. */
 export function useEvents(object: JsonObject) {
   const metadata = isObject(object.metadata) ? object.metadata : {};
   const uid = String(metadata.uid);
@@ -33,6 +33,7 @@ export function useEvents(object: JsonObject) {
     fieldSelector: `involvedObject.uid=${uid}`,
     project: (row: RawRow) => eventLine(row.object),
   }));
+  // `version` is never negative. Reading it subscribes the component to the feed's changes.
   const lines = feed === undefined || feed.version.value < 0 ? [] : feed.items.items();
   return { state: feed?.state.value, lines: lines.toSorted((a, b) => b.lastMs - a.lastMs) };
 }
@@ -99,7 +100,10 @@ export function EventsTable({ lines }: { readonly lines: readonly EventLine[] })
   );
 }
 
-/** Queries again when the number of live Events changes, because one of them may have expired. */
+/**
+ * Loads an object's Events from the history service. Reloads when the number of live Events changes, because
+ * an Event may have expired.
+ */
 function useRecordedEvents(uid: string, namespace: unknown, liveCount: number) {
   const [recorded, setRecorded] = useState<{ lines: readonly EventLine[]; note: string }>({
     lines: [],

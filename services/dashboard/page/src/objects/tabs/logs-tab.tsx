@@ -9,7 +9,9 @@ import { ErrorNotice, Spinner } from '../parts.js';
 
 const linePixels = 19;
 const overscan = 20;
-/** The delay before a followed log is requested again after its end. It continues at the same position. */
+/**
+ * The delay before reconnecting when a followed log stream ends. The new stream resumes after the last line.
+ */
 const reconnectMs = 2_000;
 
 interface LogOptions {
@@ -174,7 +176,7 @@ async function readInto(response: Response, log: LogLines, scheduleDraw: () => v
   scheduleDraw();
 }
 
-/** Scrolls to the newest line, unless the user has scrolled up. */
+/** A virtualized list of log lines. Scrolls to the newest line, unless the user has scrolled up. */
 function Lines(props: {
   readonly log: LogLines;
   readonly search: string;

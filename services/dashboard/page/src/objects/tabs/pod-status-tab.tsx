@@ -97,7 +97,10 @@ function Containers({ containers }: { readonly containers: readonly ContainerSta
   );
 }
 
-/** For a container that waits for its restart, the kubelet returns the log of the last run. */
+/**
+ * Polls the tail of a container's log. For a container that is waiting to restart, the kubelet returns the
+ * log of the last run.
+ */
 function LastLines({ path, container }: { readonly path: string; readonly container: ContainerStatus }) {
   const [log, setLog] = useState({ text: '', problem: '' });
   useEffect(() => {

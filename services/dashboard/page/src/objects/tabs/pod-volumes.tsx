@@ -10,7 +10,10 @@ const claimKind = { group: '', resource: 'persistentvolumeclaims' };
 const volumeKind = { group: '', resource: 'persistentvolumes' };
 const attachmentKind = { group: 'storage.k8s.io', resource: 'volumeattachments' };
 
-/** Shows where the data of each PVC of a pod is, with links to the PVC, its volume and its attachments. */
+/**
+ * Lists a pod's PVCs with their state. Each `ClaimChain` is a PVC with its PersistentVolume and
+ * VolumeAttachments.
+ */
 export function PodVolumes({ pod }: { readonly pod: Pod }) {
   const { namespace = '', uid } = pod.metadata;
   const [{ chains, problem }, setShown] = useState<{ chains: ClaimChain[]; problem: string }>({

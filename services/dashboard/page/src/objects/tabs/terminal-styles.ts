@@ -1,8 +1,8 @@
 /**
- * Lets xterm.js set its styles. When it opens, it writes rules into its own `<style>` elements, which the
- * page's Content-Security-Policy forbids. While `open` runs, style elements are replaced by plain elements.
- * The text written into them, then or later, is copied to a constructed style sheet. The policy allows these,
- * because only the page's own scripts can create them.
+ * Lets xterm.js set its styles. When a terminal opens, xterm.js writes CSS rules into `<style>` elements,
+ * which the page's Content-Security-Policy forbids. While `open` runs, style elements are replaced by plain
+ * elements. The text written into them, then or later, is copied to a constructed style sheet. The policy
+ * allows constructed style sheets, because only the page's own scripts can create them.
  */
 export function withConstructedStyles(open: () => void): { dispose(): void } {
   const sheets: { readonly sheet: CSSStyleSheet; readonly observer: MutationObserver }[] = [];

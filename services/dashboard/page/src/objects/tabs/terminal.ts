@@ -14,7 +14,10 @@ export interface TerminalOptions {
   readonly onEnd: (message: string) => void;
 }
 
-/** Opens a terminal in an element and connects it with a command. The terminal follows the element's size. */
+/**
+ * Opens a terminal in an element and attaches it to an exec session in a container. The terminal resizes with
+ * the element.
+ */
 export function openTerminal(
   element: HTMLElement,
   options: TerminalOptions,

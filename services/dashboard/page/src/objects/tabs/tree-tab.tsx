@@ -10,7 +10,7 @@ import { ErrorNotice, Spinner } from '../parts.js';
 import { objectLink } from '../places.js';
 
 const refreshMs = 10_000;
-/** Limit per kind. Further objects are missing in the tree. */
+/** At most this many objects of each kind are listed. Any further objects are missing from the tree. */
 const objectsMax = 5_000;
 const requestsMax = 4;
 
@@ -103,8 +103,8 @@ function Branch({ node }: { readonly node: TreeNode }) {
 }
 
 /**
- * Owners are in the same namespace or cluster-scoped. Only a cluster-scoped object can
- * own objects in all namespaces.
+ * Lists all objects that could be owners or dependents of `object`. Owners are in the same namespace or
+ * cluster-scoped. Only a cluster-scoped object can own objects in all namespaces.
  */
 async function readAll(
   object: JsonObject,

@@ -178,7 +178,7 @@ function Editor(props: {
   );
 }
 
-/** Somebody else has changed the object. Explains both ways to continue. */
+/** Shown after a 409 Conflict. Lets the user discard the edit or overwrite the concurrent change. */
 function Conflict(props: {
   readonly edit: Edit;
   readonly latest: JsonObject;

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/history/usage';
 
 const minuteMs = 60_000;
-/** The lengths of the periods that end now, by their names in the URL. */
+/** The lengths of the preset periods, such as the last 15 minutes, by their names in the URL. */
 export const periodLengths = {
   '15m': 15 * minuteMs,
   '1h': 60 * minuteMs,
@@ -28,7 +28,10 @@ export interface Period {
   readonly untilMs: number;
 }
 
-/** The query of `#/usage`. An empty text selects everything. */
+/**
+ * The state of the Usage view, parsed from the URL query of `#/usage`. An empty filter string matches
+ * everything.
+ */
 export interface UsageViewState {
   readonly scope: UsageScope;
   /** Without `sinceMs` the period has the length `last`, and without `untilMs` it ends now. */
@@ -41,10 +44,11 @@ export interface UsageViewState {
   readonly pod: string;
   readonly component: string;
   readonly by: PodGrouping;
+  /** The metric by which the top ten pods are chosen. */
   readonly top: MetricName;
 }
 
-/** New values of the query. Undefined removes one. */
+/** New values for URL query parameters. Undefined removes a parameter. */
 export type QueryChanges = Readonly<Record<string, string | undefined>>;
 
 const isLength = (name: string): name is UsageViewState['last'] => Object.hasOwn(periodLengths, name);
@@ -83,8 +87,8 @@ export function queryOf(address: UsageViewState): UsageQuery {
 }
 
 /**
- * Returns the changes that show a period. Its length is clamped around its middle, and it never extends into
- * the future.
+ * Returns the URL changes that select a period. Its length is clamped around its middle, and it never extends
+ * into the future.
  */
 export function periodChanges({ sinceMs, untilMs }: Period, nowMs: number): QueryChanges {
   const lengthMs = Math.min(lengthMaxMs, Math.max(lengthMinMs, untilMs - sinceMs));

@@ -1,3 +1,5 @@
+// Turns a usage response into the charts of the Usage view, with markers for incidents and rollouts.
+
 import type { Rollout } from '@kubelab/history/changes';
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { type MetricName, metricNames, type Unit, type UsageResponse } from '@kubelab/history/usage';
@@ -58,7 +60,10 @@ export function valuesAt({ lines }: Chart, point: number): { readonly line: Line
   return values.sort((a, b) => b.value - a.value);
 }
 
-/** Returns the points between two gaps, which no line would show. */
+/**
+ * Returns the indexes of samples with no neighbouring sample. A line cannot show these samples, so they are
+ * drawn as dots.
+ */
 export function isolatedPoints(values: readonly (number | null)[]): number[] {
   const has = (point: number) => typeof values[point] === 'number';
   return [...values.keys()].filter((point) => has(point) && !has(point - 1) && !has(point + 1));

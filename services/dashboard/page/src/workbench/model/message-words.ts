@@ -1,6 +1,9 @@
 import type { PendingMessage } from '../../tab/contract.js';
 
-/** Describes a message for a learner. The second sentence, if there is one, gives the rule behind it. */
+/**
+ * Explains a network message in plain English for the message stepper. The optional second sentence states
+ * the Raft rule that applies.
+ */
 export function describeMessage(message: PendingMessage): readonly [string, string?] {
   return describeVote(message) ?? describeReplication(message) ?? [describeOther(message)];
 }
@@ -128,7 +131,10 @@ const watchEvents = new Map([
   ['DELETED', 'was deleted'],
 ]);
 
-/** The kind of a response is that of its request with the outcome: `store.txn ok`, `PUT leases 200`. */
+/**
+ * Describes a non-Raft message. A response's `kind` is the request's kind followed by the outcome: `store.txn
+ * ok`, `PUT leases 200`.
+ */
 function describeOther({ from, to, kind }: PendingMessage): string {
   const [method = '', second, third] = kind.split(' ');
   const event = watchEvents.get(third ?? '');

@@ -1,6 +1,6 @@
 import type { ShellEvent } from '../../tab/contract.js';
 
-/** Beyond these limits, the oldest commands and the oldest output of a command are forgotten. */
+/** Beyond these limits, the oldest commands and the oldest output of a command are dropped. */
 export const commandsMax = 100;
 export const outputLengthMax = 100_000;
 
@@ -9,11 +9,12 @@ interface Output {
   readonly text: string;
 }
 
+/** A command in the in-browser terminal, with its output so far. */
 export interface CommandRun {
   readonly id: number;
   readonly line: string;
   readonly output: readonly Output[];
-  /** The text that the command waits for the user to edit. */
+  /** Set while a command such as `kubectl edit` waits for the user to edit this text. */
   readonly edit?: { readonly name: string; readonly text: string } | undefined;
   readonly isReading?: boolean;
   /** The exit code. Undefined while the command runs. */
@@ -63,7 +64,7 @@ export function isUnfinished(text: string): boolean {
   return text.endsWith('\\') || (end !== undefined && !text.split('\n').some((line) => line.trim() === end));
 }
 
-/** Extends the last word of the line as far as all candidates agree. */
+/** Extends the last word of the line to the longest common prefix of the candidates. */
 export function applyCompletion(line: string, candidates: readonly string[]): string {
   let [common] = candidates;
   if (common === undefined) return line;

@@ -68,7 +68,7 @@ async function detailsOfV2(read: Read): Promise<ContainerDetails> {
   };
 }
 
-/** Reads the pressure files of version 2 (the kernel's accounting/psi). Leaves out those that are absent. */
+/** Reads the pressure files of cgroup v2 (the kernel's accounting/psi). Leaves out those that are absent. */
 export async function cgroupPressure(read: Read): Promise<Pressure> {
   const pressure: Pressure = {};
   for (const resource of ['cpu', 'memory', 'io'] as const) {

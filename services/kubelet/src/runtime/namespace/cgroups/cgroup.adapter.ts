@@ -13,10 +13,13 @@ const mountPoint = '/sys/fs/cgroup';
  * the machine's limit is reached.
  */
 export const podPidsMax = 4_096;
-/** The attempts take 10 s in total, because a busy machine takes long to remove exited processes. */
+/**
+ * How often removing a busy cgroup is tried, 10 s in total. A loaded machine can be slow to reap exited
+ * processes.
+ */
 const removeAttempts = 400;
 
-/** For containers that were created by a version without resource limits. */
+/** The default for container records that an older kubelab version wrote without resource limits. */
 export const unlimited: LinuxContainerResources = {
   memoryLimitInBytes: 0,
   cpuQuota: 0,
@@ -32,7 +35,7 @@ export interface CgroupOptions {
 }
 
 interface Limits extends LinuxContainerResources {
-  /** For the pod's group. */
+  /** The limits of the pod's cgroup, which all its containers share. */
   readonly shared?: LinuxContainerResources | undefined;
 }
 
@@ -49,7 +52,7 @@ export interface CgroupUsage {
  */
 export class Cgroups {
   readonly version: 1 | 2;
-  /** Why CPU limits have no effect. Undefined: they are enforced. */
+  /** Why CPU limits have no effect, or undefined if they are enforced. */
   readonly withoutCpu: string | undefined;
   /** Whether runc can restrict devices. With cgroup v1, that needs write access to one more hierarchy. */
   readonly controlsDevices: boolean;
@@ -186,7 +189,10 @@ export class Cgroups {
     return cgroupDetails(this.version, (file) => this.#read(pod, container, file));
   }
 
-  /** Without a container, reads the pod's group. Without a pod, reads the node's. */
+  /**
+   * Reads pressure stall information (PSI). Omit `container` for the pod's cgroup, and both arguments for the
+   * node's cgroup.
+   */
   pressure(pod = '.', container = '.'): Promise<Pressure> {
     return cgroupPressure((file) => this.#read(pod, container, file));
   }

@@ -6,6 +6,7 @@ import { cgroupNameOf } from '../container.js';
 import type { SandboxFile } from '../records.js';
 import { type Cgroups, unlimited } from './cgroup.adapter.js';
 
+/** Implements ListContainerStats for the namespace runtime by reading the containers' cgroups. */
 export async function cgroupStats(
   cgroups: Cgroups,
   containers: readonly (readonly [id: string, file: ContainerFile])[],
@@ -46,6 +47,7 @@ export async function cgroupStats(
   );
 }
 
+/** Returns the network counters of each pod that has its own network namespace. */
 export function sandboxStats(sandboxes: readonly SandboxFile[]): PodSandboxStats[] {
   return sandboxes.flatMap(({ id, pause, hostNetwork }) => {
     const interfaces = pause === undefined || hostNetwork ? undefined : readInterfaces(pause.pid);

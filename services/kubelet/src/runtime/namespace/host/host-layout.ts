@@ -18,7 +18,7 @@ const sharedFolders = ['/bin', '/etc', '/lib', '/lib32', '/lib64', '/libx32', '/
 export interface HostPart {
   readonly path: string;
   readonly as: 'overlay' | 'copy' | 'readOnly' | 'link';
-  /** Only for links. */
+  /** The symlink's target. Empty for other entries. */
   readonly target: string;
 }
 
@@ -37,8 +37,9 @@ export interface HostLayout {
 }
 
 /**
- * `scratch` is a path on the disk that holds the containers' layers. `alsoShared` are further folders that
- * containers need: the catalogue of images, Node.js.
+ * Inspects the machine. `scratch` is a temporary folder for testing overlayfs, on the disk that holds the
+ * containers' layers. `alsoShared` are further folders that containers need: the catalogue of images,
+ * Node.js.
  */
 export async function hostLayout(
   world: World,
@@ -63,8 +64,9 @@ export async function hostLayout(
 }
 
 /**
- * A layer does not show what is mounted below its folder, and a user namespace refuses such a layer. So a
- * folder with mounts, like /usr in WSL, is split into its entries. Entries that contain mounts are read-only.
+ * Decides how a host folder appears in containers. An overlayfs lower layer does not include its submounts,
+ * and in a user namespace the kernel rejects a layer that has any. So a folder with mounts, like /usr in WSL,
+ * is split into its entries. Entries that contain mounts are read-only.
  */
 async function partsOf(
   entry: FolderEntry,

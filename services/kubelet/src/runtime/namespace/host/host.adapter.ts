@@ -17,7 +17,7 @@ export async function ownCapabilities(): Promise<string[]> {
 export interface FolderEntry {
   readonly path: string;
   readonly type: 'folder' | 'link' | 'other';
-  /** Only for links. */
+  /** The symlink's target. Empty for other entries. */
   readonly target: string;
 }
 
@@ -42,7 +42,7 @@ const providedDevices = [
   '/dev/mqueue',
 ];
 
-/** Returns the paths of the machine's other devices, for privileged containers. */
+/** Returns the paths of the host devices that are not in `providedDevices`, for privileged containers. */
 export async function hostDevices(folder = '/dev'): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch((error) => {
     if (!['EACCES', 'ENOENT'].includes(codeOf(error))) throw error;
@@ -57,7 +57,10 @@ export async function hostDevices(folder = '/dev'): Promise<string[]> {
   return (await Promise.all(found)).flat();
 }
 
-/** Sends a signal as images name it: `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. Other texts mean SIGTERM. */
+/**
+ * Sends an image's STOPSIGNAL, given as `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. Falls back to SIGTERM if the
+ * name is invalid.
+ */
 export function sendStopSignal(pid: number, name: string): void {
   const [, base = '', offset = '0'] = /^(?:SIG)?([A-Z]\w*|\d+)([+-]\d+)?$/.exec(name.toUpperCase()) ?? [];
   const known: Readonly<Record<string, number>> = { ...system.signals, SIGRTMIN: 34, SIGRTMAX: 64 };
@@ -69,7 +72,10 @@ export function sendStopSignal(pid: number, name: string): void {
   }
 }
 
-/** Writes a `struct winsize` to a monitor's pipe. Does nothing if no monitor reads it. */
+/**
+ * Writes a `struct winsize` to the resize pipe of a container's monitor process. Does nothing if the pipe has
+ * no reader.
+ */
 export async function resizeTerminal(pipe: string, { rows, columns }: TerminalSize): Promise<void> {
   try {
     const file = await open(pipe, constants.O_WRONLY | constants.O_NONBLOCK);

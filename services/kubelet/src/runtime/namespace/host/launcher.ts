@@ -12,7 +12,10 @@ import { writeScratch } from '../../process/files.js';
 
 const limits = { timeoutMs: 60_000, outputBytesMax: 4_096 };
 
-/** The executable of packages/launcher in a node's data directory. */
+/**
+ * Installs and runs the launcher (packages/launcher), a small executable that makes the system calls needed
+ * to set up a container. The launcher reads those calls from a file called a plan.
+ */
 export class Launcher {
   readonly architecture: Architecture;
   readonly #world: World;
@@ -46,7 +49,7 @@ export class Launcher {
     return [this.#path, file];
   }
 
-  /** Returns whether the kernel allows these steps in the folder. */
+  /** Runs these mount steps in `directory` as a trial, and returns whether they succeeded. */
   async tryStage(directory: string, steps: readonly StageStep[]): Promise<boolean> {
     const [command, ...args] = await this.command(
       `${directory}/plan`,

@@ -1,3 +1,5 @@
+// Checks whether this machine can run the namespace runtime.
+
 import type { World } from '@kubelab/world';
 import { findProgramIn } from '@kubelab/world';
 import { runScriptFile, systemPath } from '../shell.js';
@@ -25,7 +27,7 @@ export const neededPrograms: readonly string[] = Object.keys(packageOf);
  * - `rights`: this process may make namespaces, mounts and interfaces.
  * - `user-namespace`: it may do so in a user namespace.
  * - `machine-network`, `machine-ipv6`: pods can be connected to the network of this process.
- * - `ipv6`: the kernel has it, which is enough for a cluster with a network of its own.
+ * - `ipv6`: the kernel supports IPv6, which is enough for a cluster with a network of its own.
  * - `this-user`: `rights` and `machine-network` for root, `user-namespace` for others.
  */
 export type Check = 'rights' | 'user-namespace' | 'machine-network' | 'machine-ipv6' | 'ipv6' | 'this-user';
@@ -59,7 +61,7 @@ export async function refusesPivotRoot(world: World): Promise<boolean> {
 
 /**
  * Returns the requirements of the namespace runtime that this machine does not meet, each with a solution.
- * Empty if it can run: as root in this machine's network, as another user inside a user namespace.
+ * For root, the checks assume the machine's network. For other users, they assume a user namespace.
  */
 export async function missingForNamespaces(world: World): Promise<string[]> {
   const programs = await missingPrograms(world);

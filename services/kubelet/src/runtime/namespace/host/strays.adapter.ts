@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { kill } from 'node:process';
 import { rootfsMark } from '../rootfs.js';
 
-/** Limit of repeated searches, which find processes that were forked during the previous one. */
+/** The maximum number of /proc scans. Scans repeat because a process can fork before it is killed. */
 const searchesMax = 20;
 
 /**
@@ -10,7 +10,8 @@ const searchesMax = 20;
  * outlive the container's first process if the container shares its pid namespace.
  */
 export async function killContainerProcesses(directory: string): Promise<void> {
-  // Drop the last path segment, so that containers started by kubelab before 0.6 match too.
+  // This string identifies the container's root mount in mountinfo. Drop its last path segment, so that
+  // containers started by kubelab before 0.6 match too.
   const mark = rootfsMark(directory).replace(/[^/]+$/, '');
   const hasContainerRoot = async (pid: string) => {
     const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');

@@ -2,8 +2,8 @@ import type { World } from '@kubelab/world';
 import { runScriptFile } from '../shell.js';
 
 /**
- * The machine's `tar` unpacks layers inside the image's root filesystem. It is mounted there read-only,
- * together with its libraries, and runs through its own dynamic loader.
+ * Where the host's `tar` and its libraries are mounted, read-only, inside an image's root filesystem. Layers
+ * are unpacked in a chroot, so `tar` also brings its own dynamic loader.
  */
 export const toolsMountPoint = '/.kubelab';
 
@@ -13,7 +13,7 @@ export function toolCommand(tool: 'tar'): string[] {
   return [`${at}/ld`, '--library-path', `${at}/lib`, `${at}/bin/${tool}`];
 }
 
-/** Copies the tools below `directory`, and returns their folder. */
+/** Copies `tar`, its libraries and the loader to a folder below `directory`, and returns that folder. */
 export async function copyTools(world: World, directory: string): Promise<string> {
   return (await runScriptFile(world, 'copy-tar.sh', [directory], 'copying tar')).trim();
 }

@@ -5,8 +5,9 @@ import type { Mount } from '../../cri.js';
 import { resolvedWithin } from './within.adapter.js';
 
 /**
- * Makes the folders of the image cache read-only for a container. The steps cover volumes that contain such a
- * folder. Volumes within one are marked read-only, because an OCI runtime would remount them as writable.
+ * Makes the folders of the image cache read-only for a container. A volume that contains a cache folder is
+ * handled by the returned mount steps, which bind that folder read-only. A volume that lies inside a cache
+ * folder is itself marked read-only, because the OCI runtime would otherwise remount it as writable.
  */
 export async function protectCache(
   { disk }: World,

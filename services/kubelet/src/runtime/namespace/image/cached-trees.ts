@@ -1,4 +1,7 @@
-/** Exchanges unpacked images with the user's image cache (packages/registry/src/cache/contract.ts). */
+/**
+ * Saves trees (unpacked root filesystems of images) to the user's image cache, and restores them from it
+ * (packages/registry/src/cache/contract.ts).
+ */
 import { createHash } from 'node:crypto';
 import type { CacheEntries, EntryKey } from '@kubelab/registry';
 import type { World } from '@kubelab/world';
@@ -17,20 +20,24 @@ interface Tree {
   readonly cache: CacheEntries;
   /** All layers of the tree, lowest first. */
   readonly layers: readonly Layer[];
-  /** The folder in the image store that has, or gets, `rootfs`. */
+  /** The tree's folder in the image store. The files are in its `rootfs` subfolder. */
   readonly folder: string;
 }
 
 /**
- * A ChainID is not enough, because an image can claim the diff IDs of layers that it does not contain. The ID
- * maps determine the owners of the files on disk.
+ * Returns a tree's cache key. The OCI ChainID would not be a safe key, because an image can claim the diff
+ * IDs of layers that it does not contain. The key includes the UID and GID maps, because they determine the
+ * owners of the files on disk.
  */
 export function treeKey(layers: readonly Layer[]): EntryKey {
   const identity = JSON.stringify([idMaps(), layers.map(({ digest, diffId }) => [digest, diffId])]);
   return `unpacked/${createHash('sha256').update(identity).digest('hex')}`;
 }
 
-/** Returns the size of the tree. Undefined: the cache has no intact tree, and `folder` may have leftovers. */
+/**
+ * Restores a tree from the cache and returns its size. Returns undefined if the cache has no intact copy;
+ * `folder` may then contain partial files.
+ */
 export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudget | undefined> {
   let size: UnpackBudget | undefined;
   await tree.cache.restore(treeKey(tree.layers), async (entry) => {
@@ -43,7 +50,7 @@ export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudge
   return size;
 }
 
-/** Call it before a container can reach the files. */
+/** Saves a tree to the cache. Must be called before any container can modify the files. */
 export function saveTree(world: World, tree: Tree, size: UnpackBudget): Promise<void> {
   const sizeBytes = size.bytes + size.entries * entryOverheadBytes;
   return tree.cache.save(treeKey(tree.layers), sizeBytes, async (entry) => {

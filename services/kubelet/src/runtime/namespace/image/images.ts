@@ -45,7 +45,7 @@ export interface NamespaceImagesOptions {
   readonly imageDirectory: string;
   /** The folder of the image store, which all nodes of a machine share. */
   readonly imageStore: string;
-  /** Undefined: images come from this machine only. */
+  /** If undefined, pulling is disabled and only local images are used. */
   readonly registries: RegistrySettings | undefined;
   readonly nodePath: string;
   readonly architecture: string;
@@ -55,9 +55,10 @@ export interface NamespaceImagesOptions {
 }
 
 /**
- * Looks up an image in this order: images that were loaded from a file; the catalogue, whose images run this
- * machine's programs; OCI image layouts next to it; images from registries; the catalogue's stand-ins for
- * registry images.
+ * Finds, pulls and garbage-collects images for the namespace runtime. The catalogue is kubelab's folder of
+ * built-in images, which run programs of this machine. Some of them are stand-ins: offline substitutes for
+ * registry images. The lookup order is: images loaded from a file, catalogue images, OCI image layouts in the
+ * catalogue's folder, pulled images, stand-ins.
  */
 export class NamespaceImages {
   readonly #options: NamespaceImagesOptions;
@@ -158,8 +159,8 @@ export class NamespaceImages {
 
   /**
    * Fetches the image from its registry, unless it comes from this machine. Queries the registry even if the
-   * image is present. If the name has a stand-in and the registry cannot be reached, returns what `present`
-   * finds, with the reason. Rejects with RuntimeError.
+   * image is present. If the name has a stand-in and the registry cannot be reached, returns the local image
+   * or the stand-in, with the reason in `unreachable`. Rejects with RuntimeError.
    */
   async pull(reference: string, credentials: Credentials | undefined): Promise<Image> {
     const errorPrefix = `failed to pull and unpack image "${nameOf(reference)}"`;
@@ -232,7 +233,10 @@ export class NamespaceImages {
     });
   }
 
-  /** Returns the folders whose files later clusters use through the image cache. */
+  /**
+   * Returns the folders that containers must not modify, because the image cache shares their files with
+   * other clusters.
+   */
   async cachedFolders(): Promise<string[]> {
     const cache = await this.#store.cache();
     return cache === undefined ? [] : [cache.root, this.#store.directory];

@@ -13,19 +13,25 @@ export interface Layer {
   readonly diffId: string | undefined;
   /** The size of the stored blob. */
   readonly sizeBytes: number;
-  /** See ImageStore.checksumOf(). Undefined: the blob's digest has to be computed. */
+  /**
+   * The blob's CRC-32 from ImageStore.checksumOf(), which is cheaper to verify than the digest. If undefined,
+   * the digest is verified.
+   */
   readonly checksum?: number | undefined;
 }
 
 const readBytes = 512 * 1024;
-/** Fits in the pipe to `tar`, which writes one piece while the next one is hashed. */
+/**
+ * The size of the yielded pieces. A piece fits in the pipe buffer, so `tar` can extract it while the next
+ * piece is hashed.
+ */
 const pieceBytes = 128 * 1024;
 
 export const algorithmOf = (digest: string) => (digest.startsWith('sha512:') ? 'sha512' : 'sha256');
 
 /**
- * Yields the archive in a layer's blob. Rejects with TarError at the end unless it matches both digests.
- * Hashing is the most expensive part of unpacking, so no digest is computed twice.
+ * Yields the decompressed tar archive of an image layer. Rejects with TarError at the end if `digest` or
+ * `diffId` does not match. Hashing is the most expensive part of unpacking, so no digest is computed twice.
  */
 export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
   const { digest, diffId, checksum } = layer;

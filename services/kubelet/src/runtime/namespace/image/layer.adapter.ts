@@ -11,7 +11,7 @@ import { scriptPath, systemPath } from '../shell.js';
 import { type Layer, verifiedArchive } from './layer-archive.adapter.js';
 import { pathWithin } from './within.adapter.js';
 
-/** The limits that remain for an image. Each layer reduces them. */
+/** How many more files and bytes an image may unpack. Each applied layer reduces the budget. */
 export interface UnpackBudget {
   entries: number;
   bytes: number;
@@ -20,7 +20,10 @@ export interface UnpackBudget {
 /** The image is valid, but its files belong to user ids that are not mapped on this machine. */
 export class MissingIdsError extends RuntimeError {}
 
-/** Smaller parts of an archive are joined before they are written. Larger ones are not copied. */
+/**
+ * Archive chunks below this size are batched into one write. Larger chunks are written directly, without a
+ * copy.
+ */
 const writeBytesMin = 32 * 1024;
 const errorBytesMax = 4_096;
 const headerBytes = 512;
@@ -32,7 +35,8 @@ const reserved = toolsMountPoint.slice(1);
 
 const extractCommand = [
   ...toolCommand('tar'),
-  // Create absolute links unchanged and immediately, because later entries may be located behind them.
+  // Create absolute links unchanged and immediately, because later entries may have paths that pass through
+  // them.
   '--extract',
   '--file=-',
   '--blocking-factor=256',
@@ -92,8 +96,9 @@ async function* checkedEntries(layer: Layer, budget: UnpackBudget): Entries {
 }
 
 /**
- * `tar` must not create links while paths are resolved for removal. The checked archive waits in a file
- * meanwhile, which is much faster than decompressing it again.
+ * Removes the replaced files first and runs `tar` afterwards, so that `tar` cannot create symlinks while
+ * paths are resolved for removal. In between, the archive is buffered in a temporary file, which is much
+ * faster than decompressing it twice.
  */
 async function extractOverLowerLayers(target: Target, entries: Entries): Promise<void> {
   const lower = new LowerLayers(target.root);
@@ -178,7 +183,8 @@ function ignoreMissing(error: unknown): [] {
 }
 
 /**
- * Leaves out whiteouts, and device nodes with all their names: containers get their devices from the runtime.
+ * Leaves out whiteouts, and device nodes together with their hard links: containers get their devices from
+ * the runtime.
  */
 async function* filteredArchive(entries: Entries): AsyncGenerator<Buffer> {
   const devices = new Set<string>();

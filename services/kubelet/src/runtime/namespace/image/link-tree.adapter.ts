@@ -7,11 +7,15 @@ import { runScriptFile } from '../shell.js';
 const errorPrefix = 'linking lower layers';
 /** A timeout that is long enough for the largest image on a slow disk. */
 export const treeTimeoutMs = 1_800_000;
-/** Synchronous calls are several times as fast. After this many, the loop yields to the event loop. */
+/**
+ * Linking uses synchronous calls, which are several times faster, and yields to the event loop after this
+ * many entries.
+ */
 const entriesPerTurn = 128;
 
 /**
- * Fills the empty folder `to` with the folders of `from`, and with hard links to everything else. GNU's `cp
+ * Copies the directory tree `from` into the empty folder `to`, hard-linking files instead of copying them.
+ * GNU's `cp
  * -al` does the same, but the `cp` of Rust's coreutils follows symbolic links and changes modes. Rejects with
  * RuntimeError.
  */

@@ -17,7 +17,7 @@ import { algorithmOf, type Layer } from './layer-archive.adapter.js';
 export interface ImageFiles {
   readonly config: ImageConfig;
   readonly layers: readonly Layer[];
-  /** The folder of the OCI image layout. Undefined: the image is in the image store. */
+  /** The folder of the OCI image layout, or undefined if the image is in the image store. */
   readonly layout: string | undefined;
   readonly imageRef?: string;
 }
@@ -50,8 +50,9 @@ const digestOf = (reference: string) => reference.split('@')[1];
 
 /**
  * Chooses the manifest for a reference. A digest identifies exactly one manifest, regardless of the tag. A
- * tag is compared with the annotation, which holds either the tag or a whole name. If no manifest has a tag,
- * the layout contains a single image. In a multi-platform image, this machine's platform is chosen. Pure.
+ * tag is compared with the `ref.name` annotation, which holds either the tag or a whole name. If no manifest
+ * has a tag, the layout contains a single image. In a multi-platform image, this machine's platform is
+ * chosen. Pure.
  */
 export function chooseManifest(
   index: ImageIndex,

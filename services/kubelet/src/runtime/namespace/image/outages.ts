@@ -12,12 +12,15 @@ interface Outage {
 }
 
 /**
- * Remembers the registries whose failure took long to notice, so that only the first pod waits for it. A
- * registry that fails immediately, as without any network, is checked for each pod.
+ * Caches which image registries are unreachable, so that only the first pod has to wait for a connection
+ * timeout. A registry that fails immediately, as without any network, is checked for each pod.
  */
 export class RegistryOutages {
   readonly #clock: Clock;
-  /** By registry. Only the registries of the catalogue's stand-ins are checked, so they are few. */
+  /**
+   * Keyed by registry. The map stays small, because registries are only checked for the few images that have
+   * an offline substitute.
+   */
   readonly #outages = new Map<string, Outage>();
 
   constructor(clock: Clock) {
@@ -26,7 +29,7 @@ export class RegistryOutages {
 
   /**
    * Returns why the registry cannot be reached, or undefined if it can. If an outage is remembered, returns
-   * its reason immediately, and runs `check` for the next caller.
+   * its reason immediately, and runs `check` in the background to refresh the cache.
    */
   async reason(registry: string, check: () => Promise<string | undefined>): Promise<string | undefined> {
     const known = this.#outages.get(registry);

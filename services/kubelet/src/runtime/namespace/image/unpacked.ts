@@ -9,8 +9,8 @@ import type { Layer } from './layer-archive.adapter.js';
 import { linkTree } from './link-tree.adapter.js';
 
 /**
- * Limits of a whole image, so that none fills the disk or its inode table unnoticed. The largest
- * common images are far smaller.
+ * Size limits per image, so that no image fills the disk or its inode table unnoticed. The largest common
+ * images are far smaller.
  */
 export const imageEntriesMax = 2_000_000;
 export const imageBytesMax = 64 * 1024 ** 3;
@@ -20,7 +20,10 @@ export const imageBytesMax = 64 * 1024 ** 3;
  * again.
  */
 const sharedBytesMin = 1024 * 1024;
-/** The cache gets an image's tree, and the one below it, which the image's next build probably shares. */
+/**
+ * A tree is the unpacked result of a list of layers. The image cache stores an image's final tree and the
+ * tree that it is built on, which the image's next build probably shares.
+ */
 const cachedTreesPerImage = 2;
 
 /** The content of `unpacked/ID/image.json`. */
@@ -60,18 +63,18 @@ interface UnpackedOptions {
   readonly separateNode?: string | undefined;
 }
 
-/** The positions of the layers whose result is kept: the last one, and large ones. */
+/** Returns the indexes of the layers after which a tree is stored: the last layer, and each large layer. */
 const retainedLayerIndexes = (layers: readonly Layer[]): number[] =>
   layers.flatMap(({ sizeBytes }, at) =>
     at === layers.length - 1 || sizeBytes >= sharedBytesMin ? [at] : [],
   );
 
 /**
- * Images' files on disk, `unpacked/ID/rootfs` in the image store. All nodes of a machine use the same ones,
- * as the lowest layer of their containers, and nobody writes to them. Files that several images have in
- * common are hard links. `unpacked/ID/users` has one file for each container that was started from the
- * image, with the container's folder. Nodes that share the store but do not see each other's folders add
- * `@NODE` to the names of these files, and each removes only its own.
+ * Unpacks images to `unpacked/ID/rootfs` in the image store. All nodes of a machine share these folders as
+ * the read-only lower layer of their containers. Files that several images have in common are hard links.
+ * `unpacked/ID/users` has one file for each container that was started from the image, with the container's
+ * folder. Nodes that share the store but do not see each other's folders add `@NODE` to the names of these
+ * files, and each removes only its own.
  */
 export class UnpackedImages {
   readonly #world: World;
@@ -126,7 +129,7 @@ export class UnpackedImages {
     return folder;
   }
 
-  /** Creates the folder of a tree, unless another node is faster or `fill` returns undefined. */
+  /** Creates the folder of a tree, unless another node has already created it or `fill` returns undefined. */
   #create(folder: string, fill: (partial: string) => Promise<UnpackedFile | undefined>): Promise<void> {
     const { disk } = this.#world;
     const partial = `${folder}.new`;
@@ -173,7 +176,7 @@ export class UnpackedImages {
   }
 
   /**
-   * Keeps an image's files as long as the container's folder exists. Rejects with
+   * Protects an image's files from garbage collection as long as the container's folder exists. Rejects with
    * RuntimeError if they are gone.
    */
   async use(root: string, containerDirectory: string): Promise<void> {
@@ -212,7 +215,7 @@ export class UnpackedImages {
 
   /**
    * Removes the files that neither a container nor one of the `stored` images needs. With `layouts`, also
-   * those of images in layouts, which can be unpacked again.
+   * removes unused images from OCI image layouts, which can be unpacked again.
    */
   async collect(
     stored: readonly (readonly Layer[])[],

@@ -1,3 +1,5 @@
+// Resolves and reads paths inside an image's root filesystem, without letting symlinks escape to the host.
+
 import { constants } from 'node:fs';
 import { lstat, open, readlink } from 'node:fs/promises';
 import { codeOf } from '@kubelab/world/helpers';

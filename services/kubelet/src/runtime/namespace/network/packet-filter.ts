@@ -2,7 +2,10 @@ import type { World } from '@kubelab/world';
 import { RuntimeError } from '../../cri.js';
 import { runScriptFile } from '../shell.js';
 
-/** Returns why nftables cannot filter the connections of pods on this machine. Undefined: it can. */
+/**
+ * Returns why nftables cannot filter the connections of pods on this machine, or undefined if filtering
+ * works.
+ */
 export async function packetFilterProblem(world: World): Promise<string | undefined> {
   try {
     return (await runScriptFile(world, 'try-packet-filter.sh', [], 'nft')).trim() || undefined;

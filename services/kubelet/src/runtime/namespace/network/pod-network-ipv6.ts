@@ -3,8 +3,8 @@ import { gatewayOf } from '../../process/network.js';
 import { runScriptFile } from '../shell.js';
 
 /**
- * The IPv6 side of a node's network. It works like that of IPv4 in pod-network.ts, which makes the
- * interface and the veth pairs.
+ * The IPv6 side of a node's network. pod-network.ts creates the interface and the veth pairs with IPv4
+ * addresses, and this file adds IPv6 to them.
  */
 export interface Ipv6Network {
   /** The name of the node's own interface. */
@@ -31,7 +31,7 @@ export async function removeIpv6(
   await runScriptFile(world, 'network-down-ipv6.sh', args, `IPv6 network ${name}`);
 }
 
-/** Adds an IPv6 address to a pod that has its veth pair. */
+/** Adds an IPv6 address to a pod whose veth pair already exists. */
 export async function attachPodIpv6(
   world: World,
   { podCidr }: Ipv6Network,

@@ -4,7 +4,7 @@ import { gatewayOf } from '../../process/network.js';
 import { runScriptFile } from '../shell.js';
 import { attachPodIpv6, removeIpv6, setUpIpv6 } from './pod-network-ipv6.js';
 
-/** Part of a record on disk (NodeFile). */
+/** The network configuration of a node's pods. It is stored on disk as part of NodeFile. */
 export interface PodNetwork {
   /** The name of the node's own interface, 11 characters. */
   readonly name: string;
@@ -24,8 +24,8 @@ export interface PodNetwork {
 }
 
 /**
- * Each node of a machine has its own route to the shared Service addresses. Different metrics let one
- * be removed without the others.
+ * Each node of a machine has its own route to the shared Service addresses. A distinct metric per node allows
+ * removing just that node's route.
  */
 const routeMetricOf = (podCidr: string) => String(1000 + Number(podCidr.split('.')[2] ?? '0'));
 /** The pod CIDRs of a cluster's nodes on one machine share their first 16 bits (docs/reference/ports.md). */
@@ -33,7 +33,7 @@ const clusterCidrOf = ({ podCidr, serviceCidr, clusterCidr = '' }: PodNetwork) =
   serviceCidr === '' ? clusterCidr : `${podCidr.split('.', 2).join('.')}.0.0/16`;
 /** The address range of the pods of all clusters on one machine. */
 const machinePodCidr = '10.64.0.0/10';
-/** The destinations to which pods' traffic is not masqueraded. Undefined: nothing is masqueraded. */
+/** The destinations to which pods' traffic is not masqueraded, or undefined if masquerading is off. */
 const nonMasqueradeCidrOf = ({ serviceCidr, clusterCidr }: PodNetwork) =>
   serviceCidr === '' ? clusterCidr : machinePodCidr;
 
@@ -78,7 +78,10 @@ export async function masquerade(world: World, network: PodNetwork): Promise<str
   return output.trim() || undefined;
 }
 
-/** Also removes kube-proxy's rules for NetworkPolicies, Services and faults. Idempotent. */
+/**
+ * Removes the node's interface and routes, and kube-proxy's rules for NetworkPolicies, Services and faults.
+ * Idempotent.
+ */
 export async function removePodNetwork(world: World, network: PodNetwork): Promise<void> {
   const { name, podCidr, serviceCidr } = network;
   const gateway = gatewayOf(podCidr);
@@ -95,8 +98,9 @@ export async function removePodNetwork(world: World, network: PodNetwork): Promi
 }
 
 /**
- * Gives the network namespace of `pid` its address. Packets between pods are routed instead of bridged, so
- * that packet filters see them. The MAC address is derived from the IP address.
+ * Connects the network namespace of `pid` to the node with a veth pair, and assigns the pod IP. Packets
+ * between pods are routed instead of bridged, so that packet filters see them. The MAC address is derived
+ * from the IP address.
  */
 export async function attachPod(
   world: World,

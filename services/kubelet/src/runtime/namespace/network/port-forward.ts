@@ -7,8 +7,8 @@ import { systemPath } from '../shell.js';
 const relayPath = fileURLToPath(new URL('../../../../../assets/relay.cjs', import.meta.url));
 
 /**
- * Connects to a port of a pod. Most servers listen on all addresses and can be reached at the pod's. For
- * servers that listen only on loopback, a process in the pod's network namespace copies the data.
+ * Connects to a pod's port for `kubectl port-forward`. Tries the pod IP first. For servers that listen only
+ * on loopback, a relay process in the pod's network namespace copies the data.
  */
 export async function forwardTo(
   world: World,
@@ -42,8 +42,8 @@ export async function forwardTo(
       if (next.done === true) break;
       yield next.value;
     }
-    // A broken connection terminates the process immediately. After a normal end, the process waits for the
-    // other direction to end.
+    // The relay exits with an error at once if the connection breaks. After a clean close, it keeps running
+    // until the other direction closes, so wait only briefly.
     const exit = await Promise.race([child.exited, world.timers.sleep(brokenWaitMs)]);
     if (exit !== undefined && exit.exitCode !== 0)
       throw new RuntimeError(`connection to localhost:${port} inside the pod broke`);

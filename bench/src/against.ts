@@ -136,6 +136,7 @@ function measureProcesses(checkout: string): Promise<Metrics> {
 interface Result extends ReturnType<typeof machine> {
   /** The baseline commit. */
   readonly against: string;
+  /** For each metric, its value in every round: `ours` for this checkout, `theirs` for the baseline. */
   readonly rows: readonly { title: string; ours: readonly number[]; theirs: readonly number[] }[];
 }
 

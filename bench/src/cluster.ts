@@ -5,6 +5,7 @@ import { machine } from './machine.js';
 import { median } from './median.js';
 
 const port = 19_443;
+/** The pause between failover rounds, so that the killed member can rejoin. */
 const recoveryMs = 3_000;
 
 /** Returns the time until a new cluster with this machine's default runtime is ready. */

@@ -103,7 +103,7 @@ t.test('a backup file has mode 0600, and a failed write preserves the previous f
   await t.rejects(writeAtomically(`${folder}/no/lab.tar`, broken()), /no such file or directory/);
 });
 
-t.test('a gzipped file is read without leaving a copy, and other compressions are named', async (t) => {
+t.test('a gzipped file is read without leaving a copy, and bzip2 is refused with a hint', async (t) => {
   const whole = gzipSync(await archiveOf());
   const folder = t.testdir({ whole, cut: whole.subarray(0, -9), other: 'BZh91AY' });
   const file = await openFile(`${folder}/whole`);

@@ -113,7 +113,7 @@ t.test('a wrong argument gives an error with the expected value, and exit code 2
     t.throws(() => parseFaultArguments(words.split(' '), options), { message, exitCode: 2 }, words);
 });
 
-t.test('an inapplicable flag is an error, except in older fault syntax, where it is only reported', async (t) => {
+t.test('an inapplicable flag is an error, but only a warning in older fault syntax', async (t) => {
   t.strictSame(ignoredFlags(['disk', 'node-1'], { full: true, wholeNode: true, duration: '1s' }), [
     '--whole-node',
   ]);

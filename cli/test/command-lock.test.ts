@@ -68,7 +68,7 @@ for (const [name, known] of Object.entries({ processes, containers }))
     t.strictSame(lines, [refusal, "waiting for 'kubelab backup'", 'backup done', 'add done']);
   });
 
-t.test('a command starts without the supervisor, and keeps the lock across supervisor restarts', async (t) => {
+t.test('a command starts without a supervisor, and keeps the lock across supervisor restarts', async (t) => {
   const { lines, sleep, serve, command, run } = setUp(containers);
   await run(async () => {
     await command('backup', 0, async () => {

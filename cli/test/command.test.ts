@@ -52,7 +52,7 @@ t.test('a wrong command line gets an error with the expected usage and the help 
   }
 });
 
-t.test('commands for faults and for observation have examples in their help, and print JSON', async (t) => {
+t.test('commands for faults and for observation list examples and -o json in their help', async (t) => {
   for (const command of ['trace', 'trace apply', 'chaos inject', 'chaos report', 'verdict', 'scenario run']) {
     const { stdout, status } = run(...command.split(' '), '--help');
     t.equal(status, 0);

@@ -23,7 +23,10 @@ import { envAddition } from '../src/features/compose/compose-env.js';
 import { parseTopologyServices, topologyFile } from '../src/features/compose/topology-file.js';
 import { dockerStepsFor } from '../src/features/reconfigure/docker-steps.js';
 
-/* Tests adding and removing components of a Compose cluster, without Docker. e2e/containers/reconfigure.ts covers the same changes with real Docker. */
+/*
+ * Tests adding and removing components of a Compose cluster, without Docker. e2e/containers/reconfigure.ts
+ * covers the same changes with real Docker.
+ */
 
 const world = createRealWorld({ host: 'test' });
 /** The topology that docker-compose.yml defines. */

@@ -28,7 +28,10 @@ import t from 'tap';
 import { createSlowStartReporter } from '../src/actions/compose/supervise-containers.js';
 import { containerFindings } from '../src/features/lifecycle/doctor-containers.js';
 
-/* Tests the supervisor of a Docker Compose cluster. The components are real processes that do no work. ManagedProcess restarts them in place of Docker. */
+/*
+ * Tests the supervisor of a Docker Compose cluster. The components are real processes that do no work.
+ * ManagedProcess restarts them in place of Docker.
+ */
 
 t.setTimeout(120_000);
 
@@ -188,7 +191,7 @@ t.test('an expired certificate is shown, and `kubelab renew` replaces it', async
   t.strictSame(reissued, ['node-1']);
 });
 
-t.test('a container paused or stopped through Docker is reported with the command that undoes it', async (t) => {
+t.test('a container paused or stopped by Docker is reported with the command to resume it', async (t) => {
   const container = docker.get('kube-proxy-1');
   container?.pause();
   // Hides the load in /proc: on an overloaded machine, a paused container may only be busy.

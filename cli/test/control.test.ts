@@ -23,7 +23,7 @@ t.test('`kubelab kill` accepts an instance, a kind or a role, like faults', asyn
   t.equal(resolveTargets('leader', [...components, former]).length, 1, 'a stale leader is not counted too');
 });
 
-t.test('control commands report when they have no effect, and otherwise print how to undo them', async (t) => {
+t.test('control commands report when they have no effect, or else print how to undo them', async (t) => {
   const alreadyRunning = 'node-1 is already running: nothing to do';
   t.equal(noOpMessage('start', { name: 'node-1', before: 'running' }), alreadyRunning);
   t.match(noOpMessage('start', { name: 'node-1', before: 'paused' }), /'kubelab resume node-1'/);

@@ -23,7 +23,10 @@ import { type NodePlugin, nodeCalls, nodeCapability } from '@kubelab/wire/csi';
 import { clientOf, exchangeOf, GrpcError } from '@kubelab/wire/grpc';
 import t from 'tap';
 
-/* Tests the kubelet's volume manager, with a node's real API permissions, against an in-memory third-party CSI driver. */
+/*
+ * Tests the kubelet's volume manager, with a node's real API permissions, against an in-memory third-party
+ * CSI driver.
+ */
 
 const claimKind = knownKind('', 'v1', 'PersistentVolumeClaim');
 const volumeKind = knownKind('', 'v1', 'PersistentVolume');
@@ -214,7 +217,7 @@ async function attach(node: TestNode): Promise<void> {
   await node.advance(1_000);
 }
 
-t.test('a plugin is registered while its socket exists, and is notified of a registration error', async (t) => {
+t.test('a plugin is registered while its socket exists, and is notified if that fails', async (t) => {
   const node = await TestNode.start(t);
   const drivers = async () => {
     node.manager.rescan();

@@ -17,7 +17,7 @@ const probe = 'client: { http: "http://web/" }\n';
 const read = (text: string) => readFailoverTest(disk, { path, text }, { isNewCluster: true });
 const errorOf = (reading: Promise<unknown>) => reading.catch((error: unknown) => error);
 
-t.test('a minimal file runs all suite faults, and each fault lasts longer than its outage limit', async (t) => {
+t.test('a minimal file runs all suite faults, each for longer than its outage limit', async (t) => {
   const { cases } = await read(`${application}${probe}expect: { freeze: { outage: 2m } }`);
   t.strictSame(
     cases.map(({ name }) => name),

@@ -83,7 +83,7 @@ t.test('a step\'s fault must not be healed immediately, and must not hit the tes
   );
 });
 
-t.test('a note is added if the client recovers only after healing, or starts failing after healing', async (t) => {
+t.test('a note is added if the client recovers, or starts failing, only after the healing', async (t) => {
   const held = [
     { fromMs: 0, toMs: 4_000 },
     { fromMs: 2_000, toMs: 52_000 },
@@ -107,7 +107,7 @@ t.test('a fault on a pod outside the manifests is valid only if it affects the c
   t.strictSame(unnoticedMisses(misses, errorAt(5_000)), ['missed']);
 });
 
-t.test('credentials are redacted from reports, without truncating long `read` lines in the client log', async (t) => {
+t.test('credentials are redacted from reports, and long client log lines are not truncated', async (t) => {
   const [step] = await stepsOf('{ patch: { object: secret/db, merge: { stringData: { a: hunter2 } } } }');
   t.equal(withoutPatchValues(`line 1: ${step?.text}: denied`, step), 'line 1: patch Secret db: denied');
   const state = { waiting: { reason: 'RunContainerError', message: 'exec: "cli hunter2": not found' } };

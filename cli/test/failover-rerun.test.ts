@@ -16,7 +16,7 @@ import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-c
 import { hostWith } from './failover-applications.js';
 import { inSession } from './failover-session.js';
 
-t.test('a new cluster reuses cached successful self-tests, and an unusable cache only causes a warning', async (t) => {
+t.test('a new cluster reuses successful self-tests, and an unusable cache is only a warning', async (t) => {
   const plain = hostWith(t, { 'supervisor/assets/a': '', 'services/kubelet/assets/a': '', file: '' });
   const parent = plain.resolvePath('.');
   const host = { ...plain, root: parent };

@@ -56,7 +56,7 @@ t.test('continuing errors yield no recovery time, whichever operation is last', 
   }
 });
 
-t.test('a headless Service is chosen as the client\'s Service only if no other Service matches', async (t) => {
+t.test('a headless Service is chosen as the client\'s Service only if no other one matches', async (t) => {
   const chosen = async (...clusterIps: string[]) => {
     const objects = clusterIps.map((clusterIP, index) =>
       object(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),

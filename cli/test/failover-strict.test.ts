@@ -209,7 +209,7 @@ t.test(
   },
 );
 
-t.test('with several workloads, pod faults get one case per workload, and node faults one shared case', async (t) => {
+t.test('a pod fault gets one case per workload, and a node fault one case for all workloads', async (t) => {
   const file =
     'workload: [deploy/web, sts/data/db]\nclient: { image: app }\nsuite: { faults: [crash, drain] }';
   const ids = await inSession({ objects: [], file }, async ({ test }) => test.cases.map(({ id }) => id));

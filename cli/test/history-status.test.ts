@@ -28,7 +28,7 @@ t.test('the table shows the size, limit and oldest record of each kind of stored
   ]);
 });
 
-t.test('dropped records are summed per source, and unreachable components and a full disk are reported', async (t) => {
+t.test('drops are summed per source, and unreachable components and a full disk are shown', async (t) => {
   const gaps = [
     { source: 'default/flood/main', lane: 'logs', count: 700, timeMs: noon },
     { source: 'node-1', lane: 'spans', count: 3, timeMs: noon + 1_000 },

@@ -108,7 +108,7 @@ t.test('an incident report shows times, actors, causes, waits and inferences', a
   );
 });
 
-t.test('--follow shows each step once, even if it arrives late, and survives a restart of history-0', async (t) => {
+t.test('--follow shows each step once, even a late step, and survives a history-0 restart', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const ongoing = { state: 'ongoing', recoveredMs: undefined } as const;

@@ -117,7 +117,7 @@ t.test('Ctrl-C stops `verdict --follow` with code 0, and says that checks contin
   t.equal(outcome.progress, "the checks continue in the background; stop them with 'kubelab verdict stop'");
 });
 
-t.test('Ctrl-C stops `scenario run` with code 130, and says that chaos-0 is healing the faults', async (t) => {
+t.test('Ctrl-C stops `scenario run` with code 130, and says that chaos-0 heals the faults', async (t) => {
   const outcome = await runAndInterrupt((host, engine) =>
     runScenario(host, '/none', { scenario: 'leader-failover', output: 'text', ...engine }),
   );

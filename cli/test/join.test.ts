@@ -101,7 +101,7 @@ t.test('a new node never sends packets for pod or Service IPs to its default rou
   });
 });
 
-t.test('a Compose node that is still starting does not forward a new node\'s pod traffic out of the cluster', async (t) => {
+t.test('a starting Compose node never forwards a new node\'s pod traffic out of the cluster', async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
   const { router, first: joined, second: machine, leaving } = await twoMachines(t);
   countIcmpErrors(router);

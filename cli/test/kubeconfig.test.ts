@@ -56,7 +56,7 @@ t.test('the context is added, selected and removed again', async (t) => {
   t.equal(currentContext(without ?? ''), undefined, 'a context that no longer exists is not selected');
 });
 
-t.test('a context can be added to an empty file, to empty lists and to JSON, but not to invalid YAML', async (t) => {
+t.test('a context can be added to an empty file, empty lists or JSON, but not invalid YAML', async (t) => {
   t.match(parseYaml(addContext('', entry)), {
     'current-context': 'kubelab',
     clusters: [{ name: 'kubelab' }],

@@ -45,7 +45,7 @@ async function read(records: ChangeRecord[], retained?: readonly (readonly [numb
 const linesOf = ({ states }: Awaited<ReturnType<typeof read>>, spans: SpanRecord[] = []) =>
   historyLines(terminal, historyOf(states, spans, false), 0).map((line) => line.trim().replace(/ +/g, ' '));
 
-t.test('without etcd, the history shows deletion and recreation, and marks unreported writes as missing', async (t) => {
+t.test('without etcd, deletion and recreation are shown, and unreported writes are marked', async (t) => {
   const records = [record(1, 0), record(3, 2), record(4, 3, { type: 'deleted' }), record(5, 0)];
   t.strictSame(
     linesOf(await read(records)).filter((line) => line !== 'by ada'),

@@ -92,7 +92,7 @@ t.test('invalid additions are refused', async (t) => {
   t.throws(() => beginChange(baseCluster, addition('dns')), /started with '--without dns'/);
 });
 
-t.test('system:masters may change the topology, but the kubelab:operators group (chaos-0) may not', async (t) => {
+t.test('system:masters may change the topology, but kubelab:operators (chaos-0) may not', async (t) => {
   type Reconfiguration = Parameters<typeof reconfigureMethods>[0];
   const reconfiguration: Partial<Reconfiguration> = { accept: async () => ['node-3'] };
   const { 'supervisor.reshape': reshape } = reconfigureMethods(reconfiguration as Reconfiguration);
@@ -152,7 +152,7 @@ schedulerConfig: s.yaml`);
   t.strictSame(config.options, [{ name: 'schedulerConfig', text: '/home/s.yaml', line: 6 }]);
 });
 
-t.test('for an existing cluster, a --config file marks etcd members and nodes as joining or leaving', async (t) => {
+t.test('in an existing cluster, --config marks etcd members and nodes as joining or leaving', async (t) => {
   const grown = withConfig(withoutKinds(baseCluster, ['dns']), configOf('members: 5\nnodes: 1'), true);
   t.strictSame(phasesOf(grown), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
   t.strictSame([grown.own?.['etcd-raft-0'], namesIn(grown, 'dns').length], [{ joins: true }, 2]);

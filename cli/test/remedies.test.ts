@@ -52,7 +52,7 @@ t.test('the advice for several killed containers is merged into one line', async
   ]);
 });
 
-t.test('after a node\'s machine container was recreated, one command repairs all containers that are down', async (t) => {
+t.test('after a node\'s machine container was recreated, one command repairs every container', async (t) => {
   const detached = failed('ended', 'node-1', 'kube-proxy-1');
   t.strictSame(commands(detached), [[`${recreate} node-1 kube-proxy-1`]]);
   t.strictSame(commands({ ...detached, ...failed('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [
@@ -97,7 +97,7 @@ t.test(
   },
 );
 
-t.test('a busy node does not mask a lost quorum, and a busy etcd member is not counted as absent', async (t) => {
+t.test('a busy node does not mask a lost quorum, and a busy etcd member counts as present', async (t) => {
   const busy = { state: 'unresponsive', mayBeBusy: true } as const;
   const health = (changes: Changes) => healthOf({ ready: false, components: statuses(changes) }, false);
   t.equal(health({ 'etcd-raft-0': {}, 'etcd-raft-1': {}, 'node-1': busy }).health, 'noMajority');

@@ -1,11 +1,11 @@
 import t from 'tap';
 import { chooseRuntime, resolveRuntime } from '../src/features/settings/runtime-choice.js';
 
-t.test('the runtime comes from the flags or the existing cluster, and conflicting choices are rejected', async (t) => {
+t.test('the runtime comes from the flags or the existing cluster, and conflicts are rejected', async (t) => {
   const remote = { runtime: 'namespace', containerRuntimeEndpoint: 'unix:///run/a.sock' } as const;
   const moved = { ...remote, containerRuntimeEndpoint: 'unix:///run/b.sock' };
   const { containerRuntimeEndpoint } = remote;
-  // Each row has the flags, the existing cluster's options (undefined for a new cluster), and the expected
+  // Each case has the flags, the existing cluster's options (undefined for a new cluster), and the expected
   // result or error.
   const rows = [
     [{}, undefined, { runtime: undefined }],
@@ -33,7 +33,7 @@ t.test('the runtime comes from the flags or the existing cluster, and conflictin
   }
 });
 
-t.test('a new cluster runs pods as containers if the machine supports that, and otherwise as processes', async (t) => {
+t.test('a new cluster runs pods as containers if possible, and otherwise as processes', async (t) => {
   const unavailable: string[] = [];
   const found = { placement: 'namespaces', ociRuntime: 'runc' } as const;
   const choose = (

@@ -117,14 +117,14 @@ t.test(
   },
 );
 
-t.test('an operator that never settles is reported even though no fault was injected', { timeout }, async (t) => {
+t.test('an operator that never settles is reported even without a fault', { timeout }, async (t) => {
   t.match(await run(`${shake} shop.yaml -- ${node} dist/shop.js status-loop`), {
     code: 1,
     stdout: /no faults\n.*\n.*does not settle: .*books changes in \.status\.checkedAt/,
   });
 });
 
-t.test('shake exits with code 2 on invalid input, or if the operator does not start', { timeout }, async (t) => {
+t.test('the exit code is 2 for invalid input or an operator that cannot start', { timeout }, async (t) => {
   const rows: Readonly<Record<string, RegExp>> = {
     "shop.yaml -- sh -c 'printf oops; exit 7'": /exited with 7 before its first request.*\n.*\n {2}oops/,
     '--timeout 200ms shop.yaml -- sleep 600': /sent no request within 200 ?ms/,

@@ -77,7 +77,7 @@ t.test('a random value must be present, equal its copies, and not change', async
   ]);
 });
 
-t.test('list order is not a difference, and ignore rules exclude only the fields that they match', async (t) => {
+t.test('list order is not a difference, and ignore rules exclude only matching fields', async (t) => {
   const [ready, full] = [
     { type: 'Ready', status: 'True' },
     { type: 'Full', status: 'False' },
@@ -114,7 +114,7 @@ t.test('an operator may skip a state that it missed, and revisit one that a stal
   );
 });
 
-t.test('a stale list may roll a Deployment back and forth, but no pod may be missing afterwards', async (t) => {
+t.test('a stale list may roll a Deployment back and forth, but no pod may stay missing', async (t) => {
   const owner = { ...change(1, a).target, resource: 'replicasets.apps' };
   const pod = (name: string, type: ChangeType): Entry => {
     const entry = change(1, { name, generateName: 'a-' }, {}, type);

@@ -56,7 +56,7 @@ function searchWith(result: (request: RunRequest) => Partial<Run>, options: Part
   );
 }
 
-t.test('a short budget covers each kind of plan, and the report lists the plans that did not run', async (t) => {
+t.test('a short budget covers each kind of plan, and the report lists the skipped plans', async (t) => {
   const report = await searchWith(() => ({}), { budgetMs: 10_000 });
   t.strictSame(
     report.plans.filter(({ outcome }) => outcome === 'passed').map(({ kind }) => kind),

@@ -112,7 +112,7 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
   t.notOk(isAbout('AppendEntries', 'term 2 idx 7..7'));
 });
 
-t.test("the messages of history-0 and reads by kubelab commands are hidden unless a filter selects them", async (t) => {
+t.test("messages of history-0 and reads by the CLI are hidden unless a filter selects them", async (t) => {
   const routine = new RoutineMessages();
   const sent = (from: string, to: string, kind: string) => ({ ...message(kind, ''), from, to });
   const observations = [

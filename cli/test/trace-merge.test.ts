@@ -87,7 +87,7 @@ t.test(
   },
 );
 
-t.test('with --follow, messages that a disconnected sender never reported are shown exactly once', async (t) => {
+t.test('with --follow, a disconnected sender\'s unreported messages are shown exactly once', async (t) => {
   const live = new LiveMessages(names);
   t.strictSame(keysOf(live.select('a-0', [record('send', 1, 10)])), [1]);
   t.strictSame(live.select('a-1', [record('receive', 1, 11), record('receive', 2, 30)]), []);

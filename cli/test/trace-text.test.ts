@@ -77,7 +77,7 @@ t.test('the causal path lists each step, marks slow steps, and sums the time per
   ]);
 });
 
-t.test('the span tree starts at the user\'s request, shows Raft details once, and labels conflicts', async (t) => {
+t.test('the span tree starts at the request, shows Raft details once, and labels conflicts', async (t) => {
   const raft = (id: number, cause: number, instance: string, role: string) =>
     span([id, cause], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
   const conflict = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';

@@ -9,7 +9,7 @@ import { chooseVersion, readVersion } from '../src/features/settings/version-cho
 
 const kubernetesVersion = parseVersion('1.36');
 
-t.test('a new cluster gets the newest Kubernetes version; an existing cluster keeps or upgrades its version', async (t) => {
+t.test('new clusters get the newest Kubernetes version; existing ones keep or upgrade theirs', async (t) => {
   const notes: string[] = [];
   const choose = (text: string, before?: object) =>
     chooseVersion(readVersion('X', text), before, {
@@ -33,7 +33,7 @@ t.test('a new cluster gets the newest Kubernetes version; an existing cluster ke
   t.throws(() => choose('latest'), /invalid X 'latest': expected a version from 1.34 to/);
 });
 
-t.test('cluster.json stores the version, and uses the old file format only for Kubernetes 1.34', async (t) => {
+t.test('cluster.json stores the version, and uses the old format only for Kubernetes 1.34', async (t) => {
   const world = createRealWorld({ host: 'cli' });
   const dataDirectory = mkdtempSync(`${tmpdir()}/kubelab-version-`);
   t.teardown(() => rmSync(dataDirectory, { recursive: true }));

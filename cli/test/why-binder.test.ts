@@ -45,7 +45,8 @@ t.test('the history names the user who bound the pod, and ignores an earlier pod
   );
 });
 
-t.test('if the history is unavailable, the scheduler is identified from managedFields or an Event', async (t) => {
+t.test('without the history, the scheduler is identified from managedFields or an Event', async (t) => {
+  // A string in place of the list of changes says why the history is unavailable.
   const changes = 'history-0 does not answer';
   const binder = { manager: 'mine', subresource: 'binding', fieldsV1: nodeName };
   t.match(

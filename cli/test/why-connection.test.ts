@@ -111,7 +111,7 @@ t.test('an open connection names the rule that allows it', async (t) => {
   ]);
 });
 
-t.test('for an Ingress, the connections from the ingress controller to the backends are checked', async (t) => {
+t.test('for an Ingress, connections from the ingress controller to the backends are checked', async (t) => {
   t.strictSame(explain(undefined, {}, 'ingress/shop'), [
     'the ingress controller cannot connect to the backends of default/shop',
     '  there is no Service gone',

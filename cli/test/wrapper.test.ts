@@ -82,7 +82,7 @@ t.test('the wrapper mounts the whole checkout, and passes on arguments, input an
   ]);
 });
 
-t.test('outside the checkout, the wrapper mounts the working directory, and follows its own symlink', async (t) => {
+t.test('outside the checkout, the symlinked wrapper mounts the working directory', async (t) => {
   const { home, run, recorded } = mockMachine(t, ['docker']);
   run(home, ['kubelab', 'status']);
   t.equal(recorded()[0], checkout);

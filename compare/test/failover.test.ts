@@ -22,7 +22,7 @@ function runOf(side: SideName, fault: FaultName, errors: number, more: Partial<R
 
 const rowOf = (...runs: Run[]) => comparisonOf(runs).lines[2];
 
-await t.test("kubelab's error count may be outside Kubernetes' range by 25% or by three requests", async (t) => {
+await t.test("the error count may be outside Kubernetes' range by 25% or by three requests", async (t) => {
   const differs = (reference: number[], errors: number) =>
     comparisonOf([
       ...reference.map((count) => runOf('kubernetes', 'crash', count)),

@@ -52,7 +52,7 @@ t.test(
   },
 );
 
-t.test('ages are masked, but quantities, fixed times and the order of conditions are preserved', async (t) => {
+t.test('ages are masked, but quantities, fixed times and the order of conditions are kept', async (t) => {
   const mask = new Mask();
   t.strictSame(mask.output('NAME   CPU   AGE\nweb    5m    5m'), ['NAME  CPU  AGE', 'web  5m  <age>']);
   const fixed = { since: '2020-01-01T00:00:00Z', conditions: [{ type: 'b' }, { type: 'a' }] };

@@ -14,7 +14,7 @@ export type Need =
   | 'DNS'
   /** kubectl on this machine. */
   | 'kubectl'
-  /** Minutes of waiting (`--slow`). */
+  /** The check takes several minutes, and runs only with `--slow`. */
   | 'patience';
 
 /**

@@ -25,6 +25,7 @@ t.test('conformance checks that need no nodes have the results recorded in recor
   });
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
   t.strictSame(regressions(record, outcomes), [], 'every behaviour that is recorded as passing still passes');
+  // If a check for a later Kubernetes version fails, its state is 'not applicable' and not 'fails'.
   const lost = outcomes.filter(
     (outcome) => outcome.state === 'not applicable' && findOutcome(record, outcome)?.state !== outcome.state,
   );

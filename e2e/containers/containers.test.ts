@@ -105,7 +105,7 @@ t.test("README's tour with Docker works word for word", async (t) => {
 
 let loss: { readonly id: number; readonly traces: Awaited<ReturnType<typeof nodeLossRecords>> } | undefined;
 
-t.test("containers killed in the tour are reported as incidents, with pod logs and resource usage", async (t) => {
+t.test("containers killed in the tour appear as incidents, with pod logs and resource usage", async (t) => {
   const incident = await waitForIncident(cluster, 'node-1');
   t.strictSame(mainChainOf(incident), nodeChain);
   // Kills that follow each other within half a second share an incident.

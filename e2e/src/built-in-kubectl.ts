@@ -25,7 +25,7 @@ interface KubectlOptions {
 
 /**
  * Runs kubelab's built-in kubectl inside the test process, which is ten times faster than spawning it. For
- * `kubectl edit`, a fake editor replaces the word "old" with "new".
+ * `kubectl edit`, a fake editor replaces every "old" with "new".
  */
 export function startBuiltInKubectl(
   args: readonly string[],

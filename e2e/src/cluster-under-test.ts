@@ -57,6 +57,7 @@ export class ClusterUnderTest {
   }
 
   async components(): Promise<readonly Component[]> {
+    // The supervisor listens at a fixed offset from the cluster's base port.
     const supervisor = `127.0.0.1:${this.#cluster.port + 52}`;
     const status = (await this.#request(supervisor, 'supervisor.status')) as { components: Component[] };
     return status.components;

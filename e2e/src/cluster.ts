@@ -12,8 +12,8 @@ export const root = resolve(dirname(fileURLToPath(import.meta.url)), '../../..')
 /** When a test is killed, its cluster needs up to this long to notice, stop its pods and free its ports. */
 const portReleaseMs = 30_000;
 /**
- * How often to repeat `kubelab status` if a component is unresponsive. The command waits only 0.6 s, which a
- * healthy component can exceed on a busy machine.
+ * How many times to repeat `kubelab status` if a component is unresponsive. The command waits only 0.6 s,
+ * which a healthy component can exceed on a busy machine.
  */
 const unresponsiveRetries = 5;
 /** How long `withRole` waits, because no component has the role during a leader election. */

@@ -55,7 +55,7 @@ export const outageLabs = [
   'overloaded-apiservers',
 ];
 
-/** How often a command is tried, once a second, until it gives the documented result. */
+/** The maximum number of attempts, one per second, for a command to give its documented result. */
 const attemptsMax = 15;
 
 /** The output of `kubelab scenario run --step` ends like this while it waits. */

@@ -49,7 +49,9 @@ export interface RealNode {
   remove(): Promise<void>;
 }
 
-/** `programs` are the folders of Kubernetes' programs. The node has no network yet. */
+/**
+ * Starts the sandbox and containerd. `programs` contain the Kubernetes binaries. The node has no network yet.
+ */
 export async function startRealNode(name: string, programs: readonly string[]): Promise<RealNode> {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-real-node-'));
   const holder = spawn(join(root, 'e2e/real-node/start.sh'), [folder, name], {

@@ -1,14 +1,13 @@
-// Runs in the browser, and defines findTextFaults(), which lists dashboard text that overlaps, is clipped or
-// is too small. text-layout.ts loads this script.
+// Runs in the browser, and defines findTextFaults(). text-layout.ts loads it.
 
 /** Smaller differences come from rounding and from the side bearings of letters. */
 const tolerancePixels = 1.5;
 const fontPixelsMin = 8;
-/** Elements that cover other content on purpose. */
+/** These cover other content on purpose. */
 const overlays = 'dialog, .topology-side, [role=listbox]';
-/** Elements whose text is not checked, such as text for screen readers only. */
+/** These have text for screen readers only. */
 const unseen = '.visually-hidden, .skip, .o-cell, option, textarea, style, script';
-/** Elements that their text must not overflow. */
+/** Text must stay inside of these. */
 const containers = 'button, .badge, .pod, .card, td';
 
 const sides = { x: ['left', 'right'], y: ['top', 'bottom'] };
@@ -52,9 +51,8 @@ function linesOf(node) {
 }
 
 /**
- * Clips the box of a text line to each ancestor element that limits overflow. `whole` is the part that can be
- * scrolled into view, and `seen` is the part in view now. An ellipsis shortens a line on purpose, so it does
- * not count as clipping.
+ * Follows a line through the elements that clip it. `whole` is the part that can be scrolled into view, and
+ * `seen` is the part in view now. An ellipsis shortens a line on purpose, so it does not count as clipping.
  */
 function clip(line, element) {
   const result = { whole: line, seen: line, isClipped: false };

@@ -3,7 +3,10 @@ import type { Page } from 'playwright-core';
 
 const script = await readFile(new URL('../../src/text-faults.browser.mjs', import.meta.url), 'utf8');
 
-/** A resize reaches a diagram in three steps: the layout, its ResizeObserver, and the next render. */
+/**
+ * Waits for three animation frames, because a resize reaches a diagram in three steps: the layout, its
+ * ResizeObserver, and the next render.
+ */
 const afterLayout = `(async () => {
   for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
 })()`;

@@ -34,7 +34,10 @@ const nodeOf = ({ number }: Machine) => `node-${number}`;
 const secondsSince = (startMs: number) => `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
 
 let hasFailed = false;
-/** Each step needs the cluster that the previous step leaves, so no step runs after a failure. */
+/**
+ * Registers a test. Each step needs the cluster that the previous step leaves, so no step runs after a
+ * failure.
+ */
 function step(title: string, body: (t: Test) => Promise<void>): void {
   t.test(title, async (t) => {
     if (hasFailed) throw new Error('an earlier step has failed');

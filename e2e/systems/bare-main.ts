@@ -14,7 +14,7 @@ import { bareSystem } from './table.js';
 const copyMs = 600_000;
 const { name, id, home } = accountOf(bareSystem);
 
-/** Keeps modification times, so that the copy is not compiled again. */
+/** Copies the contents of a folder. Keeps modification times, so that the copy is not compiled again. */
 async function copyEntries(from: string, to: string, excluded: RegExp): Promise<void> {
   mkdirSync(to, { recursive: true });
   const entries = readdirSync(from).filter((entry) => !excluded.test(entry));

@@ -23,7 +23,7 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
     const debootstrap = ['debootstrap', '--variant=minbase', `--include=${packages.join(',')}`, suite, root];
     // debootstrap runs in a new mount namespace, so that it leaves no mounts behind if it is killed.
     await mustRun('unshare', ['--mount', ...debootstrap], { timeoutMs: debootstrapMs });
-    // Keep the downloaded packages, because scripts/build-base.sh needs almost the same packages.
+    // Keep the downloaded packages, because scripts/build-base.sh needs almost the same set.
     renameSync(join(root, 'var/cache/apt/archives'), join(directory, 'archives'));
     for (const folder of [
       'var/cache/apt',

@@ -65,6 +65,7 @@ const route = {
   },
 };
 
+/** Enables an add-on and returns its URL. */
 const enable = async (...args: readonly string[]) =>
   /is ready: (http\S+)/.exec(await cluster.kubelab('addons', 'enable', ...args, '--timeout=2m'))?.[1];
 const addons = async () => JSON.parse(await cluster.kubelab('addons', 'list', '-o', 'json'));

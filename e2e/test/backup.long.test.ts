@@ -53,6 +53,9 @@ function notePath({ dataDirectory }: TestCluster, folder = 'volumes'): string {
 const untilReady = (target: TestCluster, pod: string) =>
   target.kubectl()('wait', '--for=condition=Ready', `pod/${pod}`, `--timeout=${waitTimeoutMs}ms`);
 
+/**
+ * Whether a pod's process is running. Each pod sleeps for a different duration, which identifies its process.
+ */
 const isSleepRunning = async (marker: string) => (await run('pgrep', ['-f', `^sleep ${marker}$`])).code === 0;
 
 async function versionOf(configMap: string): Promise<number> {

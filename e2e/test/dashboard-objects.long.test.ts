@@ -344,7 +344,7 @@ t.test(
   },
 );
 
-t.test('the nodes view shows capacity, and can cordon and uncordon a node', { timeout: 150_000 }, async (t) => {
+t.test('the nodes view shows capacity, and cordons and uncordons a node', { timeout: 150_000 }, async (t) => {
   const { page, open: navigate } = currentDashboard();
   await navigate('#/nodes');
   const card = page.locator('[data-node="hollow-3"]');

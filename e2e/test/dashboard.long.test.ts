@@ -291,7 +291,7 @@ const faultForms: Readonly<
 /** These faults need pods with network namespaces. fault-contract.long.test.ts injects them. */
 const containerFaults = ['Power off', 'Isolate', 'Pod link'];
 
-t.test('the dashboard injects, shows and heals every kind of fault, without consistency violations', async (t) => {
+t.test('the dashboard injects, shows and heals every kind of fault; data stays consistent', async (t) => {
   const { page, open } = currentDashboard();
   const kubectl = cluster.kubectl();
   await kubectl('create', 'deployment', 'victim', '--image=busybox', '--', 'sleep', '10000');
@@ -423,7 +423,7 @@ t.test('the dashboard can be killed: its page reconnects, and the user stays sig
   t.equal(await page.locator('.sign-in').count(), 0);
 });
 
-t.test('the theme follows the system setting and the toggle; the dashboard contacts no other host', async (t) => {
+t.test('the theme follows the OS and the toggle; the dashboard contacts no other host', async (t) => {
   const { page, foreign, errors } = currentDashboard();
   const waitForTheme = (theme: 'light' | 'dark') => page.locator(`html[data-theme=${theme}]`).waitFor();
   await waitForTheme('light');

@@ -79,7 +79,7 @@ async function scale(to: number): Promise<void> {
 }
 
 t.test(
-  `no request fails during a scale-up from 3 to ${replicasMax}pods, a rollout and a scale-down`,
+  `no request fails during a scale-up from 3 to ${replicasMax}, a rollout and a scale-down`,
   async (t) => {
     const kubectl = cluster.kubectl();
     await scale(3);

@@ -24,7 +24,7 @@ const { exercises }: ExerciseList = JSON.parse(await mustSucceed('kubelab exerci
 
 for (const { name, runsInTab } of exercises)
   if (runsInTab)
-    t.test(`correct solutions pass and wrong ones fail in exercise ${name}`, options, (t) => tryRepairs(t, runCommand, name));
+    t.test(`only correct solutions pass exercise ${name}`, options, (t) => tryRepairs(t, runCommand, name));
 
 t.test('an exercise can be ended unsolved, which reverts its changes', options, async (t) => {
   const nodes = "kubectl get nodes -o 'jsonpath={.items[*].spec}{.items[*].metadata.labels}'";

@@ -27,6 +27,7 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
     countFaultEffects('nsenter', '--net', '--target', await pidOf('etcd-raft-0'));
   const broken = { tables: 2, routes: 1, frozen: 1 };
   const clean = { tables: 0, routes: 0, frozen: 0 };
+  /** Injects three faults, checks their effects, and returns a function that heals them. */
   const injectAll = async () => {
     await until(
       'the pods are ready',

@@ -127,7 +127,7 @@ t.test('the leader is killed, and nothing is lost', waitOptions, async (t) => {
   t.match(await outputOf('get deployments'), /web +6\/6/);
 });
 
-t.test('a shared link opens the election at the same message on a phone-sized screen', waitOptions, async (t) => {
+t.test('a shared link opens the election at the same message on a small screen', waitOptions, async (t) => {
   await press('Next');
   await press('Kill the leader, and stop time');
   await page.locator('.election-message span', { hasText: 'PreVote' }).waitFor();

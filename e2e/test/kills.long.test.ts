@@ -46,7 +46,7 @@ const victims: readonly { title: string; find: () => Promise<string> }[] = [
 ];
 
 for (const [index, { title, find }] of victims.entries()) {
-  t.test(`kill -9 of ${title}: writes and requests continue, and no acknowledged write is lost`, async (t) => {
+  t.test(`kill -9 of ${title}: writes and requests continue; no acknowledged write is lost`, async (t) => {
     const name = await find();
     const outcome = await underLoad(cluster, `victim-${index}`, () => kill(cluster, name));
     t.strictSame(outcome.lost, []);
@@ -70,7 +70,7 @@ t.test('standbys replace a killed scheduler and controller-manager, and complete
   await cluster.untilReady();
 });
 
-t.test('a watch continues when an apiserver is killed', async (t) => {
+t.test('a new watch works after each apiserver has been killed', async (t) => {
   const kubectl = cluster.kubectl();
   const watch = kubectl.background('get', 'configmaps', '-w', '-o', 'name');
   await sleep(1_000);

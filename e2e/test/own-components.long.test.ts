@@ -133,6 +133,7 @@ t.test('the replacement components roll out a Deployment with a local volume, in
     await cluster.kubelab('trace', 'apply', '-f', manifest, '-o', 'json'),
   );
   await waitForRollout('web');
+  /** Returns the component and the user that sent the request with this span name. */
   const causeOf = (name: string) => {
     const { parentSpanId, attributes } = spans.find((span) => span.name === name) ?? {};
     return [spans.find(({ spanId }) => spanId === parentSpanId)?.instance, attributes?.['enduser.id']];

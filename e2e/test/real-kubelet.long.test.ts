@@ -30,6 +30,7 @@ if (missing.length > 0) {
 }
 const programsOf = async (name: string) => join(await fetchFromCondaForge(`${name}=1.34.3`), 'bin');
 const programs = [await programsOf('kubernetes-client'), await programsOf('kubernetes-node')] as const;
+// Run this file again in a new network namespace, because the test changes routes and sysctls.
 if (!isIsolated) {
   const command = ['--net', process.execPath, fileURLToPath(import.meta.url), 'isolated'];
   process.exit(spawnSync('unshare', command, { stdio: 'inherit' }).status ?? 1);

@@ -41,7 +41,7 @@ const schedulingMessageOf = async (name: string) => {
   return conditions.find((condition) => condition.at('type') === 'PodScheduled')?.at('message');
 };
 
-t.test('pending pods are explained, and are scheduled once a node fits, even after a scheduler is killed', { timeout: 240_000 }, async (t) => {
+t.test('pending pods are explained, and scheduling survives a failover', { timeout: 240_000 }, async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
 
@@ -99,7 +99,7 @@ t.test('pending pods are explained, and are scheduled once a node fits, even aft
   );
 });
 
-t.test('a pod with a higher priority preempts a pod with a lower priority', { timeout: 120_000 }, async (t) => {
+t.test('a high-priority pod preempts a low-priority pod', { timeout: 120_000 }, async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('uncordon', 'node-2');
   const cpus = String((await kubectl.json('get', 'node', 'node-1')).at('status.allocatable.cpu'));

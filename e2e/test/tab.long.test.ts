@@ -16,6 +16,8 @@ const firstViewBytesMax = 1_000_000;
  * the cluster's state.
  */
 const storedMoment = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
+// The Firefox test opens report.html, which embeds the site and reports the replay link in a request to this
+// server.
 const site = await serveSite({
   'report.html': `<iframe></iframe><script>
     document.querySelector('iframe').src = './' + location.hash;

@@ -100,7 +100,7 @@ t.test(
   },
 );
 
-t.test('a lab shows its question, the Continue button and its view without scrolling', waitOptions, async (t) => {
+t.test('a lab shows its question, Continue button and its view without scrolling', waitOptions, async (t) => {
   await open('#/labs/leader-failover');
   const lab = page.locator('.guide');
   await lab.getByRole('button', { name: 'Step by step' }).click();

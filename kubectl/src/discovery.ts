@@ -66,7 +66,7 @@ function kindOf(groupVersion: Pick<KindInfo, 'group' | 'version'>, served: Resou
   };
 }
 
-/** Keeps only the preferred version of each resource, which servedKinds() lists first. */
+/** Keeps only the preferred version of each resource, which `servedKinds` lists first. */
 export function preferredVersions(kinds: readonly KindInfo[]): KindInfo[] {
   return kinds.filter(
     (kind) =>

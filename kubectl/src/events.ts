@@ -16,7 +16,7 @@ export function oldestFirst<T extends EventFields>(events: readonly T[]): T[] {
   return events.toSorted((a, b) => second(a) - second(b) || revision(a) - revision(b));
 }
 
-/** `5s`, or `5s (x3 over 2m)` for an Event that recurs. */
+/** Formats an Event's age as `5s`, or as `5s (x3 over 2m)` for an Event that recurs. */
 export function eventAge(event: EventFields, nowMs: number): string {
   const count = event.series?.count ?? event.count ?? 1;
   const last = formatAge(nowMs - lastSeenMs(event));

@@ -7,7 +7,7 @@ const bareKey = /^[\p{L}\p{N}_]([\p{L}\p{N}_./-]*[\p{L}\p{N}_])?$/u;
 const reservedKey = /^([tfyn]|true|false|yes|no|on|off|null|nan|inf|infinity)$/i;
 const unprintable = /["\\]|[^ \t\p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
 
-/** The text has no line break at its end. */
+/** Formats a value as a KYAML document, without a trailing line break. */
 export function kyamlOutput(value: unknown): string {
   return `---\n${render(value, '')}`;
 }
@@ -35,7 +35,10 @@ function quote(text: string): string {
   return doubleQuoted(text, unprintable);
 }
 
-/** YAML drops the spaces at the start of a continued line, unless a backslash precedes them. */
+/**
+ * Quotes a string across several lines. YAML drops the spaces at the start of a continued line, unless a
+ * backslash precedes them.
+ */
 function multiline(text: string, indent: string): string {
   const lines = text
     .split(/(?<=\n)/)

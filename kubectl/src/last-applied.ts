@@ -64,8 +64,8 @@ function parseAnnotation(text: string): JsonObject {
 const membersOf = (set: unknown) => (isObject(set) ? Object.entries(set).filter(([key]) => key !== '.') : []);
 
 /**
- * Returns the part of `value` that the managedFields set (FieldsV1) covers. `others` are the other managers'
- * sets.
+ * Returns the part of `value` that the managedFields set (FieldsV1) covers. The last parameter holds the
+ * other managers' sets.
  */
 function ownedPart(value: unknown, set: unknown, others: readonly unknown[]): unknown {
   const members = membersOf(set);

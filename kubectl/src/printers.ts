@@ -52,7 +52,7 @@ export async function resolveTemplate(context: KubectlContext, args: Arguments):
   if (path !== undefined) args.add('output', `${format}=${await readText(context, path)}`);
 }
 
-/** Like objectPrinter(), but also supports the `wide` and `custom-columns` formats of `get`. */
+/** Like `objectPrinter`, but also supports the `wide` and `custom-columns` formats of `get`. */
 export function listPrinter(terminal: Terminal, args: Arguments): Printer | undefined {
   const output = args.text('output') ?? '';
   if (output === 'wide') return undefined;

@@ -148,7 +148,7 @@ export class Session {
     if (stream.code >= 400) throw responseError(stream.code, Uint8Array.from(failure));
   }
 
-  /** Like chunks(), but yields whole lines with their line breaks. */
+  /** Yields a response as it arrives, in whole lines with their line breaks. */
   async *lines(request: ApiRequest): AsyncGenerator<string> {
     const streamDecoder = new TextDecoder();
     let rest = '';

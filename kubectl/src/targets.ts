@@ -89,7 +89,10 @@ export async function resolveTargets(session: Session, options: TargetOptions = 
   return targets;
 }
 
-/** Without a name, or with `.` or `..`, a request would reach all objects of the kind, or their namespace. */
+/**
+ * Throws for an unsafe object name. Without a name, or with `.` or `..`, a request would reach all objects of
+ * the kind, or their namespace.
+ */
 export function requireName(name: string | undefined): void {
   if (!name) throw new KubectlError('resource name may not be empty');
   if (/^\.\.?$/.test(name)) throw new KubectlError(`invalid resource name "${name}": [may not be '${name}']`);

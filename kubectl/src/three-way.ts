@@ -129,8 +129,9 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
 }
 
 /**
- * Items with the same merge key, such as port 53 for UDP and TCP, are compared in their order. A strategic
- * patch cannot tell them apart, so a change to one of them needs `--server-side` or `replace`.
+ * Indexes a list by merge key. Items with the same merge key, such as port 53 for UDP and TCP, are compared
+ * in their order. A strategic patch cannot tell them apart, so a change to one of them needs `--server-side`
+ * or `replace`.
  */
 function byKey({ mergeKey }: Field, list: readonly unknown[]): Map<string, unknown> {
   const counts = new Map<unknown, number>();

@@ -58,6 +58,7 @@ export function parseFile<T>({ path, bytes }: UserFile, parse: (text: string) =>
 }
 
 export async function readOneFile(context: FileContext, path: string): Promise<UserFile> {
+  // The pattern matches no file name, so a directory yields an empty list.
   const files = path === '' ? undefined : await context.readFiles(path, /^$/);
   if (files?.[0] !== undefined) return files[0];
   throw new KubectlError(`error reading ${path}: ${files ? 'is a directory' : 'no such file or directory'}`);

@@ -17,7 +17,7 @@ const escapes = new Map(
   [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\xa0\u2028\u2029'].map((from, at) => [from, '0abtnvfre"\\N_LP'[at]]),
 );
 
-/** The text has no line break at its end. */
+/** Formats a value as YAML, without a trailing line break. */
 export function yamlOutput(value: unknown): string {
   return renderValue(value, '', 0);
 }

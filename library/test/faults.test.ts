@@ -127,6 +127,7 @@ async function testPods(t: Test, cluster: Cluster, core: CoreV1Api): Promise<voi
   const delay = await cluster.inject({ kind: 'podDelay', ...between, delayMs: 100 });
   const data = randomBytes(600_000);
   socket.end(data);
+  // Skip the two bytes that the partition checks above have sent.
   t.ok((await received).subarray(2).equals(data), 'a delay loses no bytes and keeps their order');
   t.strictSame([reverse.hits, delay.hits], [0, 1]);
   await reverse.heal();

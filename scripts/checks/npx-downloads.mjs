@@ -1,4 +1,5 @@
-// kubelab is not on the npm registry. Without `--no`, npx would run the package of whoever registers the name.
+// Finds commands in docs and scripts that could download a package named kubelab. kubelab is not on the npm
+// registry. Without `--no`, npx would run the package of whoever registers the name.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { textFiles } from './text-files.mjs';

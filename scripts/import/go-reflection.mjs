@@ -4,7 +4,10 @@ export const goKinds = { bool: 1, interface: 20, map: 21, pointer: 22, slice: 23
 
 const word = (file, offset) => file.readUInt32LE(offset) + file.readUInt32LE(offset + 4) * 2 ** 32;
 
-/** The numbers are field offsets in the ELF64 file header and section headers. */
+/**
+ * Returns the location of a named section. The numbers are field offsets in the ELF64 file header and section
+ * headers.
+ */
 function section(file, name) {
   const headers = Array.from({ length: file.readUInt16LE(60) }, (_, at) => word(file, 40) + at * 64);
   const names = word(file, headers[file.readUInt16LE(62)] + 24);

@@ -22,7 +22,9 @@ function fail(message) {
   process.exit(2);
 }
 
-/** packages/api/test/versions.test.ts verifies the checksum in the file's first line. */
+/**
+ * Writes a generated file. packages/api/test/versions.test.ts verifies the checksum in the file's first line.
+ */
 function write(path, text) {
   const sum = sha256(JSON.stringify(inputs) + text).slice(0, 16);
   writeFileSync(

@@ -10,7 +10,7 @@ import type { HistoryBug } from '../src/planted/bugs.js';
 
 const trial = await Trial.start(1);
 
-await t.test('a lost quorum is reported, and the wait for a manual restart is not attributed to a timeout', async (t) => {
+await t.test('a lost quorum is reported, and waiting for a restart is not counted as a timer', async (t) => {
   const { truth, incidents } = await trial.play([
     { action: 'kill', role: 'leader', gapMs: 0, lastsMs: 16_000 },
     { action: 'kill', role: 'follower', gapMs: 3_000, lastsMs: 14_000 },

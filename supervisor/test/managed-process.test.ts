@@ -9,7 +9,7 @@ import { reportedStatus } from '../src/processes/prober.js';
 import { createProgress } from '../src/processes/progress.js';
 import { recordDataLoss } from '../src/processes/restarts.js';
 
-t.test('the output file of a component is truncated when too large, and contains the reason for its exit', async (t) => {
+t.test('an oversized output file is truncated, and still shows why the component exited', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-output-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const real = createRealWorld({ host: 'supervisor' });
@@ -57,6 +57,7 @@ t.test('a component reports that it is ready, and waiting callers get a response
     require('node:fs').writeSync(fd, 'leader\\n');
     setInterval(() => {}, 1000);`;
   writeFileSync(entry, script);
+  // Disables the response timeout, so that only a notification can complete a wait.
   const hourMs = 3_600_000;
   const timers = { ...world.timers, setTimeout: (work: () => void) => world.timers.setTimeout(work, hourMs) };
   const reported = () => [reportedStatus(component)];

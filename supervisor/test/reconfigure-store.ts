@@ -47,6 +47,7 @@ export class SimulatedStore {
     return namesIn(this.stored, 'etcd-raft');
   }
 
+  /** Advances virtual time until `work` settles. */
   async run<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const done = () => {

@@ -25,6 +25,7 @@ let server: DashboardServer | undefined;
 async function receive(message: ToWorker, post: Post): Promise<void> {
   switch (message.type) {
     case 'trail':
+      // Replays the run up to an earlier time, so that a later rewind can continue from there.
       await replayer.reach(
         message.site,
         momentBefore(decodeMoment(message.moment), Math.round(message.atMs * 1_000)),

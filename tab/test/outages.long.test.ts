@@ -42,6 +42,7 @@ t.test(
     for (const [name, { tells, ask = 'service/web' }] of cases) {
       const why = await sh(`kubelab why ${ask} -n ${name}`);
       const report = await reportsIn(name);
+      // The case `two` makes two breaking changes, so its incident count is not checked.
       if (name !== 'two')
         t.equal((await incidentsIn(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
       for (const text of tells) for (const output of [why, report]) t.match(output, text, `${name}: ${text}`);
@@ -54,7 +55,7 @@ t.test(
   },
 );
 
-t.test('`kubelab why` explains pods, connections, deletions and nodes, and uses the context namespace', async (t) => {
+t.test('`kubelab why` explains pods, connections, deletions and nodes', async (t) => {
   await sh('kubectl config set-context --current --namespace=image');
   const pod = await sh('kubectl get pods -o jsonpath={.items[0].metadata.name}');
   t.match(await sh(`kubelab why ${pod}`), /was scheduled.*cannot pull the image.*kubernetes-admin changed/s);

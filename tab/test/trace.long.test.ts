@@ -33,7 +33,7 @@ const parseMessages = (output: string): OpenedMessage[] =>
     .split('\n')
     .map((line) => JSON.parse(line));
 
-t.test("a traced binding request shows its purpose, body, response and the resulting pod changes", async (t) => {
+t.test("a traced binding request shows its purpose, body, response and pod changes", async (t) => {
   const output = await traced('--bodies --from scheduler', () =>
     sh('kubectl create deployment web --image=nginx'),
   );
@@ -202,7 +202,7 @@ t.test(
   },
 );
 
-t.test('restarting apiservers during an etcd outage does not reset the age of the last known state', async (t) => {
+t.test('restarting apiservers without etcd does not reset the age of the last known state', async (t) => {
   await sh('kubelab stop etcd-raft apiserver; kubelab start apiserver; sleep 6');
   const { lastKnown } = JSON.parse(await sh('kubelab why deployment/web -o json 2>/dev/null'));
   t.equal(lastKnown.source, 'history-0');

@@ -130,6 +130,7 @@ function objectSchema(nodes: number): Schema {
     if (part === undefined) break;
     properties[`${part.name}${at}`] = part.schema;
     remainingNodes -= part.nodes;
+    // After each full set of fields, nests a third of the remaining nodes, unless fewer than 60 remain.
     if (at % fieldTemplates.length !== fieldTemplates.length - 1 || remainingNodes < 60) continue;
     const nestedNodes = Math.ceil(remainingNodes / 3);
     properties[`section${at}`] =

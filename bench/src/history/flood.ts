@@ -11,7 +11,9 @@ const pollMs = 50;
 const silenceMaxMs = 30_000;
 
 export interface FloodMetrics {
+  /** The number of lines that the flooding pod wrote. */
   readonly written: number;
+  /** The number of lines that the history service returned. */
   readonly stored: number;
   /** Lines whose number does not follow that of the previous line. */
   readonly outOfOrder: number;

@@ -62,6 +62,7 @@ async function measureSources(
       await runPod(api, { name: source, image: image.names[source] });
     });
     metrics.set(`${source} to running container, s`, seconds);
+    // Moves the image store away, so that the next source starts with an empty store.
     await rename(join(data, 'images'), join(data, `images-${source}`));
   }
   if ((await readyTransition(api)) !== readySince) throw new Error('the node did not stay Ready');

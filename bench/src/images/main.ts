@@ -70,6 +70,7 @@ async function candidatesOf(
   }
   const measure = part === 'rerun' ? measureRerun : measureFirstUse;
   const checkouts = directory === undefined ? [root] : [root, resolve(directory)];
+  // An unmeasured first run fills the image cache.
   if (part === 'rerun') for (const checkout of checkouts) await measure(checkout, image);
   return checkouts.map((checkout) => ({
     name: checkout === root ? 'this checkout' : machine(checkout).commit || 'the other checkout',

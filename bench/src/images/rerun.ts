@@ -33,8 +33,8 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
 }
 
 /**
- * Writes a minimal `kubelab test` scenario and returns its path. The scenario has no client traffic, because
- * only setup and cleanup are measured.
+ * Writes a minimal `kubelab test` scenario and returns its path. The cluster is that of a test with a client,
+ * but the client is omitted, because only setup and cleanup are measured.
  */
 async function writeScenario({ folder, archive, names }: BenchImage, source: Source): Promise<string> {
   const labels = { app: 'bench' };

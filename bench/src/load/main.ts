@@ -29,6 +29,7 @@ export interface LoadOptions {
 interface Metrics {
   readonly loadAverage: number;
   readonly requests: number;
+  /** The number of failed requests. */
   readonly failed: number;
   readonly slowestMs: number;
   /** How often a node was considered lost. */
@@ -36,6 +37,7 @@ interface Metrics {
   readonly evictions: number;
   readonly podsReplaced: number;
   readonly restarts: number;
+  /** The first five error messages. */
   readonly failures: readonly string[];
 }
 

@@ -13,6 +13,7 @@ const minutesAfter = 11;
 const settleMs = 5_000;
 
 interface Row {
+  /** The label of the sample, such as "round 3". */
   readonly when: string;
   /** Heap and buffers after a garbage collection. */
   readonly heldBytes: number;

@@ -1,6 +1,7 @@
 // Node.js loads this file before each process of the cluster. heap-probe.ts describes the files.
 
-// An import would also load the lazy exports of node:fs, which would add to the measured memory.
+// Uses getBuiltinModule(), because an import would also load the lazy exports of node:fs, which would add to
+// the measured memory.
 const { existsSync, renameSync, rmSync, writeFileSync } = process.getBuiltinModule('node:fs');
 
 const reportEveryMs = 2_000;

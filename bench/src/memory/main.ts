@@ -21,6 +21,7 @@ const compactionIntervalMs = 20_000;
 const compactedAfterMs = 8 * compactionIntervalMs;
 
 interface Row {
+  /** The label of the sample, such as "round 3". */
   readonly when: string;
   readonly storeBytes: number;
   readonly apiserverBytes: number;

@@ -18,7 +18,7 @@ export interface ProxyBenchOptions {
 
 const clients = 50;
 
-/** `goal`: the fraction of HAProxy's rate that kube-proxy should reach. */
+/** The benchmark cases. `goal` is the fraction of HAProxy's rate that kube-proxy should reach. */
 const rows = [
   { name: 'new connections', unit: '/s', path: '/', headers: ['Connection: close'], goal: 0.6 },
   { name: 'requests on kept connections', unit: '/s', path: '/', headers: [], goal: 0.8 },

@@ -71,6 +71,8 @@ async function repeatEpisode(
   for (let agoMs = pastMs; agoMs >= 0; agoMs -= episodeEveryMs)
     for await (const { head, body } of source.blocks()) {
       const isInEpisode = head.toMs >= recording.episodeFromMs;
+      // The oldest copy holds only the deployment that precedes the episode. Every later copy holds only the
+      // episode.
       if (agoMs === pastMs ? isInEpisode : !isInEpisode) continue;
       const text = backdateText((isCompressed ? inflateRawSync(body) : body).toString(), agoMs);
       await target.append(backdateHead(head, agoMs), isCompressed ? deflateRawSync(text) : Buffer.from(text));

@@ -18,7 +18,10 @@ export interface DriverTask {
     | 'watch'
     | 'fill'
     | 'longestGap'
-    /** Tries to write until it succeeds. Both quantiles are the time of that write, in ms since 1970. */
+    /**
+     * Tries to write until it succeeds. In the report, `p50Ms` and `p99Ms` are the time of that write, in ms
+     * since 1970.
+     */
     | 'untilWritten';
   /** Number of parallel loops, each with one operation at a time; for `watch`, the number of watchers. */
   readonly clients: number;

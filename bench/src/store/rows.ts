@@ -115,6 +115,7 @@ export const failoverRow: Row = {
     await sleep(1_500);
     const leader = cluster.leader();
     await cluster.stop('SIGKILL', leader);
+    // For this operation, the driver reports the longest gap between writes in `p50Ms`.
     const { p50Ms } = await writing;
     cluster.start(leader);
     await untilWritable(cluster);

@@ -34,8 +34,8 @@ const variants = [
 ] as const;
 
 /**
- * `calls` is the number per slice. Slices are short, so that other work on the machine
- * affects neighbouring slices equally.
+ * The requests to measure. `calls` is the number of requests per slice. Slices are short, so that other work
+ * on the machine affects neighbouring slices equally.
  */
 const rows = [
   { name: 'create ConfigMap', call: createConfigMap, calls: 100 },

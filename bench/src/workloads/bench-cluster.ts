@@ -31,7 +31,7 @@ export class BenchCluster {
     await this.processes.up('--nodes', String(nodes), '--hollow-nodes', String(hollowNodes), ...runtime);
   }
 
-  /** `pid` is 0 if the component does not run. */
+  /** Returns a component's process ID and address. `pid` is 0 if the component is not running. */
   async component(name: string): Promise<{ readonly pid: number; readonly address: Address }> {
     const found = await this.processes.component(name);
     const [host = '', port] = found.address.split(':');

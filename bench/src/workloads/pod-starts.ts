@@ -30,7 +30,9 @@ export interface PodStarts {
   readonly oneReadyMs: number;
   /** Like `oneReadyMs`, for a pod without a readiness probe, as created by `kubectl create deployment`. */
   readonly oneStartedMs: number;
+  /** How many pods were started at once. */
   readonly manyPods: number;
+  /** The time until all pods that were started at once are Ready. */
   readonly manyReadyMs: number;
   /** The memory of the pod's processes, with shared pages divided among their users. */
   readonly bytesPerPod: number;

@@ -57,7 +57,7 @@ export class ComponentQueries {
     return queryComponents(this.#context.world, targets, work, { ...this.#defaults, ...options });
   }
 
-  /** Connects on first use. */
+  /** Returns the connection to a component, and opens it on first use. */
   target({ name, listen }: Component): QueryTarget {
     const target = this.#targets.get(name) ?? {
       name,

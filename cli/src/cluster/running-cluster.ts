@@ -73,7 +73,7 @@ export async function chosenCluster(world: World, dataDirectory: string): Promis
   return isLater || (await isRunning(world, compose)) ? compose : processes;
 }
 
-/** Like chosenCluster(), but throws an error that explains how to create a cluster if there is none. */
+/** Like `chosenCluster`, but throws an error that explains how to create a cluster if there is none. */
 export async function requireCluster(world: World, dataDirectory: string): Promise<KnownCluster> {
   const known = await chosenCluster(world, dataDirectory);
   if (known !== undefined) return known;

@@ -46,6 +46,7 @@ export const addByHand: AddCommand = (program, host, getDataDirectory, withExitC
     .option('--all', 'select all etcd members, apiservers, controller-managers and schedulers', false)
     .addHelpText('after', byHandExamples('static scheduler-0', 'static --all'))
     .action(async (names: string[], { all }: { all: boolean }) => {
+      // Requires either names or --all, but not both.
       if (all === names.length > 0) throw new UsageError('specify components, or use --all', 2);
       await (await import('../actions/by-hand/static-pods.js')).makeStatic(
         host,

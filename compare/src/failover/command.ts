@@ -85,6 +85,7 @@ export async function compareFailover(args: string[], print: (...lines: string[]
   const folder = resolve(process.env.INIT_CWD ?? '', values.out);
   const programs = sides.includes('kubernetes') ? await findPrograms() : '';
   mkdirSync(folder, { recursive: true });
+  // Set in the child process that is spawned below. The child records one run in its empty network namespace.
   const { KUBELAB_COMPARE_SIDE } = process.env;
   if (KUBELAB_COMPARE_SIDE !== undefined && Object.keys(networkInterfaces()).length === 0) {
     const name = oneOf(sideNames, KUBELAB_COMPARE_SIDE);

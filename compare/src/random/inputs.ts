@@ -2,7 +2,10 @@ import { things } from '../scenarios/api/custom.js';
 import { anyFields, define, lines, thing, version } from '../scenarios/registry/parts.js';
 import type { RandomChoice } from './pick.js';
 
-/* Generates comparison scripts of random, often malformed patches and selectors. All generated steps are reads or dry runs, so a difference can be reproduced from one step alone. */
+/*
+ * Generates comparison scripts of random, often malformed patches and selectors. All generated steps are
+ * reads or dry runs, so a difference can be reproduced from one step alone.
+ */
 
 const inputCount = 150;
 const repeat = <T>(count: number, make: () => T) => Array.from({ length: count }, make);

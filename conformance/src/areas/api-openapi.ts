@@ -11,8 +11,8 @@ const check = areaOf('api-machinery');
 const withKubectl = { needs: ['kubectl'] as const };
 
 /**
- * Waits until /openapi/v2 has the definitions in `names` (such as `v1.Lab`) for the check's API group, and
- * none of `gone`.
+ * Waits until /openapi/v2 has the expected definitions (such as `v1.Lab`) for the check's API group, and none
+ * of `gone`.
  */
 async function untilPublished(
   lab: Lab,

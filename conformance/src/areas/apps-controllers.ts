@@ -30,7 +30,7 @@ function setTemplate(lab: Lab, plural: string, podSpec: object): Promise<ApiObje
   return lab.patch(plural, 'web', { spec: { template: { spec: podSpec } } }, { type: 'strategic' });
 }
 
-/** Changes an environment variable in the pod template, which triggers a rollout. */
+/** Returns a pod spec patch that changes an environment variable, to trigger a rollout. */
 function stepEnvPatch(value: string): object {
   return { containers: [{ name: 'main', env: [{ name: 'STEP', value }] }] };
 }

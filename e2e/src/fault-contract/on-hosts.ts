@@ -31,6 +31,10 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
     return child;
   };
   const boot = () => start('unshare', '--net', 'sh', '-c', 'ip link set lo up; echo 0; exec cat');
+  /**
+   * Connects a new host to the router, and returns the command that runs the test client or server on that
+   * host.
+   */
   const attach = async (router: ChildProcess, side: keyof typeof nets) => {
     const host = await boot();
     await shell(

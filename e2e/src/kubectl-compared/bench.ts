@@ -102,6 +102,7 @@ export class ResettableCluster {
     const writes = (await this.#currentRevision()) - this.#revision;
     const changes = new Map<string, KubeObject | null>();
     for (const kind of this.#kinds) {
+      // Each write increases the revision, so there cannot be more changed objects than writes.
       if (changes.size >= writes) break;
       const current = new Map((await this.#list(kind)).map((object) => [keyOf(object), object]));
       for (const key of [...current.keys(), ...this.#known.keys()].filter((other) =>

@@ -65,6 +65,7 @@ export function maskedOutput(line: string, output: string): string {
       .split(/\n|[,;] |: \[?|[[\]]/)
       .sort()
       .join('\n');
+  // The JSONPath steps `..` and `.*` visit Go maps in random order, so sort the words of each output line.
   return /\.[.*]/.test(line)
     ? text.replace(/.+/g, (words) => words.split(' ').filter(Boolean).sort().join(' '))
     : text;

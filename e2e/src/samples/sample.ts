@@ -32,7 +32,7 @@ export interface Subject {
   readonly object: KubeObject;
 }
 
-/** The object is named after the namespace, unless the sample has a name. */
+/** Parses a sample's YAML. The object is named after the namespace, unless the sample has a name. */
 export function subjectOf(sample: Sample, namespace: string, position: number): Subject {
   const [apiVersion = '', kindName = ''] = sample.kind.split(' ');
   const [version = '', group = ''] = apiVersion.split('/').reverse();

@@ -34,7 +34,7 @@ t.teardown(() => comparison.close());
 const timeout = 120_000 + 5_000 * cases.length;
 t.setTimeout(timeout);
 
-t.test('the built-in kubectl behaves like the real kubectl, or rejects the command as unsupported', { timeout }, async (t) => {
+t.test('the built-in kubectl matches the real kubectl, or rejects the command', { timeout }, async (t) => {
   const counts = { same: 0, refused: 0, known: 0, differs: 0 };
   for (const testCase of cases) {
     const { verdict, expected, actual } = await comparison.run(testCase);

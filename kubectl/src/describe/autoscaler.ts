@@ -1,6 +1,7 @@
 import type { HorizontalPodAutoscaler, HPAScalingRules, MetricSpec, MetricStatus } from '@kubelab/api';
 import { indented, type Lines, labelLines, nameLines, section, table, timeText } from './layout.js';
 
+/** Returns the output of `kubectl describe` for a HorizontalPodAutoscaler. */
 export function describeAutoscaler({ metadata, spec, status }: HorizontalPodAutoscaler): Lines {
   const { scaleTargetRef: target, metrics = [], behavior } = spec ?? {};
   const conditions = (status?.conditions ?? []).map((condition) => [

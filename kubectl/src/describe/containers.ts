@@ -62,7 +62,9 @@ export function containerLines(
   return section(name, details);
 }
 
-/** Empty lines become a space, because the layout drops empty strings. */
+/**
+ * Splits command arguments into lines. Empty lines become a space, because the layout drops empty strings.
+ */
 const wordLines = (words: readonly string[]) =>
   words.flatMap((word) => word.split('\n')).map((line) => line || ' ');
 

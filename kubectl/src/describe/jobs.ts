@@ -1,3 +1,5 @@
+// The output of `kubectl describe` for Jobs and CronJobs.
+
 import { type CronJob, formatAge, type Job } from '@kubelab/api';
 import {
   controllerLine,

@@ -40,6 +40,7 @@ const systemFields = [
   ['Kube-Proxy Version', 'kubeProxyVersion'],
 ] as const;
 
+/** Returns the output of `kubectl describe` for a Node. */
 export async function describeNode(
   { metadata, spec = {}, status = {} }: Node,
   session: Session,

@@ -1,3 +1,5 @@
+// The output of `kubectl describe` for pods and pod templates.
+
 import {
   formatAge,
   type Pod,

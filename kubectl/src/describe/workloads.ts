@@ -1,3 +1,6 @@
+// The output of `kubectl describe` for Deployments, ReplicaSets, ReplicationControllers, DaemonSets,
+// StatefulSets and PodDisruptionBudgets.
+
 import {
   type DaemonSet,
   type Deployment,

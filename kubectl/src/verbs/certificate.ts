@@ -3,6 +3,7 @@ import { KubectlError } from '../contract.js';
 import type { Verb } from '../session.js';
 import { readSelectedObjects } from '../targets.js';
 
+/** Builds `kubectl certificate approve` or `kubectl certificate deny`. */
 const decisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): Verb => ({
   name: `certificate ${action.toLowerCase()}`,
   usage: 'NAME...',

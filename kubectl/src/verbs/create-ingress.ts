@@ -27,6 +27,7 @@ export const createIngress: Verb = {
       host,
       http: { paths: rules.filter((rule) => rule.host === host).map(({ path }) => path) },
     }));
+    // Use only the first TLS rule of each host, and skip it if it has neither a host nor a Secret.
     const secured = rules.filter(
       (rule) =>
         (rule.host ?? rule.secret) && rule === rules.find(({ host, hasTls }) => hasTls && host === rule.host),

@@ -24,6 +24,7 @@ export const createToken: Verb = {
       })
       .catch(failedTo('create token:'));
     const { terminal } = session.context;
+    // A trailing newline is added only on a terminal, so that piped output contains only the token.
     terminal.write(
       Buffer.from(`${isObject(status) ? status.token : ''}${terminal.columns === undefined ? '' : '\n'}`),
     );

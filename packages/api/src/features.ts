@@ -7,7 +7,10 @@ export interface Feature {
   readonly since?: number;
   /** The last minor version in which the feature is enabled by default. */
   readonly until?: number;
-  /** kubelab also enables the feature in the versions before `since`. */
+  /**
+   * kubelab also enables the feature in the versions before `since`, because kubelab shipped it before the
+   * version was selectable.
+   */
   readonly isEarly?: true;
   /**
    * The feature's kinds and fields are stored with a warning, because no component of kubelab acts on them.

@@ -340,7 +340,7 @@ t.test('the AGE column is formatted as in kubectl', async (t) => {
   for (const [ms, text] of rows) t.equal(formatAge(ms), text, `${ms} ms`);
 });
 
-t.test('a generated name ends in five letters and has at most 63 characters', async (t) => {
+t.test('generated names have a suffix and fit in 63 characters; times drop milliseconds', async (t) => {
   const random = { int: () => 0 };
   t.equal(generateName('web-', random), 'web-bbbbb');
   t.equal(generateName('x'.repeat(80), random), `${'x'.repeat(58)}bbbbb`);

@@ -191,7 +191,7 @@ t.test('each kind gets the same defaults as in Kubernetes', async (t) => {
   }
 });
 
-t.test('explicit values are not overwritten, and the volume sources of a pod get their defaults', async (t) => {
+t.test('explicit values are not overwritten, and pod volumes get their defaults', async (t) => {
   t.match(defaulted('sc', { provisioner: 'p', reclaimPolicy: 'Retain' }), { reclaimPolicy: 'Retain' });
   t.match(defaulted('cj', { spec: { suspend: true, failedJobsHistoryLimit: 0 } }), {
     spec: { suspend: true, failedJobsHistoryLimit: 0 },

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { deepEqual, parseJsonStrictly } from '../src/index.js';
 
-t.test('deepEqual treats absent and undefined fields as equal, and ignores inherited properties', async (t) => {
+t.test('deepEqual treats undefined fields as absent, and ignores inherited properties', async (t) => {
   const cases: readonly (readonly [unknown, unknown, boolean])[] = [
     [{ a: undefined }, {}, true],
     [{ a: 1, b: { c: [1] } }, { b: { c: [1] }, a: 1 }, true],

@@ -65,7 +65,7 @@ t.test('the generated tables are current; `npm run generate` writes them', async
     t.equal(readFileSync(new URL(`../../../../${path}`, import.meta.url), 'utf8'), text, path);
 });
 
-t.test('each name and short name identifies one kind', async (t) => {
+t.test('each name identifies one kind, and discovery lists the preferred version first', async (t) => {
   t.equal(findResourceByName('hpa')?.version, 'v2');
   t.equal(findResourceByName('events')?.group, '');
   t.equal(findResourceByName('events.events.k8s.io')?.group, 'events.k8s.io');

@@ -30,7 +30,7 @@ t.test('a new object loses disabled fields and gets all defaults', async (t) => 
   t.match(JSON.stringify(object.spec), '"apiVersion":"v1"');
 });
 
-t.test('a pod template stored by an earlier release stays unchanged in a Deployment and its ReplicaSet', async (t) => {
+t.test('a stored pod template stays unchanged in a Deployment and its ReplicaSet', async (t) => {
   const stored = decodeWithDefaults(deploymentKind, workload());
   const updated = deepClone(stored);
   applyLateRules(deploymentKind, updated, stored);

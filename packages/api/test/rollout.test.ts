@@ -12,7 +12,7 @@ const oneReady = { replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableR
 const outdatedDaemonSet = { desiredNumberScheduled: 1, numberReady: 1, numberAvailable: 1 };
 const onDelete = { updateStrategy: { type: 'OnDelete' } };
 
-t.test('ready pods of an old template do not complete a rollout', async (t) => {
+t.test('the rollout stage depends on the workload kind, its update strategy and its status', async (t) => {
   for (const [kind, spec, status, stage] of [
     ['Deployment', {}, oneReady, 'complete'],
     ['Deployment', {}, { ...oneReady, observedGeneration: 1 }, 'unobserved'],

@@ -42,6 +42,7 @@ t.test('each feature names only kinds and fields that exist in its first Kuberne
   for (const type of Object.keys(schema))
     for (const { name, since = 0 } of objectType(type).values())
       added.set(`${type.split('.').at(-1)}.${name}`, since);
+  // The comparison is negated so that an unknown name, which gives NaN, is reported too.
   const wrong = Object.values(features).flatMap(({ since = 0, kinds = [], fields }) =>
     [...kinds, ...(fields?.split(/\s+/) ?? [])].filter((name) => !(Number(added.get(name)) <= since)),
   );

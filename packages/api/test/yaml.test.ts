@@ -164,7 +164,7 @@ t.test('a key that is not a string is refused', async (t) => {
   t.strictSame(parseYaml('1: a\ntrue: b\n'), { 1: 'a', true: 'b' });
 });
 
-t.test('the largest allowed body is handled quickly', async (t) => {
+t.test('a body of 600 kB is parsed quickly', async (t) => {
   const pod =
     '- kind: Pod\n  metadata: {name: a, labels: {a: b}}\n  spec:\n    containers:\n      - name: "c"\n';
   for (const [what, unit, end] of [

@@ -103,7 +103,8 @@ export interface DesiredFault<F> {
 export interface FaultActivity {
   readonly id: string;
   /**
-   * How often the fault has taken effect in this component. The sum over all components is the fault's total.
+   * How often the fault has taken effect since this component received it. The sum over all components is the
+   * fault's total.
    */
   readonly hits: number;
   /** Sentences for the user about what the fault cannot affect at the moment, and why. */

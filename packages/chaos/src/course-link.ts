@@ -6,7 +6,7 @@ export type CourseLink =
   /** `name` is the chapter's file name without `.md`. It is empty for a heading in the same chapter. */
   | { readonly to: 'chapter'; readonly name: string; readonly heading: string | undefined }
   | { readonly to: 'lab' | 'exercise'; readonly name: string }
-  /** Another file of the repository, which the page does not have. */
+  /** Another file of the repository, which the dashboard does not include. */
   | { readonly to: 'file'; readonly path: string };
 
 export function courseLink(href: string): CourseLink {

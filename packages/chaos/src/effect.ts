@@ -20,11 +20,17 @@ export type Effect =
   | { readonly kind: 'traffic'; readonly at: string; readonly ends?: PinnedEnds }
   /** A kubelet drops packets or freezes containers. */
   | { readonly kind: 'node'; readonly at: string; readonly fault: NodeDisturbance }
-  /** A kube-proxy holds the connections that cross a cut. The fault does not wait for one that is down. */
+  /**
+   * A kube-proxy stalls the connections that cross a network partition. The injection does not wait for a
+   * kube-proxy that is down.
+   */
   | { readonly kind: 'proxyCut'; readonly at: string; readonly ends: PinnedEnds; readonly oneWay: boolean }
   /** Executed once: a kubelet kills the containers of the pods with these UIDs. */
   | { readonly kind: 'crash'; readonly at: string; readonly pods: readonly string[] }
-  /** The process stays down or asleep while the fault lasts. `killed`: it gets no time to shut down. */
+  /**
+   * The process stays down or paused (`asleep`) while the fault lasts. `killed`: it gets no time to shut
+   * down.
+   */
   | {
       readonly kind: 'down' | 'asleep';
       readonly at: string;
@@ -33,7 +39,10 @@ export type Effect =
       /** In a power-off: the kubelet that has to cut the network before the process dies. */
       readonly silencedBy?: string;
     }
-  /** Set once. The fault ends when the component has a valid certificate again. */
+  /**
+   * Gives the component an expired certificate, once. The fault ends when the component has a valid
+   * certificate again.
+   */
   | { readonly kind: 'certificate'; readonly at: string }
   /** Executed once. The fault ends when the component is back. */
   | { readonly kind: 'kill' | 'restart'; readonly at: string }

@@ -16,6 +16,7 @@ export interface FaultSchedule {
   readonly startAfterMs: number;
   /** The time between injections. Undefined: inject once. */
   readonly everyMs: number | undefined;
+  /** The total number of injections. Infinity if there is no limit. */
   readonly times: number;
 }
 

@@ -43,6 +43,7 @@ export interface FaultType<F extends { readonly kind: string }> {
   readonly properties?: Readonly<Record<string, object>>;
   /** CEL rules for Fault objects. */
   readonly rules?: readonly { readonly rule: string; readonly message: string }[];
+  /** The arguments and options of `kubelab chaos inject` for this kind. */
   readonly command: FaultArguments;
   readonly form: FaultForm;
 }

@@ -89,8 +89,8 @@ export function neededTargets(fault: Fault): readonly string[] {
 }
 
 /**
- * Whether the fault fails if a part of it cannot be carried out. A fault that is not strict continues with a
- * warning so that existing scripts keep working.
+ * Whether the fault fails if a part of it cannot be carried out. A fault that is not strict predates this
+ * rule, and continues with a warning so that existing scripts keep working.
  */
 export function isStrict(fault: Fault): boolean {
   const hasPlacementTarget = namedTargets(fault).some((target) => parsePlacementTarget(target) !== undefined);

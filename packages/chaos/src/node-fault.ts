@@ -22,9 +22,12 @@ export interface NetworkCut {
 
 export type NodeDisturbance =
   | NetworkCut
-  /** Freezes the containers that run at the injection. */
+  /** Freezes the containers that are running when the fault is injected. */
   | { readonly action: 'freeze'; readonly pods: readonly string[] }
-  /** Cuts the node off and freezes its pods, before the node is killed. The next kubelet start ends it. */
+  /**
+   * Cuts the node off and freezes its pods, before the node is killed. The disturbance ends when the kubelet
+   * starts again.
+   */
   | { readonly action: 'powerOff' };
 
 /** A kubelet's report of its node's addresses, its pods, and the faults that it can apply. */

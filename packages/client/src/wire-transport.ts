@@ -81,6 +81,7 @@ async function send({ world }: WireContext, client: WireClient, request: ApiRequ
       return { ...responseHead(head), body: payload };
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
+      // The response may be too large for one message, so read it as a stream.
       if (isRead && error.code === 'resourceExhausted' && error.mayHaveExecuted)
         return readInPieces(client, request, Math.max(1, untilMs - world.clock.monotonicMs()));
       const canRetry = error.retryable || (isRead && error.code === 'unavailable');

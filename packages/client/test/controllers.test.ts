@@ -8,7 +8,7 @@ import { EventRecorder } from '../src/events.js';
 import { MemoryApi } from '../src/memory-api.js';
 import { simulatedHost } from './support.js';
 
-t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 blocks no controller', async (t) => {
+t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 blocks none', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('controller-manager');
   const warnings: unknown[] = [];

@@ -56,7 +56,7 @@ t.test('a watch resumes after its last event or bookmark, and lists again only a
   t.strictSame(changes, ['+a', '-a']);
 });
 
-t.test('a watch is reopened within 50 ms if it ends normally, fails after an event, or gets 503', async (t) => {
+t.test('a watch reopens within 50 ms if it ends normally, fails after an event, or gets 503', async (t) => {
   const broken = [line({ type: 'ADDED', object: pod('a') }), line(null)];
   for (const stream of [streamOf([]), streamOf(broken), streamOf([], 503)]) {
     const { transport, informer, pass } = setUpInformer();
@@ -68,7 +68,7 @@ t.test('a watch is reopened within 50 ms if it ends normally, fails after an eve
   }
 });
 
-t.test('a failed list is retried with backoff, and only a persistent 403 resolves whenSettled()', async (t) => {
+t.test('a failed list is retried with backoff; only a persistent 403 resolves whenSettled()', async (t) => {
   for (const code of [403, 404, 503]) {
     const { transport, informer, pass } = setUpInformer();
     transport.answer = () => reply('refused', code);

@@ -177,7 +177,7 @@ t.test('a holder restores a deleted Lease, keeps an edited one, and yields to an
   t.strictSame(election.terms, ['+a 0', '-a 15', '+a 30'], 'a Lease without a duration lasts 15 s');
 });
 
-t.test('while isUrgent is true, the holder takes a short Lease, and is replaced within four seconds', async (t) => {
+t.test('with isUrgent, the holder takes a short Lease, and is replaced within four seconds', async (t) => {
   let isUrgent = false;
   const { election, a, b } = await startTwoElectors({ isUrgent: () => isUrgent });
   isUrgent = true;

@@ -32,7 +32,7 @@ t.test('objects are created, patched, bound and deleted as by an apiserver', asy
   t.strictSame([api.writes.length, api.count('POST pods'), api.count('POST pods/binding')], [8, 2, 3]);
 });
 
-t.test('a watch delivers the changes of one kind after the given resourceVersion, until it is aborted', async (t) => {
+t.test('a watch delivers the changes of one kind after a resourceVersion, until aborted', async (t) => {
   const api = new MemoryApi();
   const namespaces = new Client(api).for(namespaceKind);
   const put = (name: string) =>

@@ -18,7 +18,7 @@ import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf } from
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
-t.test("only an upstream Kubernetes binary gets default flags, and the user's flags override them", async (t) => {
+t.test("only an upstream Kubernetes binary gets default flags, and user flags override them", async (t) => {
   const argumentsFor = (path: string, args: string[]) =>
     argumentsOf({
       program: { path, args, directory: '/d' },
@@ -93,6 +93,7 @@ t.test('a write continues the trace of the object that it references, for up to 
   t.equal(traceId('POST', 'services/web'), undefined);
   t.equal(traceId('GET', 'pods/web'), undefined);
   t.equal(traceId('POST', 'pods/web/binding'), 'a'.repeat(32));
+  // The body imitates protobuf, in which a UID is plain text.
   t.equal(traceId('POST', 'configmaps', `\x12$${uid}\x1a`), 'a'.repeat(32));
   const other = `00-${'c'.repeat(32)}-${'d'.repeat(16)}-01`;
   traceId('PUT', 'pods/web/status');
@@ -245,7 +246,7 @@ t.test("renewals extend a program's term, and reads or dry runs do not start a t
   t.equal(host.steps.at(-1)?.kind, 'lease.acquired', 'releasing the Lease does not report lease.lost');
 });
 
-t.test("a write continues the latest change's trace, except for Leases and the program's status writes", async (t) => {
+t.test("a write continues the latest change's trace, ignoring Leases and own status writes", async (t) => {
   const { world, telemetry, pass } = simulatedHost();
   const traces = new InferredTraces(telemetry.tracer, world.clock, 'mine');
   const event = line({

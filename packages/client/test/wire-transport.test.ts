@@ -29,7 +29,7 @@ async function connected(unary: UnaryHandler, stream = sending(['lar', 'ge'])) {
   return { transport, ...host };
 }
 
-t.test('requests and responses arrive unchanged, except that undefined query parameters are omitted', async (t) => {
+t.test('requests and responses arrive unchanged, except for undefined query parameters', async (t) => {
   const { transport, finish } = await connected(({ head, payload }) => {
     t.strictSame(head, { method: 'PUT', path: '/api', query: { a: '1' }, headers: {} });
     return { head: { code: 201, headers: { age: 3 } }, payload };

@@ -2,7 +2,8 @@ import { existsSync, openSync, readSync } from 'node:fs';
 import type { CpuTimes } from './stall-steps.js';
 
 /**
- * This file has the nanoseconds that the process has spent on a CPU and in the run queue: https://docs.kernel.org/scheduler/sched-stats.html
+ * This file has the nanoseconds that the process has spent on a CPU and in the run queue:
+ * https://docs.kernel.org/scheduler/sched-stats.html
  */
 const path = '/proc/self/schedstat';
 const cgroupRoot = '/sys/fs/cgroup';

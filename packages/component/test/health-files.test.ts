@@ -56,6 +56,7 @@ t.test('the liveness check detects a component that hangs', async (t) => {
   const watching = check(directory);
   const heartbeats = setInterval(() => writeFileSync(file, ''), 100);
   await world.timers.sleep(2_500);
+  // The check must still be running, because the file keeps being updated.
   t.equal(await Promise.race([watching, 'it watches']), 'it watches');
   clearInterval(heartbeats);
   t.match(await watching, { code: 1, stdout: 'tiny-0 has stopped responding' });
@@ -69,6 +70,7 @@ t.test('the health check returns immediately if the previous check was interrupt
   const file = join(directory, 'tiny-0.ready');
   writeFileSync(file, '');
   t.match(await check(directory), { code: 0 });
+  // An interrupted check leaves this marker file behind.
   writeFileSync(join(directory, 'tiny-0.mark.1'), '');
   const heartbeats = setInterval(() => writeFileSync(file, ''), 100);
   t.teardown(() => clearInterval(heartbeats));

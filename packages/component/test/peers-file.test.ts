@@ -12,7 +12,7 @@ const specs = {
 } as const;
 const known = Object.keys(specs);
 
-t.test('the peers file overrides the command line, and an updatable flag that it omits is reset', async (t) => {
+t.test('the peers file overrides the command line, and an omitted updatable flag is reset', async (t) => {
   const args = ['--apiserver', 'a:1', '--has-standby', '--first', 'x'];
   t.match(parseFlags(specs, args), { 'has-standby': { current: true } });
   const flags = parseFlags(specs, args, { apiserver: 'b:2' });

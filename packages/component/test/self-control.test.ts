@@ -26,7 +26,7 @@ const tlsOf = (name: string) =>
     certFile: pkiPath(name, 'crt'),
     keyFile: pkiPath(name, 'key'),
   });
-/** The test component writes this file where a kubelet would kill its pods. */
+/** The test component has no pods. It writes this file when it is told to kill them. */
 const machineFile = join(directory, 'machine');
 const waitTimeoutMs = 30_000;
 let port = 0;
@@ -135,7 +135,7 @@ t.test('only operators have access', async (t) => {
   t.ok(await tryGetStatus(port));
 });
 
-t.test('the clock of a running component can be skewed, and debug.faults lists the active faults', async (t) => {
+t.test('a running component accepts clock skew, and debug.faults lists the active faults', async (t) => {
   const clockOffsetMs = async () => Number((await sendRequest(port, 'tiny.now')).nowMs) - world.clock.nowMs();
   t.ok(Math.abs(await clockOffsetMs()) < 5_000);
   await sendRequest(port, 'debug.clock.set', { skewMs: 3_600_000 });
@@ -173,7 +173,7 @@ t.test('a paused component does not respond until its helper resumes it', async 
   await until(async () => (await tryGetStatus(port + holdPortOffset)) === undefined);
 });
 
-t.test('killing a paused process also kills its helper', async (t) => {
+t.test('the pause helper exits when the paused process is killed', async (t) => {
   await sendRequest(port, 'debug.process', { action: 'pause' });
   await until(async () => (await tryGetStatus(port)) === undefined);
   t.ok(await tryGetStatus(port + holdPortOffset));
@@ -216,7 +216,7 @@ t.test(
   },
 );
 
-t.test('after the expire action, clients reject the component\'s certificate until it is renewed', async (t) => {
+t.test('after expire, clients reject the component\'s certificate until it is renewed', async (t) => {
   await start();
   await t.rejects(sendRequest(port, 'debug.process', { action: 'expire' }), { code: 'failedPrecondition' });
   const name = expiredFile('tiny-0.crt').replace(/\.crt$/, '');

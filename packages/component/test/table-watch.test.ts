@@ -3,7 +3,7 @@ import { createRealWorld, type World } from '@kubelab/world';
 import t from 'tap';
 import { TableWatch } from '../src/table-watch.js';
 
-t.test('an nftables table that is created while nft lists the tables is not reported as removed', async (t) => {
+t.test('an nftables table created while nft lists the tables is not reported as removed', async (t) => {
   const real = createRealWorld({ host: 'component-test' });
   const lost: string[] = [];
   const follow = (table: string) => watch.follow(table, () => lost.push(table));

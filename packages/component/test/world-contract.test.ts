@@ -168,6 +168,7 @@ inEachWorld(
     const waiting = disk.lock(folder, { holder: 'member', waitMs: 20_000 });
     const [second] = await Promise.all([waiting, timers.sleep(10).then(() => first.release())]);
     await first.release();
+    // Releasing the first lock a second time must not release the second lock.
     await t.rejects(disk.lock(folder, { holder: 'other', waitMs: 0 }), { code: 'inUse', message: /member/ });
     await second.release();
   },

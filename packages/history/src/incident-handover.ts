@@ -2,7 +2,10 @@ import { outcomeText } from './incident-words.js';
 import type { Incident, IncidentList, IncidentStep } from './incidents.js';
 import { causesOf, componentOf, familyOf, stepsByNumber } from './timeline.js';
 
-/* Extracts the failover from an incident's timeline: when a component exited, which instance took over, and when the component was ready again. The reports after a kill or an injected fault show this. */
+/*
+ * Extracts the failover from an incident's timeline: when a component exited, which instance took over, and
+ * when the component was ready again. The reports after a kill or an injected fault show this.
+ */
 
 /** Calls an RPC method of the history service. `method` is the name without the prefix `history.`. */
 export type QueryHistory = <Result>(method: string, request?: object) => Promise<Result>;

@@ -98,6 +98,7 @@ function readPid(plan: Plan): Variable {
   const file = open(plan, monitorFiles.pid, O.RDONLY);
   plan.loop((leave) => {
     plan.when(plan.call('read the pid', 'read', file, character.address, 1), 'zero', leave);
+    // 48 is the ASCII code of "0".
     const digit = plan.compute('add', character, -48);
     plan.when(digit, 'failed', leave); // A negative value means a line break, which ends the number.
     plan.set(pid, plan.compute('add', plan.compute('multiply', pid, 10), digit));

@@ -106,6 +106,7 @@ function startProcess(
     becomeProcess(plan, process, { seccomp: linux.seccomp, ready: ready.writer });
   });
   plan.attempt('close', ready.writer);
+  // If the pipe closes without a byte, the child has failed before execve.
   plan.when(plan.attempt('read', ready.reader, plan.words(0), 1), 'zero', () => {
     plan.attempt('wait4', child);
     plan.exit(1);

@@ -2,7 +2,7 @@ import t from 'tap';
 import { allowed, PolicyIndex } from '../src/index.js';
 import { labelled, policy, selectNamespace, selectPod } from './world.js';
 
-t.test('evaluating all pairs of 1,000 pods against 200 policies takes less than 15 s of CPU time', async (t) => {
+t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s of CPU time', async (t) => {
   const spaces = Array.from({ length: 20 }, (_, at) => `n${at}`);
   const namespaces = spaces.map((name) => ({
     apiVersion: 'v1',

@@ -65,7 +65,7 @@ t.test('a certificate contains its owner, groups and hosts, and works for server
   });
 });
 
-t.test('a certificate is reissued only if its subject or hosts change, or if it is about to expire', async (t) => {
+t.test('a certificate is reissued if its subject or hosts change, or if it is about to expire', async (t) => {
   await inWorld(async (world, skewClock) => {
     const ensure = async (changed: Partial<CertificateRequest> = {}) => {
       await ensurePki(world, directory, [{ ...request, ...changed }]);
@@ -98,7 +98,7 @@ t.test('certificates and keys that do not match, or are not PEM, are replaced', 
   });
 });
 
-t.test('ensurePki rejects a mismatched, expiring or incomplete CA, and the error says what to do', async (t) => {
+t.test('ensurePki rejects a mismatched, expiring or incomplete CA, and says what to do', async (t) => {
   await inWorld(async (world, skewClock) => {
     await ensurePki(world, directory, [request]);
     const key = await read(world, 'ca.key');

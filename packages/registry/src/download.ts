@@ -28,6 +28,7 @@ export async function download({ timers }: World, writer: BlobWriter, source: Do
       await appendResponse(writer, source);
     } catch (error) {
       if (signal?.aborted === true) throw signal.reason;
+      // A connection that made progress resets the count of attempts.
       if (writer.bytes > before) attempt = 0;
       if (error instanceof DiskError || !isBrokenConnection(error) || attempt >= attemptsMax) throw error;
       await timers.sleep(retryMs, signal);

@@ -23,6 +23,7 @@ export function credentialsFor(reference: ImageReference, secrets: readonly Pull
   const sorted = keys.flatMap((key) => entries.filter((entry) => keyOf(entry) === key));
   const matching = sorted.filter((entry) => matchesImage(entry, reference));
   const isDockerHub = reference.registry === 'docker.io';
+  // If no entry matches an image on Docker Hub, fall back to the credentials for index.docker.io.
   const found =
     matching.length > 0 || !isDockerHub
       ? matching

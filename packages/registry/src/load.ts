@@ -77,6 +77,7 @@ export async function loadImageFile(
       return found;
     } catch (error) {
       const isUnreadable = error instanceof TarError || error instanceof SyntaxError;
+      // Error codes that start with Z come from zlib, and mean that decompression failed.
       if (!isUnreadable && !codeOf(error).startsWith('Z')) throw error;
       throw new RegistryError('invalid', `${path} is not an image, or is damaged: ${messageOf(error)}`);
     }
@@ -155,8 +156,9 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
 }
 
 /**
- * A layout names its images in full or only by tag. With only a tag, the file's name becomes the repository:
- * skopeo's `oci:busybox:latest` is loaded as `busybox:latest`.
+ * Returns the full name of an image in an OCI layout. A layout names its images in full or only by tag. With
+ * only a tag, the file's name becomes the repository: skopeo's `oci:busybox:latest` is loaded as
+ * `busybox:latest`.
  */
 function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): string {
   const given = nameAnnotations.map((key) => annotations[key]).find((value) => value !== undefined);

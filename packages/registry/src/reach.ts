@@ -7,8 +7,8 @@ import type { PullOptions } from './pull.js';
 import type { ImageReference } from './reference.js';
 
 /**
- * A timeout is needed because a firewall may drop packets silently. It is longer than the 5 s after which a
- * DNS resolver tries its next server.
+ * The default response timeout, needed because a firewall may drop packets silently. The timeout is longer
+ * than the 5 s after which a DNS resolver tries its next server.
  */
 const responseMsMax = 6_000;
 

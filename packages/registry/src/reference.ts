@@ -23,7 +23,10 @@ const tagPattern = /^\w[\w.-]{0,127}$/;
 const digestPattern = /^(?:sha256:[a-f0-9]{64}|sha512:[a-f0-9]{128})$/;
 const nameCharactersMax = 255;
 
-/** Also false for non-strings, which a registry's JSON may contain. */
+/**
+ * Whether `text` is a SHA-256 or SHA-512 digest. Returns false for non-strings, which a registry's JSON may
+ * contain.
+ */
 export const isDigest = (text: string): boolean => typeof text === 'string' && digestPattern.test(text);
 
 /**

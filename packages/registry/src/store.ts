@@ -382,7 +382,10 @@ export class ImageStore {
     return `${this.directory}/partial/${requireDigest(digest).replace(':', '-')}`;
   }
 
-  /** Uses a hash, because an image name may contain slashes or be too long for a file name. */
+  /**
+   * Returns the path of an image's record. The file name is a hash, because an image name may contain slashes
+   * or be too long for a file name.
+   */
   #nameFile(name: string): string {
     return `${this.directory}/names/${createHash('sha256').update(name).digest('hex')}.json`;
   }
@@ -416,7 +419,10 @@ export class ImageStore {
     }
   }
 
-  /** The folder is private, because the store may contain private images and setuid programs. */
+  /**
+   * Creates a subfolder of the store. The store's folder is private, because it may contain private images
+   * and setuid programs.
+   */
   async #makeFolder(name: string): Promise<void> {
     await this.#world.disk.makeDirectory(this.directory, { private: true });
     await this.#world.disk.makeDirectory(`${this.directory}/${name}`);

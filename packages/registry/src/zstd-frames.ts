@@ -17,7 +17,7 @@ const runLengthBlock = 1;
 
 const isSkippable = (magic: number) => magic >>> 4 === skippableMagic >>> 4;
 
-/** `start` has the first four bytes of a stream. */
+/** Detects a zstd stream by its first four bytes. */
 export function isZstd(start: Buffer): boolean {
   if (start.length < magicBytes) return false;
   const magic = start.readUInt32LE();
@@ -53,7 +53,10 @@ async function* readFrame(source: ByteReader): AsyncGenerator<Buffer> {
   }
 }
 
-/** The header's descriptor says which of its other fields exist (RFC 8878, section 3.1.1.1). */
+/**
+ * Returns the size of a frame header. The header's descriptor says which of its other fields exist (RFC 8878,
+ * section 3.1.1.1).
+ */
 function frameHeaderBytes(descriptor: number): number {
   const isSingleSegment = (descriptor & 0x20) !== 0;
   const window = isSingleSegment ? 0 : 1;

@@ -39,7 +39,7 @@ async function setUpCache(t: Test) {
   return { folder, directory, root: join(directory, 'layers-1'), registry, layer, open, run, downloads };
 }
 
-t.test('a later pull reuses cached layers, but still notices a moved tag or revoked credentials', async (t) => {
+t.test('a later pull reuses cached layers, but notices a moved tag or revoked credentials', async (t) => {
   const { registry, layer, run, downloads } = await setUpCache(t);
   await run();
   const { digest } = registry.addImage('app', 'latest', [layer, randomBytes(10)]);
@@ -89,7 +89,7 @@ t.test('the least recently used entries are evicted, and a failed save is a warn
   t.strictSame(readdirSync(`${root}/unpacked`), ['a', 'c']);
 });
 
-t.test('opening the cache removes the scratch folders of killed processes, but not of live processes', async (t) => {
+t.test('opening the cache removes the scratch folders of killed processes only', async (t) => {
   const { directory, root, open } = await setUpCache(t);
   const script = `
     const { disk } = (await import('@kubelab/world')).createRealWorld({ host: 'test' });
@@ -106,7 +106,7 @@ t.test('opening the cache removes the scratch folders of killed processes, but n
   await running.close();
 });
 
-t.test('the cache is private, and discards unpacked layers that other users could have modified', async (t) => {
+t.test('the cache is private, and discards unpacked layers that other users could modify', async (t) => {
   const { folder, root, open } = await setUpCache(t);
   const cache = await open();
   await cacheEntries(cache.binding).save('unpacked/a', 1, async () => {});

@@ -34,7 +34,7 @@ export class MockRegistry {
   readonly blobs = new Map<string, Buffer>();
   /** Manifests and indexes, keyed by `REPOSITORY:TAG` and `REPOSITORY@DIGEST`. */
   readonly #documents = new Map<string, Document>();
-  /** `METHOD PATH`, in the order in which they came. */
+  /** The received requests as `METHOD PATH`, oldest first. */
   readonly requests: string[] = [];
   readonly headers: IncomingMessage['headers'][] = [];
   /**

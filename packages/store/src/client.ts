@@ -218,6 +218,8 @@ class StoreClient implements Store {
       } catch (error) {
         if (!(error instanceof WireError)) throw error;
         const failure = fromWireError(error);
+        // Gives up on errors that even a read would not retry. Any other error is recorded as a member
+        // failure, even for a write that cannot be retried.
         if (gone() || this.#closed || !mayRetry(failure, false)) throw failure;
         const nowMs = clock.monotonicMs();
         failingSinceMs ??= nowMs;

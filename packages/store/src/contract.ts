@@ -1,7 +1,8 @@
 import type { Traceparent } from '@kubelab/telemetry';
 
 /**
- * The types of the key-value store that holds the cluster's state. They follow etcd v3's data model (https://etcd.io/docs/v3.5/learning/api/), with names in
+ * The types of the key-value store that holds the cluster's state. They follow etcd v3's data model
+ * (https://etcd.io/docs/v3.5/learning/api/), with names in
  * camelCase. Keys and values are bytes. Each transaction that changes something creates a revision; revisions
  * are numbers, exact below 2^53.
  */
@@ -335,7 +336,8 @@ export interface Store {
   compact(
     revision: number,
     options?: StoreCallOptions & {
-      /** Resolve only after the compacted revisions have been removed from storage. */ readonly physical?: boolean;
+      /** Resolve only after the compacted revisions have been removed from storage. */
+      readonly physical?: boolean;
     },
   ): Promise<void>;
   leaseGrant(request: LeaseGrantRequest, options?: StoreCallOptions): Promise<LeaseGrantResponse>;

@@ -18,6 +18,8 @@ function firstKey(method: string, payload: Uint8Array): string {
     if (method !== 'store.txn') return '';
     const compares = reader.uint();
     if (compares > 0) return reader.text();
+    // Without compares, uses the first success operation. Its key follows the operation count and a type
+    // byte.
     if (reader.uint() === 0) return '';
     reader.u8();
     return reader.text();
@@ -30,8 +32,8 @@ function firstKey(method: string, payload: Uint8Array): string {
 const clusterId = /^[0-9a-f]{16}$/;
 
 /**
- * The first message of a watch is a request, which starts with the key. All later messages are responses,
- * which start with the cluster ID.
+ * Returns the first key in a watch message. The first message of a watch is a request, which starts with the
+ * key. All later messages are responses, which start with the cluster ID.
  */
 function firstWatchedKey(reader: ByteReader): string {
   const text = reader.text();

@@ -148,7 +148,10 @@ export class Members {
     this.#stopFollowing = onChange(listed, (later) => this.#replace(later));
   }
 
-  /** An empty list is ignored, because a store always has a member. */
+  /**
+   * Applies a changed list of member addresses. An empty list is ignored, because a store always has a
+   * member.
+   */
   #replace(addresses: readonly Address[]): void {
     if (addresses.length === 0) return;
     const [before, home] = [this.#members, this.#memberAt(this.#home)];

@@ -25,7 +25,7 @@ t.test('positive and negative integers are decoded; invalid ones are refused', a
   t.throws(() => new ByteReader(large).int(), BytesError);
 });
 
-t.test('a compare with a negative number works as in etcd', async (t) => {
+t.test('a compare with a negative number survives encoding', async (t) => {
   const compare = [{ key, target: 'version', result: 'greater', number: -1 }] as const;
   const request = { compare, success: [{ type: 'put', key, value: key }], failure: [] } as const;
   t.match(decodeTxn(encodeTxn(request)), { compare });

@@ -116,7 +116,7 @@ async function take(responses: AsyncIterator<WatchResponse>, count: number): Pro
 const broken = new GrpcError({ code: grpcCodes.unavailable, details: 'the member died' });
 const all = { key: bytes('/'), rangeEnd: prefixEnd(bytes('/')), startRevision: 5 };
 
-t.test('if a stream breaks between the fragments of a revision, each event is still delivered once', async (t) => {
+t.test('if a stream breaks between the fragments of a revision, each event is delivered once', async (t) => {
   const fragmentedEvents = ['a', 'b', 'c', 'd'].map((key) => put(`/${key}`, 6));
   const { responses, sent, watch } = scriptedWatch({ ...all, fragment: true }, [
     {

@@ -110,7 +110,7 @@ t.test('64-bit numbers at the limits keep their value', async (t) => {
   t.equal(hexOf(m.leaseGrantRequest.encode({ ttl: -1 })), '08ffffffffffffffffff01');
 });
 
-t.test('numbers above 2^53: revisions are rounded down to an exact number, ids stay exact', async (t) => {
+t.test('numbers above 2^53: revisions are clamped to a safe integer, ids stay exact', async (t) => {
   const largest = 'ff ff ff ff ff ff ff ff 7f';
   t.equal(m.compactionRequest.decode(fromHex(`08 ${largest}`)).revision, Number.MAX_SAFE_INTEGER);
   t.equal(

@@ -35,7 +35,7 @@ class Cluster {
   /** A member that cannot reach the others and knows no leader. */
   cutOff: string | undefined;
   revision = 1;
-  /** Followers execute requests as the leader would, and name it in their responses. */
+  /** Followers execute requests as the leader would, and name the leader in their responses. */
   forwards = false;
   /** Name by which a member introduces itself and is named as leader. */
   readonly nameOf: (host: string) => string;
@@ -244,7 +244,7 @@ t.test('when its member dies, a client uses another within two seconds, and watc
   }
 });
 
-t.test('a client fails over when its member is removed from the address list, and its watch continues', async (t) => {
+t.test('a client and its watch fail over when their member is removed from the address list', async (t) => {
   const cluster = new Cluster(1);
   await cluster.run(async () => {
     const addresses = new Changing(addressesOf(['a']));
@@ -322,7 +322,7 @@ t.test(
   },
 );
 
-t.test('with all members down, calls fail at their deadline, and succeed once a member restarts', async (t) => {
+t.test('with all members down, calls fail at their deadline, and succeed after a restart', async (t) => {
   const cluster = new Cluster(7);
   await cluster.run(async () => {
     const store = cluster.client('client');

@@ -51,7 +51,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
     if (queue.length >= queueMax) drop(1, 'queue_full');
     else queue.push(span);
   });
-  /** Returns the delay until the next attempt. */
+  /** Sends the queued spans, and returns the delay until the next attempt. */
   const flush = async (): Promise<number> => {
     while (queue.length > 0) {
       const batch = queue.slice(0, batchMax);

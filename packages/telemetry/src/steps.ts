@@ -31,10 +31,10 @@ export type Step =
       'component'
     >
   | Variant<'component.ended', 'component', 'machine'>
-  // A component reports its own stall or lack of CPU time when that is over.
+  // A component reports its own stall or lack of CPU time after it has recovered.
   | Variant<'component.silent' | 'component.stalled', 'component', 'untilMs'>
   | Variant<'machine.overloaded', 'component', 'untilMs' | 'cpuLimit'>
-  // history-0 concludes the next four.
+  // The history service infers the next four variants from other observations.
   | Variant<'machine.ended' | 'machine.silent', 'machine'>
   | Variant<'cluster.ended', 'cluster', 'untilMs'>
   | Variant<'raft.majorityLost' | 'raft.majorityBack', 'store'>
@@ -54,7 +54,7 @@ export type Step =
       'node.missed' | 'node.lost' | 'node.notReady' | 'node.spared' | 'node.ready' | 'node.removed',
       'node'
     >
-  // The period ends with the first planned eviction.
+  // `untilMs` is the time of the first planned eviction.
   | Variant<'node.tainted', 'node', 'untilMs'>
   // `pod/NAMESPACE/NAME`
   | Variant<

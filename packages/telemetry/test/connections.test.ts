@@ -24,7 +24,7 @@ const message = {
 
 /**
  * Builds the record of a hop: one proxy's part of a connection. Hops are joined by socket address. In these
- * tests, `l:N` is an outgoing socket of the load balancer, and `p:N` is one of kube-proxy.
+ * tests, `l:N` is an outgoing socket of the load balancer, and `p:N` is an outgoing socket of kube-proxy.
  */
 function hopRecord(id: string, role: Hop['role'], more: Partial<Hop> = {}) {
   const metrics = { startMs: 0, durationMs: 1, sentBytes: 0, receivedBytes: 0, skipped: 0 };
@@ -46,7 +46,7 @@ function hopRecord(id: string, role: Hop['role'], more: Partial<Hop> = {}) {
 const takeConnections = (joiner: ConnectionJoiner, nowMs: number) =>
   joiner.take(nowMs).map(({ connection }) => connection);
 
-t.test('without a watcher, at most 20 connections per second are recorded, and the rest are only counted', async (t) => {
+t.test('without a watcher, connections above the rate limit are counted but not recorded', async (t) => {
   const world = createSimulation({ seed: 1 }).world('proxy');
   const telemetry = silentTelemetry(world, 'kube-proxy', 'kube-proxy-1');
   const recorder = new HopRecorder({ timers: world.timers, telemetry, role: 'kube-proxy' });

@@ -179,7 +179,7 @@ for (const [title, text, expected] of invalidRecordings) {
   });
 }
 
-t.test('a recording above the size limit is not read', async (t) => {
+t.test('a line above the size limit is rejected', async (t) => {
   const reader = new RecordingReader();
   reader.push(headerLine);
   t.throws(() => reader.push('x'.repeat(5 * 2 ** 20)), RecordingError);

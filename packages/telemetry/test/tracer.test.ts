@@ -51,7 +51,7 @@ t.test('new traces are sampled by ratio, based on their ids', async (t) => {
   );
 });
 
-t.test('spans that are not sampled have no cost and are not kept', async (t) => {
+t.test('spans that are not sampled are neither created nor stored', async (t) => {
   const tracer = tracerOf();
   const parent = newTraceparent(world.random);
   t.equal(tracer.start('one', 'internal', parent), undefined);

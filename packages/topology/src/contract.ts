@@ -159,7 +159,7 @@ export interface Site {
   listen(port: string): string;
   /** Returns the IP:PORT at which other components reach the instance's named port. */
   advertised(port: string): string;
-  /** Returns the HOST:PORT on the user's machine for a port of `Container.publishes`. */
+  /** Returns the HOST:PORT on the user's machine for a port in the container's `publishes`. */
   published(port: number): string;
   /** The address of its container. Undefined for a process. */
   readonly containerIp: string | undefined;

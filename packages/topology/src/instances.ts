@@ -23,6 +23,7 @@ export function numbersOf(topology: Topology, description: Description): readonl
   if (description.perNode) return nodes;
   const count = description.count(topology);
   const isOnNodes = topology.containers === true && description.container.address === 'machine';
+  // Instance N shares the network of node N + 1, so its number follows from the node's number.
   return isOnNodes ? nodes.slice(0, count).map((node) => node - 1) : upTo(count, 0);
 }
 

@@ -32,7 +32,7 @@ t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
   t.strictSame(duplicates([...numbers, supervisor]), []);
 });
 
-t.test('no two containers have the same address, and containers that share a node use different ports', async (t) => {
+t.test('container addresses are unique, and containers that share a node use different ports', async (t) => {
   const addresses = instances.flatMap(({ index, description: { container } }) =>
     container.address === 'machine' ? [] : [container.address + index],
   );

@@ -15,8 +15,8 @@ export class Changing<T> {
   }
 
   /**
-   * Calls the listeners in the order in which they were added, unless the value is equal to the current
-   * value.
+   * Replaces the value and calls the listeners in the order in which they were added. Does nothing if the
+   * value is unchanged.
    */
   set(value: T): void {
     if (JSON.stringify(value) === JSON.stringify(this.#current)) return;

@@ -34,8 +34,8 @@ export function dialWire(context: WireContext, options: DialOptions): WireClient
 
 /**
  * Requests and streams stay in `#waiting` until a connection is available. If a connection breaks, only the
- * requests already sent on it fail. If a server announces its shutdown, its requests in progress complete
- * while the client opens a new connection.
+ * calls already sent on it fail. If a server announces its shutdown, its requests in progress complete while
+ * the client opens a new connection.
  */
 class Client implements WireClient {
   readonly #context: WireContext;

@@ -235,7 +235,7 @@ export interface StreamMessage extends Message {
  * `resourceExhausted`, so memory is limited, and the reader can resume.
  */
 export interface WireStream extends AsyncIterable<StreamMessage> {
-  /** Returns false once the stream has ended. Never blocks; use writable() to limit the speed. */
+  /** Returns false once the stream has ended. Never blocks; use `writable` to limit the speed. */
   send(message: Message, options?: { readonly trace?: Traceparent | undefined }): boolean;
   /** Resolves when the queue is empty, or when the stream has ended. */
   writable(): Promise<void>;

@@ -22,6 +22,7 @@ export async function firstConnection(
     pending.add(attempt);
     if (index > 0) await timers.sleep(index * staggerMs, attempt.signal);
     const connection = await network.connect({ ...options, address, signal: attempt.signal });
+    // Another attempt has won, or the caller has given up, so this connection is not needed.
     if (attempt.signal.aborted) {
       connection.start({ message: () => {}, drain: () => {}, close: () => {} });
       connection.close(1000, 'done');

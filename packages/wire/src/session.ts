@@ -285,6 +285,7 @@ export class Session {
     this.#helloReceived = true;
     this.peerName = name;
     const { journal } = this.#context.telemetry;
+    // Only the names of components end in a number, as in `apiserver-0`.
     if (journal.isKept && /-\d+$/.test(name)) this.#savedMessages = new SavedMessages(journal);
     this.#handlers.opened();
   }

@@ -42,7 +42,7 @@ async function serve(hosts: Hosts, name: string): Promise<void> {
   await hosts.serve(host, [service]);
 }
 
-t.test('when its server is removed from the address list, a client fails over without losing requests', async (t) => {
+t.test('a client fails over without losing requests when its server is unlisted', async (t) => {
   const hosts = new Hosts();
   await hosts.run(async () => {
     for (const name of ['a', 'b', 'c']) await serve(hosts, name);

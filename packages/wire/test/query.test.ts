@@ -48,7 +48,7 @@ t.test('a query returns the responses that arrived, and a reason for each missin
   });
 });
 
-t.test('a dead component is reported as down immediately, and responds again right after a restart', async (t) => {
+t.test('a dead component is reported as down immediately, and responds right after a restart', async (t) => {
   const { hosts, world, serve, target, timed } = setUp();
   await hosts.run(async () => {
     hosts.host('a');
@@ -61,7 +61,7 @@ t.test('a dead component is reported as down immediately, and responds again rig
   });
 });
 
-t.test('load extends the timeout, and a component that times out under load is reported as busy', async (t) => {
+t.test('load extends the timeout, and a component that still times out is reported as busy', async (t) => {
   const { hosts, world, serve, target } = setUp(12);
   await hosts.run(async () => {
     await serve('slow', 2_000);

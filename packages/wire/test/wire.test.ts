@@ -77,7 +77,7 @@ t.test('requests of unauthorized clients are refused before they are parsed', as
   });
 });
 
-t.test('an oversized or unencodable message fails its request, but the connection stays usable', async (t) => {
+t.test('an oversized or unencodable message fails its request, but the connection survives', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   const large = new Uint8Array(limits.messageBytesMax);
@@ -358,7 +358,7 @@ t.test('both sides report the same message with the same size, also for response
   });
 });
 
-t.test('aborting a queued request drops it, and aborting a sent request cancels it on the server', async (t) => {
+t.test('an abort drops a queued request, and cancels a sent request on the server', async (t) => {
   const hosts = new Hosts();
   const [a, b] = [hosts.host('a'), hosts.host('b')];
   await hosts.run(async () => {

@@ -11,7 +11,7 @@ t.test('a document keeps its fields and its format; without a format it is forma
   t.strictSame(decodeDocument('a.json', new TextEncoder().encode('\ufeff{"a":1}\r\n'), known), { a: 1 });
 });
 
-t.test('a newer format throws NewerFormatError, and malformed content throws DamagedDocumentError', async (t) => {
+t.test('a newer format and malformed content throw different errors', async (t) => {
   t.throws(() => read('{"format":3,"b":{}}'), {
     name: 'NewerFormatError',
     message:

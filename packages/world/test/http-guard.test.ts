@@ -68,7 +68,7 @@ t.test('unusual request targets are parsed as paths', async (t) => {
   t.throws(() => requestUrl({ url: '*' }), TypeError);
 });
 
-t.test('headers and close messages may contain any characters', async (t) => {
+t.test('header values are encoded as UTF-8, and close reasons are cut between characters', async (t) => {
   t.equal(Buffer.from(headerValue('Zoë 漢'), 'latin1').toString(), 'Zoë 漢');
   t.equal(closeReason('short'), 'short');
   t.equal(closeReason('漢'.repeat(100)), '漢'.repeat(41));

@@ -79,7 +79,7 @@ t.test("messages arrive completely, in order and asynchronously, with the sender
   t.equal(client.peer.commonName, 'server');
 });
 
-t.test('connect() fails with a different CA, from a different network, or with an aborted signal', async (t) => {
+t.test('connect() fails with a different CA, from another network, or with an aborted signal', async (t) => {
   const { network, listener } = await connectPair();
   const to = { ...connectOptions, address: listener.address };
   t.equal(await errorCodeOf(network.connect({ ...to, tls: tls('client', 'other') })), 'tls');

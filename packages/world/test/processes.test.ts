@@ -3,7 +3,7 @@ import { createRealWorld } from '../src/index.js';
 
 const { processes, timers, random } = createRealWorld({ host: 'processes-test' });
 
-t.test('a process group can be signalled after its leader exits, but not by a reference from before a reboot', async (t) => {
+t.test('a process group can be signalled after its leader exits, but not after a reboot', async (t) => {
   // A unique sleep duration lets the test find this process by its command line.
   const seconds = `${1_000 + random.int(8_000)}.25`;
   const isSleepRunning = async () => {

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { createRealWorld } from '../src/index.js';
 
-t.test('pooled random bytes are never returned twice, and later calls do not overwrite earlier results', async (t) => {
+t.test('pooled random bytes are never returned twice, and are not overwritten by later calls', async (t) => {
   const { random } = createRealWorld({ host: 'test' });
   const seen = new Set<string>();
   const retained: [Uint8Array, string][] = [];

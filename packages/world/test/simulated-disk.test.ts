@@ -4,7 +4,7 @@ import { createSimulation, type Disk, type Simulation } from '../src/index.js';
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const seeds = Array.from({ length: 40 }, (_, seed) => seed);
 
-/** Runs `body` with the disk of host "a", and advances virtual time until it finishes. */
+/** Runs `body` with the disk of host "a", and advances virtual time until `body` finishes. */
 async function drive<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>): Promise<T> {
   let isSettled = false;
   const done = body(simulation.world('a').disk).finally(() => {

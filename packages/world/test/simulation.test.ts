@@ -90,7 +90,7 @@ t.test('a cancelled timer does not fire, even if it is cancelled between two cal
   t.strictSame(fired, ['kept']);
 });
 
-t.test('an interval repeats until it is cancelled; a tick that is due during a pause runs on resume', async (t) => {
+t.test('an interval repeats until it is cancelled; a tick due during a pause runs on resume', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const { timers, clock } = simulation.world('a');
   const fired: number[] = [];
@@ -157,7 +157,7 @@ t.test(
   },
 );
 
-t.test('a link that stays blocked breaks its connections at both ends, and new connections time out', async (t) => {
+t.test('a link that stays blocked breaks existing connections, and new connections time out', async (t) => {
   const simulation = createSimulation({ seed: 3 });
   const { client, closed } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { blocked: true });
@@ -205,7 +205,7 @@ t.test('child processes exit by signal or by themselves, and a power cut removes
   });
 });
 
-t.test('a crashed server is garbage-collected even if a client still references its connection', async (t) => {
+t.test('a crashed server is garbage-collected even if a client references its connection', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const listening = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
   const serve = async () => {

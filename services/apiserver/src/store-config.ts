@@ -4,7 +4,8 @@ import { currentOf, derived, type MayChange, type WireContext } from '@kubelab/w
 import { type Address, identityOf, readPemFile, type TlsMaterial, type World } from '@kubelab/world';
 
 /**
- * How the apiserver connects to its store: kubelab's built-in etcd, or a real etcd (3.4 or newer), without TLS if its URLs begin with `http://`.
+ * How the apiserver connects to its store: kubelab's built-in etcd, or a real etcd (3.4 or newer), without
+ * TLS if its URLs begin with `http://`.
  */
 export type StoreConfig = { readonly servers: MayChange<readonly Address[]> } & (
   | { readonly type: 'kubelab' | 'etcd'; readonly tls: TlsMaterial }

@@ -91,7 +91,7 @@ async function testRequests(t: Test): Promise<void> {
     }
   });
 
-  await t.test('an injected 409 rejects writes before they are applied, and does not affect reads', async (t) => {
+  await t.test('an injected 409 rejects writes before they are applied, but not reads', async (t) => {
     inject(t, { effect: 'fail', code: 409 });
     t.match((await create('refused')).json, { code: 409, reason: 'Conflict', details: { name: 'refused' } });
     t.equal((await server.call('GET', `${configMaps}/refused`)).code, 404);
@@ -183,7 +183,7 @@ async function testTransports(t: Test): Promise<void> {
 }
 
 async function testWatches(t: Test): Promise<void> {
-  await t.test('holdWatch pauses a watch at the named object, and ends it with 410 when healed', async (t) => {
+  await t.test('holdWatch pauses a watch at the named object; healing ends it with 410', async (t) => {
     const watch = await startWatch(server, { resourceVersion: await revision() });
     const fault = inject(t, { effect: 'holdWatch', name: 'h2' });
     for (const name of ['h1', 'h2', 'h3']) await create(name);

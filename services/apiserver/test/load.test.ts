@@ -54,7 +54,7 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
   t.strictSame(seen, ['read early', 'taken first', 'read large', 'read behind', 'taken last']);
 });
 
-t.test('concurrent reads share a revision request, but never a request that was already in flight', async (t) => {
+t.test('concurrent reads share a revision request, unless it is already in flight', async (t) => {
   const responses: ((revision: number) => void)[] = [];
   const check = new RevisionCheck(() => new Promise((resolve) => responses.push(resolve)));
   const first = check.current();

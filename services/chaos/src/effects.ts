@@ -81,6 +81,10 @@ function requireSelectors(fault: TrafficFault): void {
   }
 }
 
+/**
+ * Returns the pairs whose components are connected. Throws FaultError if no pair is connected, unless
+ * `mayBeEmpty` is set.
+ */
 function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = false } = {}): readonly Link[] {
   const linked = pairs.filter(({ from, to }) => areLinked(from, to));
   const [first] = pairs;

@@ -268,7 +268,7 @@ export class ChaosEngine {
     this.#store.update(id, { ending: true });
   }
 
-  /* ------------------------------------------------------------ keeping */
+  /* ------------------------------------------------------------ reconciling */
 
   /**
    * Continues the faults of an earlier engine: restarts the timers of active ones, and repeats unfinished

@@ -156,6 +156,7 @@ export class FaultController {
 
   #onRecordChanged({ object }: FaultRecord): void {
     if (object === undefined) return;
+    // `object` has the form "<UID of the Fault>/<index of the injection>".
     const uid = object.slice(0, object.lastIndexOf('/'));
     const found = this.#informer.list().find(({ metadata }) => metadata.uid === uid);
     if (found !== undefined) this.#queue.add(found.metadata.name);
@@ -313,8 +314,8 @@ function isCrd(value: unknown): value is CustomResourceDefinition {
 }
 
 /**
- * Returns whether `found` contains all fields of `wanted`. It may contain more,
- * because the apiserver adds defaults.
+ * Returns whether the actual value contains all expected fields. Extra fields are allowed, because the
+ * apiserver adds defaults.
  */
 function covers(found: unknown, wanted: unknown): boolean {
   if (Array.isArray(wanted))

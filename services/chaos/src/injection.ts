@@ -48,6 +48,8 @@ async function applyLasting(reconciler: Reconciler, { record, effects }: FaultEn
     (effect) => effect.kind === 'down' && effect.wholeNode && results[names.indexOf(effect.at)] === undefined,
   );
   const hasFailed = results.some((problem, index) => problem !== undefined && isRequired(names[index]));
+  // The injection fails if all targets failed, or if a required target failed. In the second case, it counts
+  // as partial instead if a whole node has already gone down, because the loss of its pods cannot be undone.
   if ((hasFailed && !hasKilledPods) || (names.length > 0 && problems.length === names.length))
     throw new WireError('unavailable', problems.join('; '));
   return { effects, targets: record.targets, problems };

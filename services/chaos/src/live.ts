@@ -156,6 +156,7 @@ async function isComponentReady(calls: ComponentCalls, name: string): Promise<bo
   }
 }
 
+/** Writes a test key. Returns the error message, or undefined if the write succeeded. */
 async function probeWrite(store: Store, value: string): Promise<string | undefined> {
   const put = { type: 'put' as const, key: encoder.encode(probeKey), value: encoder.encode(value) };
   try {

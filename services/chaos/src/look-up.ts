@@ -122,6 +122,7 @@ async function findPods(client: Client, set: PodSet): Promise<FaultPod[]> {
   }));
 }
 
+/** Returns the kubelet's information about its node, or an error message. */
 async function inspect(calls: ComponentCalls, node: string): Promise<NodeFacts | string> {
   try {
     const response = await calls.call(node, nodeFaultMethods.inspect, {});

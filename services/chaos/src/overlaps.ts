@@ -26,8 +26,8 @@ function conflictOf(affected: FaultEntry, cause: FaultEntry): string | undefined
       if (cause.effects.some(isOpposite))
         return `${cause.record.id} shifts the clock of ${at} in the opposite direction, and the offsets add up`;
     }
-    // A stopped kube-proxy cannot enforce a traffic fault. That needs no warning if the whole node is down or
-    // frozen, because its pods then send no traffic.
+    // A traffic fault may have no effect while its kube-proxy is stopped. That needs no warning if the whole
+    // node is down or frozen, because its pods then send no traffic.
     if (kind !== 'traffic' || kindOf(at) !== 'kube-proxy' || cause.record.nodes !== undefined) continue;
     if (blockingFaultOf(at, [cause]) !== undefined)
       return `${id} may not affect pods on the node of ${at} until ${cause.record.id} is healed, because ${at} applies it`;

@@ -20,5 +20,7 @@ export function reconfigured(entry: FaultEntry, names: readonly string[]): Fault
     (names.includes(effect.at) && (effect.kind !== 'link' || names.includes(effect.to)));
   if (effects.every(remains)) return undefined;
   const left = effects.filter(remains);
+  // `proxyCut` effects only stop kube-proxies from bypassing a partition, so they are dropped once no other
+  // effect remains.
   return { ...entry, effects: left.every(({ kind }) => kind === 'proxyCut') ? [] : left };
 }

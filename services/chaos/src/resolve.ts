@@ -74,6 +74,7 @@ function hitsWholeNode(effect: Effect): boolean {
   return effect.kind === 'node' ? !('pods' in effect.fault) : 'wholeNode' in effect && effect.wholeNode;
 }
 
+/** Finds the etcd leader and the active instances, but only for the roles that the fault mentions. */
 async function rolesFor(
   calls: ComponentCalls,
   fault: Fault,

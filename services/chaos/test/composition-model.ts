@@ -103,6 +103,9 @@ export const isHeld = (facts: Facts, name: string): boolean =>
  */
 export const isExternal = (key: string): boolean => /process|pods|expired/.test(key);
 
+/**
+ * Drops the facts that are zero, and the in-process facts of components that are stopped, paused or expired.
+ */
 function observable(facts: Facts): Facts {
   const isVisible = (key: string): boolean => isExternal(key) || !isHeld(facts, key.split(' ')[0] ?? '');
   return Object.fromEntries(Object.entries(facts).filter(([key, value]) => value !== 0 && isVisible(key)));

@@ -60,6 +60,7 @@ class Run {
     const usesKernel = /powerOff|pod/.test(JSON.stringify(this.accepted.get(id)?.fault));
     this.accepted.delete(id);
     const { notHealed } = await this.#assertFaultsPersist(this.cluster.engine.heal(id));
+    // Healing a power-off or a pod fault may have to wait for another active fault, which the reason names.
     const mayWait = (why: string): boolean =>
       usesKernel && this.accepted.has(/until (f\d+)/.exec(why)?.[1] ?? '');
     assert.deepEqual(

@@ -123,7 +123,7 @@ t.test('impossible faults are rejected with a suggested alternative', async (t) 
 });
 
 t.test(
-  'several faults of a component are combined, and each ends without affecting the others',
+  'several faults of a component are combined, and do not affect another component',
   async (t) => {
     const effects = [
       ...effectsFor({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', delay: '1s' }),

@@ -30,7 +30,7 @@ function isHealthy(cluster: SimulatedCluster): boolean {
 
 const stateOf = (cluster: SimulatedCluster, { id }: FaultRecord) => cluster.engine.find(id)?.state;
 
-t.test('a fault of any kind is in effect when inject() returns, and is removed when heal() returns', async (t) => {
+t.test('each kind of fault is in effect after inject() and is removed after heal()', async (t) => {
   await inCluster(async (cluster) => {
     const component = (name: string) => cluster.of(name);
     component('etcd-raft-1').role = 'leader';
@@ -83,7 +83,7 @@ t.test('a fault of any kind is in effect when inject() returns, and is removed w
   });
 });
 
-t.test('a kill fault is healed once its target has restarted; a podKill fault is healed immediately', async (t) => {
+t.test('a kill fault heals once its target restarts; a podKill fault heals immediately', async (t) => {
   await inCluster(async (cluster) => {
     const kill = await cluster.engine.inject({ kind: 'kill', target: 'etcd-raft-0' }, fromCommand);
     t.equal(stateOf(cluster, kill), 'active');
@@ -200,7 +200,7 @@ t.test(
   },
 );
 
-t.test('heal without an id also heals faults set outside the engine, and names unreachable components', async (t) => {
+t.test('heal() also removes untracked faults, and heal(id) reports an unreachable target', async (t) => {
   await inCluster(async (cluster) => {
     cluster.of('etcd-raft-0').links.set('etcd-raft-1', { blocked: true });
     cluster.of('node-1').faults.skewMs = 5;

@@ -25,7 +25,7 @@ function exerciseWith(changes: Readonly<Record<string, string>>): string {
 const applyStep = (kind: string, metadata: string) =>
   `[{ apply: { apiVersion: v1, kind: ${kind}, metadata: ${metadata} } }]`;
 
-t.test("an exercise lists its objects' namespaces, and conditions default to the exercise namespace", async (t) => {
+t.test("an exercise lists its namespaces; conditions default to the exercise namespace", async (t) => {
   t.match(parseExercise(exerciseWith({ steps: applyStep('Secret', '{ name: a, namespace: exercise-b }') })), {
     summary: { symptom: 'It is broken.\n\nHelp!', level: 1, runsInTab: true },
     namespaces: ['exercise', 'exercise-b'],

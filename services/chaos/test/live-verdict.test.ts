@@ -82,7 +82,7 @@ const faultFrom = (injectedAtMs: number, healedAtMs: number) => ({
   healedAtMs,
 });
 
-t.test('a fault\'s report waits until the etcd operations are checked past the end of the fault', async (t) => {
+t.test('a fault\'s report waits until etcd operations are checked past the end of the fault', async (t) => {
   await withEtcdMember(async (verdict, simulation) => {
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();
@@ -106,7 +106,7 @@ t.test('if etcd does not recover, the outage is measured until the report\'s dea
   });
 });
 
-t.test('while the verdict is off, etcd members are polled only during and shortly after a fault', async (t) => {
+t.test('with the verdict off, etcd members are polled only during and shortly after a fault', async (t) => {
   await withEtcdMember(async (verdict, simulation, { messages }) => {
     const { clock, timers } = simulation.world('chaos-0');
     const pollCount = () => messages.recent().filter(({ kind }) => kind === 'debug.raft').length;

@@ -62,7 +62,7 @@ t.test(
   },
 );
 
-t.test('a power-off disconnects the node before killing processes, even if the engine crashes midway', async (t) => {
+t.test('a power-off disconnects the node before it kills, even if the engine crashes', async (t) => {
   for (let crashAtMs = 0; crashAtMs <= 60; crashAtMs += 3) {
     const cluster = new SimulatedCluster(crashAtMs + 1, names);
     await cluster.run(async () => {

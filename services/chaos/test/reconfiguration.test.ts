@@ -26,7 +26,7 @@ const tlsOf = (commonName: string, group: string): TlsMaterial => ({
   identity: { commonName, organizations: [group] },
 });
 
-t.test('a fault is dropped when its target is removed, and does not affect a replacement of the same name', async (t) => {
+t.test('a fault ends when its target is removed, and does not affect a replacement', async (t) => {
   const names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
   const cluster = new SimulatedCluster(1, names);
   await cluster.run(async () => {

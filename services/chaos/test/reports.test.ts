@@ -209,6 +209,8 @@ t.test('an acknowledged write is lost if a watch has passed its revision without
       changed: true,
     });
   }
+  // Writes are identified by their start time. The watch skipped revision 6 (60 ms) and has not reached
+  // revision 8 (80 ms).
   const outcomes = writeOutcomes(recorder);
   t.strictSame(outcomes, { lost: [60], unseen: [80] });
   const log = new OperationLog();

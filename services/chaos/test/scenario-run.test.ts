@@ -100,7 +100,7 @@ async function runScenario(text: string, during: VerdictState, atEnd: VerdictSta
   return { events, proceeds: run.proceed() };
 }
 
-t.test('a violation in the final verdict fails the run, unless the scenario expects a violation', async (t) => {
+t.test('a violation in the final verdict fails the run, unless a violation is expected', async (t) => {
   t.match(await outcome('clean', 'clean', 'clean'), { done: true, passed: 1, failed: 0 });
   t.match(await outcome('clean', 'clean', 'violated'), { done: true, passed: 1, failed: 1 });
   t.match(await outcome('violated', 'violated', 'violated'), { done: true, passed: 1, failed: 0 });
@@ -141,7 +141,7 @@ t.test('a condition compares the hit count of the last fault', async (t) => {
   ]);
 });
 
-t.test('a failover test parses only with isFailoverTest, and enables the verdict only if a step needs it', async (t) => {
+t.test('a failover test needs isFailoverTest, and enables the verdict only if needed', async (t) => {
   const text = 'client: {}\nnamespace: shop\nsteps:\n  - delete: pod/a\n';
   const options = { isFailoverTest: true };
   t.throws(() => parseScenario(text), /line 1: this is a failover test/);

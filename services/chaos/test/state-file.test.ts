@@ -21,7 +21,7 @@ t.test('a state file from the first release is read, and written back with its f
   t.strictSame(await file.read(), state);
 });
 
-t.test('a newer format is rejected as too new; a damaged file is rejected with advice to remove it', async (t) => {
+t.test('a newer format is rejected, and the error for a damaged file advises removal', async (t) => {
   const directory = t.testdir();
   const file = new StateFile(world, directory);
   writeFileSync(`${directory}/faults.json`, '{"format":2,"faults":[]}');

@@ -5,7 +5,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { connectDisks } from '../src/machine/disks/connect.js';
 
-t.test('the CSI driver creates, attaches, clones and deletes disks, even under a very long path', async (t) => {
+t.test('the CSI driver creates, attaches, clones and deletes disks, even under a long path', async (t) => {
   const top = mkdtempSync(`${tmpdir()}/kubelab-disks-`);
   // On Linux, the path exceeds the length limit of Unix socket addresses.
   const directory = `${top}/${process.platform === 'linux' ? 'long'.repeat(30) : 'd'}`;
@@ -41,6 +41,7 @@ t.test('the CSI driver creates, attaches, clones and deletes disks, even under a
     volumeCapabilities,
     volumeContentSource: { volume: { volumeId: 'a' } },
   });
+  // The IDs other than `a` are invalid and must not delete anything.
   for (const volumeId of ['a', '..', '.state', '../..']) await csi.deleteVolume({ volumeId });
   t.equal(readFileSync(`${directory}/b/file`, 'utf8'), 'text');
   t.strictSame(

@@ -91,6 +91,7 @@ t.test('a request that offers HTTP/2 is served with HTTP/1.1', async (t) => {
     received += String(data);
   });
   while (!received.includes('GET /a undefined ;')) await once(client, 'data');
+  // Sends the last three bytes of the POST body, directly followed by the next request.
   client.write(' ofGET /c HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
   await once(client, 'close');
   t.match(received, /POST \/b undefined first of;/, 'the backend gets the body');

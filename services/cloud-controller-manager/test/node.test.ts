@@ -82,7 +82,7 @@ t.test(
   },
 );
 
-t.test("changes to the node list apply without a restart, and externally joined nodes are ignored", async (t) => {
+t.test("changes to the node list apply without a restart, and external nodes are ignored", async (t) => {
   const cluster = await CloudCluster.start(t);
   for (const name of ['node-1', 'node-2', 'joined']) await cluster.addNode(name);
   await markUnreachable(cluster, 'joined');

@@ -9,7 +9,7 @@ import { externalLocalProvisioner } from './controllers/volumes/external-provisi
 import { type ControllerManagerConfig, leaseName } from './start.js';
 
 /**
- * These controllers exist only in kubelab, so they run alongside an external controller-manager while that
+ * These controllers exist only in kubelab, so they run alongside an external controller-manager while it
  * holds the leader Lease.
  */
 const companions = [externalLocalProvisioner, nodeIpamController];

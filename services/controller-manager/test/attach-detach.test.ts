@@ -141,7 +141,7 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
   t.strictSame(await holders(), ['node-2']);
 });
 
-t.test('a terminating pod\'s volume stays attached to an unreachable node until the out-of-service taint', async (t) => {
+t.test('a terminating pod\'s volume stays on a lost node until the out-of-service taint', async (t) => {
   const { cluster, contend, holders, reported } = await start(t);
   await contend();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
@@ -152,7 +152,7 @@ t.test('a terminating pod\'s volume stays attached to an unreachable node until 
   t.strictSame([await holders(), await reported()], [['node-2'], undefined]);
 });
 
-t.test('a volume is force-detached from an unreachable node six minutes after its pod is deleted', async (t) => {
+t.test('a volume is force-detached from a lost node six minutes after its pod is deleted', async (t) => {
   const { cluster, contend, holders } = await start(t);
   await contend();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');
@@ -171,7 +171,7 @@ t.test('the attachments of a deleted node are released', async (t) => {
   t.strictSame(await holders(), ['node-2']);
 });
 
-t.test('when two nodes need a volume at once, ReadWriteOnce gets one attachment and ReadWriteMany two', async (t) => {
+t.test('if two nodes need a volume, ReadWriteOnce attaches once and ReadWriteMany twice', async (t) => {
   for (const [mode, count] of [
     ['ReadWriteOnce', 1],
     ['ReadWriteMany', 2],

@@ -126,7 +126,7 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
   t.equal(scene.status, undefined, "a node status change triggers no reconciliation");
 });
 
-t.test('failed pods of a node are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
+t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
   const failed = daemonPod('a-new', 'Failed');
   const scene = sceneOf({}, failed, bNew);
   const deletion = ['DELETE pods/a-new'];
@@ -151,7 +151,7 @@ t.test('failed pods of a node are deleted after 0, 1, 2 and 4 s; a spec change r
   ]);
 });
 
-t.test("default DaemonSet tolerations override matching template tolerations and preserve the rest", async (t) => {
+t.test("default DaemonSet tolerations override only matching template tolerations", async (t) => {
   const forever = { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' };
   const others = [
     { ...forever, key: 'k' },

@@ -127,7 +127,7 @@ t.test('a late request of a former leader does not resize a set that its success
   await t.rejects(late, /rejected our request/);
 });
 
-t.test('a broken image stalls the rollout until ProgressDeadlineExceeded, and a rollback recovers', async (t) => {
+t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recovers', async (t) => {
   const cluster = await start(t);
   await cluster.create(deploymentKind, deployment(4, { progressDeadlineSeconds: 20 }));
   await cluster.until('4 available', () => isDone(cluster));

@@ -70,7 +70,7 @@ t.test('maxSurge is rounded up, maxUnavailable down, and they are not both zero'
     );
 });
 
-t.test('proportional scaling favours the larger ReplicaSet; in a tie the newer grows and the older shrinks', async (t) => {
+t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the older shrinks', async (t) => {
   const cases: [old: number, current: number, spec: object, steps: string][] = [
     [8, 5, { replicas: 15, ...rolling(3) }, 'old=11 new=7'],
     [1, 1, { replicas: 3 }, 'new=2 old=1'],
@@ -230,7 +230,7 @@ t.test('the oldest revisions are deleted, if they are known to have no pods', as
   t.strictSame(await new Scene(deploymentController, deployment(spec, {}, deleting), ...sets).run(), []);
 });
 
-t.test('a failed ReplicaSet creation is reported; creating one with zero replicas records no Event', async (t) => {
+t.test('a failed ReplicaSet creation records an Event; creating an empty set does not', async (t) => {
   const scene = new Scene(deploymentController, deployment({ replicas: 0 }));
   scene.refusals.set('POST', apiError('Forbidden', 'quota'));
   await scene.run();

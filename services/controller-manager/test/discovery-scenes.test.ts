@@ -31,7 +31,7 @@ function sceneOf(controller: Controller, object: KubeObject): Scene {
   return scene;
 }
 
-t.test('namespace deletion waits until an aggregated API is available, then deletes that API\'s objects', async (t) => {
+t.test('namespace deletion waits for an aggregated API, then deletes that API\'s objects', async (t) => {
   const scene = sceneOf(namespaceController, {
     ...head('Namespace', 'default', deleting),
     spec: { finalizers: ['kubernetes'] },
@@ -46,7 +46,7 @@ t.test('namespace deletion waits until an aggregated API is available, then dele
   t.strictSame(await scene.put(apiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
 });
 
-t.test('garbage collection covers owners and dependents in an aggregated API once the API is available', async (t) => {
+t.test('garbage collection includes an aggregated API once that API is available', async (t) => {
   const scene = sceneOf(
     garbageCollector,
     head('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),

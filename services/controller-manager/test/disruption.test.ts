@@ -36,7 +36,7 @@ const table: readonly (readonly [spec: object, allowed: number, desired: number]
 const status = async (cluster: TestCluster) =>
   (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
 
-t.test('disruptionsAllowed is computed from minAvailable or maxUnavailable and the replica count', async (t) => {
+t.test('disruptionsAllowed depends on minAvailable or maxUnavailable and the replica count', async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment', 'replicaset', 'disruption'],
     script: () => ({ readyAfterMs: 500 }),

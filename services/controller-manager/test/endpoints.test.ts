@@ -303,7 +303,7 @@ t.test('as few slices as possible are written', async (t) => {
   t.strictSame(plan([]), { create: [], update: [['a', 0]], remove: ['b'] }, 'one empty slice stays');
 });
 
-t.test('Endpoints omit pods without the named port, and an ExternalName Service gets no Endpoints', async (t) => {
+t.test('Endpoints omit pods without the named port, and an ExternalName Service has none', async (t) => {
   const cluster = await start(t);
   const external = service({ type: 'ExternalName', externalName: 'x.example' });
   await cluster.create(serviceKind, { ...external, metadata: { name: 'external', namespace: 'default' } });

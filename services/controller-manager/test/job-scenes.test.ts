@@ -111,7 +111,7 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
     t.equal(actionFor({ ...pod('Failed'), status: { conditions: [{ type, status }] } }), action);
 });
 
-t.test('a terminating pod counts as failed, unless the Job replaces only Failed pods or has succeeded', async (t) => {
+t.test('a terminating pod counts as failed, unless the Job awaits its exit or succeeded', async (t) => {
   const pods = [pod('Running', 'going', deleting), pod('Running', 'busy'), pod('Failed', 'failed')];
   for (const [spec, ending, failed, released] of [
     [{}, undefined, 'going,failed', 2],
@@ -238,7 +238,7 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
   );
 });
 
-t.test("an indexed pod does not duplicate a finalizer or JOB_COMPLETION_INDEX from its template", async (t) => {
+t.test("an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from its template", async (t) => {
   const [own, other] = [{ name: 'JOB_COMPLETION_INDEX', value: 'x' }, { name: 'OTHER' }];
   const spec = {
     containers: [{ name: 'a', env: [own, other] }],

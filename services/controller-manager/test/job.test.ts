@@ -163,7 +163,7 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
   t.equal((await status(cluster))?.failed, undefined);
 });
 
-t.test('successPolicy: enough successful indexes complete the job, and the remaining pods are stopped', async (t) => {
+t.test('successPolicy: enough successful indexes complete the job and stop the other pods', async (t) => {
   const cluster = await start(t, (pod) => (index(pod) === 0 ? exits(0, 1_000) : { readyAfterMs: 100 }));
   const successPolicy = { rules: [{ succeededIndexes: '0', succeededCount: 1 }] };
   await cluster.create(
@@ -226,7 +226,7 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
   await cluster.until('another', async () => createdPodCount(cluster) === 2);
 });
 
-t.test('ttlSecondsAfterFinished deletes a job and its pods; a job with another managedBy is ignored', async (t) => {
+t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere is ignored', async (t) => {
   const cluster = await start(t);
   await cluster.create(jobKind, job({ ttlSecondsAfterFinished: 30 }));
   await cluster.until('complete', async () => (await condition(cluster, 'Complete')) !== undefined);
@@ -261,7 +261,7 @@ t.test('a crash between the two steps of counting pods loses none and counts non
   t.strictSame(counted.status.uncountedTerminatedPods?.succeeded, []);
 });
 
-t.test('index lists are parsed and formatted, and success and failure policy rules are matched', async (t) => {
+t.test('index lists are parsed and formatted, and success and failure policies are matched', async (t) => {
   t.strictSame([...parseIndexes('1,3-5,9', 6)], [1, 3, 4, 5]);
   t.equal(formatIndexes([5, 3, 4, 1, 7, 8]), '1,3-5,7,8');
   const spec = {

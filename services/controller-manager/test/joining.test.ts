@@ -64,6 +64,7 @@ t.test('cluster-info has a signature for each signing token, until the token exp
 
 t.test("only kubelab's kubelets are monitored for process exits, not upstream kubelets", async (t) => {
   const { world } = await TestCluster.start(t, { controllers: [], nodes: [] });
+  // Throws, so that the test can tell whether a process watch is attempted.
   const watchProcess = () => {
     throw new Error('watched');
   };

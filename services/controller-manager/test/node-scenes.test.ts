@@ -65,7 +65,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
   );
 });
 
-t.test('at most one node is tainted NoExecute every ten seconds, and none while no node is Ready', async (t) => {
+t.test('at most one node is tainted NoExecute per ten seconds, and none if no node is Ready', async (t) => {
   const [noSchedule, noExecute] = [taint('not-ready', 'NoSchedule'), taint('not-ready', 'NoExecute')];
   const unready = (name: string, taints = [noSchedule]) => node(name, 'False', { taints });
   const scene = new Scene(nodeLifecycleController, unready('a'), unready('b'), node('c'));
@@ -76,7 +76,9 @@ t.test('at most one node is tainted NoExecute every ten seconds, and none while 
   t.strictSame(scene.written('nodes/a')?.spec, { taints: [noSchedule] });
 });
 
-t.test('with at least three and 55 % of a zone\'s nodes unhealthy, evictions slow down, or stop in small zones', async (t) => {
+t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is small', async (t) => {
+  // The rate is reduced if at least three nodes and 55 % of a zone are unhealthy, but not if all are. A zone
+  // of up to 50 nodes is small.
   for (const [unhealthy, all, rate] of [
     [2, 3, 0.1],
     [3, 4, 0],
@@ -95,7 +97,7 @@ t.test('with at least three and 55 % of a zone\'s nodes unhealthy, evictions slo
   }
 });
 
-t.test("user-defined taints are preserved, and beta OS and arch labels are synced with the stable labels", async (t) => {
+t.test("user-defined taints are preserved, and beta labels are synced with stable labels", async (t) => {
   const taints = [
     taint('other', 'NoSchedule'),
     taint('disk-pressure', 'NoExecute'),
@@ -165,7 +167,7 @@ t.test('a node is lost 5 s after its kubelet exits, or 20 s if the kubelet never
   });
 });
 
-t.test('a heartbeat that was in flight when its kubelet exited does not delay failure detection', async (t) => {
+t.test('a heartbeat in flight when its kubelet exited does not delay failure detection', async (t) => {
   for (const [arrivalMs, isPortClosed, expected] of [
     [2_300, true, 'ended'],
     [2_300, false, undefined],

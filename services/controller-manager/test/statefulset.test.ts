@@ -251,6 +251,7 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
   );
   const before = await claims();
   await cluster.delete(persistentVolumeClaimKind, 'data-db-1');
+  // Any change to the StatefulSet triggers a reconciliation.
   await cluster.patch(statefulSetKind, 'db', { metadata: { annotations: { look: 'again' } } });
   await cluster.until('again', async () => (await claims()).length === 2, 10_000);
   t.not((await claims())[1]?.uid, before[1]?.uid);
@@ -305,7 +306,7 @@ t.test('maxUnavailable is the number of pods that are replaced at once', async (
   t.equal(steps.length, 2);
 });
 
-t.test('with whenDeleted: Delete, the StatefulSet owns its PVCs unless they have another controller', async (t) => {
+t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other controller', async (t) => {
   const cluster = await start(t);
   const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
   await cluster.create(

@@ -76,7 +76,7 @@ t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
   t.strictSame(cluster.errors, []);
 });
 
-t.test('a released PV is not rebound under Retain, and becomes Failed under Delete without a plugin', async (t) => {
+t.test('a released PV is not rebound under Retain, and fails under Delete without a plugin', async (t) => {
   const cluster = await start(t);
   await cluster.create(
     persistentVolumeKind,

@@ -141,7 +141,7 @@ t.test('a read without a response is sent to another apiserver', async (t) => {
   t.equal(await sendRequest(), 'second');
 });
 
-t.test('the proxy impersonates the user and groups, and rejects names that headers cannot carry', async (t) => {
+t.test('the proxy impersonates the user and groups, and rejects names invalid in headers', async (t) => {
   const tls = await certificate();
   const apiserver = createSecureServer({ cert: tls.certPem, key: tls.keyPem }, (request, response) => {
     const impersonation = ['impersonate-user', 'impersonate-group'].map((name) =>

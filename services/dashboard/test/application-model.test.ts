@@ -260,6 +260,7 @@ t.test('load balancer and API endpoint hops count as messages on the topology\'s
 
 t.test('connections have arrowheads, and are drawn around a node that is down', async (t) => {
   const chart = draw(applicationOf(1, 3), application);
+  // Each case lists the numbers of the node that is down, the kube-proxy and the target pod.
   for (const [down, proxy, pod] of [
     [1, 2, 2],
     [2, 1, 2],

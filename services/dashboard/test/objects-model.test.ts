@@ -250,6 +250,7 @@ t.test('a followed log continues where its stream ended, without missing or repe
   whole.push(all);
   t.match(textsOf(whole), ['09:01 one', '09:02 two', '09:02 two', '09:02 three', /x$/, /x$/, '09:04 four']);
   const wrong: number[] = [];
+  // Break the stream at every offset, but take large steps through the long line.
   for (let broken = 0; broken <= all.length; broken += broken > 50 && broken < 10_000 ? 997 : 1) {
     const log = new LogLines(100, true);
     log.begin();

@@ -43,7 +43,7 @@ t.test('the oldest tokens are evicted above the limit of 100', async (t) => {
   t.strictSame(sessions.redeem(tokens[1] ?? ''), admin);
 });
 
-t.test('a session survives a restart, but is rejected if expired, tampered with or signed by another key', async (t) => {
+t.test('a session survives a restart, but not expiry, tampering or a key change', async (t) => {
   const world = worldAt(0);
   const sealed = createSessions(world, 'key').seal(admin);
   const later = createSessions(world, 'key');

@@ -18,7 +18,7 @@ const snapshot = (name: string, state: State, role: string, sinceMs = 0) => {
 const linesOf = ({ list }: ActivityLog) =>
   list.toReversed().map(({ atMs, name, text }) => `${atMs} ${name} ${text}`);
 
-t.test('a leader failure is listed before its one election, even if the reports arrive out of order', async (t) => {
+t.test('a leader failure is listed before the election, even if it is reported later', async (t) => {
   const activity = new ActivityLog();
   activity.look(
     [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'follower')],

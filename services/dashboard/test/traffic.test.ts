@@ -39,7 +39,7 @@ t.test('a frame has the traffic since the previous one, and each name is sent on
   t.strictSame(traffic.take(), { ...nothingNew, flow: [] });
 });
 
-t.test('shortKind removes namespaces and object names from a message kind', async (t) => {
+t.test('namespaces and object names are removed from a message kind', async (t) => {
   const cases = {
     AppendEntries: 'AppendEntries',
     'GET /api/v1/namespaces/default/pods/web': 'GET pods',

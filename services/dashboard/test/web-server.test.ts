@@ -139,6 +139,7 @@ t.test('a WebSocket sends the session as a subprotocol, which the response does 
   t.match(String(error), /401/);
 });
 
+/** Sends a WebSocket upgrade request over a raw socket, and returns the response's status line. */
 async function upgradeStatusLine(path: string, ...headers: string[]): Promise<string> {
   const socket = connect({ host, port });
   const lines = [`GET ${path} HTTP/1.1`, `host: ${host}:${port}`, `origin: ${origin}`, ...headers];

@@ -123,7 +123,7 @@ t.test('DNS servers create their Service and add themselves to it', async (t) =>
   t.strictSame(api.ready(), ['dns-1'], 'a server removes itself when it stops');
 });
 
-t.test('a server is removed when its process has exited, and added again automatically', async (t) => {
+t.test('a running server that is wrongly reported as exited ends up ready again', async (t) => {
   const { api, ends } = await startBoth();
   const before = api.slicesByName.get('kube-dns-dns-1');
   ends.get('dns-0')?.();
@@ -158,7 +158,7 @@ t.test('an unresponsive server is removed, but is not removed again after it add
   t.strictSame(api.ready(), ['dns-0']);
 });
 
-t.test('a server that leaves the peer list is removed from the endpoints, and a new peer is watched', async (t) => {
+t.test('a removed peer is taken out of the endpoints, and a new peer is watched', async (t) => {
   const { api, servers, ends, peersOfFirst } = await startBoth();
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
@@ -170,7 +170,7 @@ t.test('a server that leaves the peer list is removed from the endpoints, and a 
   t.ok(ends.has('dns-2'));
 });
 
-t.test('failed writes are retried, unless another Service has the address', async (t) => {
+t.test('publishing continues after one attempt to create the Service fails', async (t) => {
   const api = new FakeApi();
   api.refuses = statusErrors.serviceUnavailable('no leader');
   await startBoth(api);

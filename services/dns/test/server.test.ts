@@ -272,6 +272,7 @@ t.test('packets that are not queries do not affect other clients', async (t) => 
     socket.send(Buffer.from(world.random.bytes(bytes)), address.port, address.host);
   const stuck = connect({ ...address });
   stuck.on('error', () => {});
+  // Announce a 65,535-byte query, which makes the server close the connection.
   stuck.write(Buffer.from([0xff, 0xff, 1]));
   await new Promise((resolve) => stuck.once('close', resolve));
   socket.close();

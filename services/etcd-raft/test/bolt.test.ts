@@ -137,7 +137,7 @@ t.test('random buckets survive a round trip', async (t) => {
   );
 });
 
-t.test('a file that is not a database is refused; one valid meta page is enough', async (t) => {
+t.test('truncated and corrupted files are rejected; one valid meta page is enough', async (t) => {
   const many = Array.from({ length: 400 }, (_, at) => [`${at}`.padStart(17, '0'), 'v'.repeat(50)] as const);
   const good = await writeDatabase(buckets({ many }));
   const readCorrupted = (change: (bytes: Buffer) => void) => {
@@ -197,7 +197,7 @@ t.test('a file that is not a database is refused; one valid meta page is enough'
   );
 });
 
-t.test('numbers are encoded as the format defines', async (t) => {
+t.test('checksums, page headers and the key size limit match bbolt; output is deterministic', async (t) => {
   t.equal(fnv64a(Buffer.from('')), 0xcbf29ce484222325n);
   t.equal(fnv64a(Buffer.from('foobar')), 0x85944171f73967e8n);
   const head = Buffer.alloc(16);

@@ -12,7 +12,7 @@ import { type Command, encodeEntry } from '../src/state/entry.js';
 
 const secret = Buffer.from('{"kind":"planted"}');
 
-t.test('displayed entries hide password hashes, token keys, compared values and non-Kubernetes values', async (t) => {
+t.test('displayed entries hide credentials, compared values and non-Kubernetes values', async (t) => {
   const reveal = (command: Command) =>
     revealCommand(
       encodeEntry(command, { trace: undefined, user: undefined, authRevision: 0, internal: true }),

@@ -137,7 +137,7 @@ t.test('heartbeats request replies twice per election timeout, or every time if 
     t.equal(roundsOf(raft), '1234567');
 });
 
-t.test('a follower is not needed for a commit if enough other voters are at least as up to date', async (t) => {
+t.test('a commit can omit a follower if enough other voters are at least as up to date', async (t) => {
   const sparesOf = (raft: Raft) => [...'abcd'].filter((id) => raft.isSpare(id)).join('');
   t.strictSame(
     ['bcd', 'b', 'c', 'd'].map((responding) => sparesOf(leader(responding))),

@@ -237,7 +237,7 @@ t.test('a replacement is acknowledged after the group leaves the joint configura
   });
 });
 
-t.test('leadership can be transferred to another member and back', async (t) => {
+t.test('leadership can be transferred, but only by the leader and to a known member', async (t) => {
   const group = await startGroup(4);
   const before = group.leader().node;
   const to = initial.find((id) => id !== before.status().id) ?? '';

@@ -11,6 +11,7 @@ import { describeState } from './raft-script-text.js';
 /** `options` holds the words of the form NAME=VALUE, and `args` the other words after the command's name. */
 type Command = (group: ScriptGroup, args: string[], options: Readonly<Record<string, string>>) => void;
 
+/** The default limit of delivery rounds. One hop delivers all messages in flight, but not their replies. */
 const hopsMax = 100;
 /** The upper bound of a randomized election timeout: twice the 10 ticks that test members use. */
 const timeoutTicksMax = 20;

@@ -2,7 +2,10 @@ import type { Configuration } from '../src/contract.js';
 import type { Raft } from '../src/raft/raft.js';
 import type { Entry, RaftMessage } from '../src/raft/types.js';
 
-/* Formats Raft messages and member state for the output of the script-driven tests. `3@2` is the entry at index 3 with term 2. raft-scripts/README.md explains the notation. */
+/*
+ * Formats Raft messages and member state for the output of the script-driven tests. `3@2` is the entry at
+ * index 3 with term 2. raft-scripts/README.md explains the notation.
+ */
 
 const position = (index: number, term: number) => `${index}@${term}`;
 const listOf = (entries: readonly Entry[]) => entries.map(({ index, term }) => position(index, term));

@@ -81,7 +81,7 @@ t.test('a newly started member repeats its pre-vote requests until it hears from
   t.equal(
     countPreVotes(member('c', { config: { leaseMs: 1_000 } }), 10),
     0,
-    'with leader leases, a new member does not campaign early',
+    'with leader leases, a newly started member does not campaign early',
   );
 });
 

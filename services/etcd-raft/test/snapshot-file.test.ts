@@ -69,6 +69,7 @@ t.test('a snapshot in a newer format causes an error instead of being skipped as
     head[5] = 3;
     bytes.writeUInt32LE(crc32(head), 4);
     await world.disk.writeFileAtomic(path, bytes);
+    // File names are hexadecimal, so the name of snapshot 20 ends in 14.snap.
     await t.rejects(store.newest(), {
       name: 'NewerFormatError',
       message: /14\.snap was written by a newer version/,

@@ -163,7 +163,7 @@ t.test('after a full disk has failed one append, all further ones fail', async (
   });
 });
 
-t.test('a vote survives the removal of old segments, even after a crash during segment rotation', async (t) => {
+t.test('a vote survives the removal of old segments, even after a crash during rotation', async (t) => {
   const found = await simulated(1, async (world) => {
     const { wal } = await open(world);
     await wal.append({ hardState: { term: 7, votedFor: 'b', commit: 0 }, entries: [entry(1)] });

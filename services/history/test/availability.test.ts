@@ -92,7 +92,7 @@ t.test('a paused load balancer makes published Services unreachable', async (t) 
   t.strictSame(states('load-balancer'), ['down 0', 'not-observed 8']);
 });
 
-t.test('a disconnected load balancer is assumed to have failed midway through its possible range', async (t) => {
+t.test('a disconnected load balancer is assumed to fail midway through the possible period', async (t) => {
   const unresponsive = step(1.5, 'load-balancer-0', 'component.silent', {
     earliestMs: at(0),
     inferred: true,
@@ -157,7 +157,7 @@ t.test('after a pause, the API is down until an apiserver responds to new connec
   t.strictSame(reports(waits), [], 'clients that send incomplete handshakes cause no incident');
 });
 
-t.test('the impact is unknown if history-0 was down or paused, had a full disk, or lost records', async (t) => {
+t.test('the impact is unknown if history-0 was down, paused, out of disk or lost records', async (t) => {
   const crash = [step(0, 'etcd-raft-0', 'component.ended')];
   for (const { noticed, states, remedies } of [
     report([step(0, 'history-0', 'component.ended')]),
@@ -209,7 +209,7 @@ t.test('with a full disk, the recovery is unknown, and the report suggests no re
   t.strictSame(remedies, ['history-0 needs disk space. To see the current state, run: kubelab status']);
 });
 
-t.test('a stalled Service that accepts connections is degraded if a pod is unaffected, otherwise down', async (t) => {
+t.test('a Service with stalled sockets is degraded if a pod is unaffected, otherwise down', async (t) => {
   const samples = {
     connections: traffic(-5, 40),
     observations: traffic(0, 30, { method: 'sockets', failed: 1 }),
@@ -220,7 +220,7 @@ t.test('a stalled Service that accepts connections is degraded if a pod is unaff
   t.match(impact('default/db-0', 'default/db-1'), /^Service db was degraded/);
 });
 
-t.test('an outage that only a readiness probe has noticed is reported with a lower and an upper bound', async (t) => {
+t.test('an outage that only a readiness probe has noticed gets a lower and an upper bound', async (t) => {
   const subject = 'service/default/db';
   const records = [
     step(0, 'node-1', 'pod.notReady', { subject: 'pod/default/db-0', probePassedMs: at(-6), endsHere: true }),

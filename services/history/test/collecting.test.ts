@@ -70,7 +70,7 @@ await t.test('each line is stored once, across a partition and a restart of hist
   t.strictSame((await queryHistory<HistoryStatus>('status')).gaps, []);
 });
 
-await t.test('log lines that overflow a journal are counted as a gap, and no trace steps are lost', async (t) => {
+await t.test('log lines that overflow a journal are counted as a gap, and no steps are lost', async (t) => {
   const { pass, write, stored, block, source, queryHistory } = await setUp();
   block(true);
   await pass(10);
@@ -177,7 +177,7 @@ for (const isClusterStop of [true, false])
     },
   );
 
-await t.test("an incident is ongoing while the only DNS server is down, even if only the supervisor saw it exit", async (t) => {
+await t.test("the last DNS server's exit blocks recovery, even if only the supervisor saw it", async (t) => {
   const { pass, source, queryHistory } = await setUp();
   const step = (kind: 'component.exited' | 'component.ready') =>
     source.tracer.step({ kind, subject: 'component/dns-0', text: kind });

@@ -54,7 +54,7 @@ function listeningAt(address: string, port: number, more: object = {}): Partial<
   return { sockets: async () => [{ ...sample, listening: [{ protocol: 'TCP', address, port }], ...more }] };
 }
 
-t.test('a Service is broken if its pod does not listen on the target port, unless traffic succeeds', async (t) => {
+t.test('a Service is broken if its pod does not listen on the port, unless traffic succeeds', async (t) => {
   const works = /^works: [^\n]*$/;
   const otherPort = listeningAt('0.0.0.0', 81);
   for (const [title, spec, evidence, expected] of [
@@ -85,7 +85,7 @@ t.test('a pod eviction is reported as the cause of a Service without endpoints',
   t.equal(await causes('Service', [service(), pod]), 'broken: Pod was evicted: The disk is full');
 });
 
-t.test('an autoscaler is reported as the cause of zero replicas unless its scaling is disabled', async (t) => {
+t.test('an autoscaler is reported as the cause of zero replicas unless scaling is disabled', async (t) => {
   const withCondition = (status: string, reason: string) =>
     causes('Deployment', [
       object('Deployment', { spec: { replicas: 0 } }),

@@ -74,7 +74,7 @@ t.test('a state that the spec asks for is explained, but is not a problem', asyn
   t.ok(isProblem(await findingOf('Deployment', [])), 'a missing object is a problem');
 });
 
-t.test('a starting workload is not a problem until a pod restarts or takes too long to become ready', async (t) => {
+t.test('a starting workload is not a problem until a pod restarts or stays unready too long', async (t) => {
   const container = { startupProbe: {} };
   const [startup, readiness] = [warning('Startup probe failed'), warning('Readiness probe failed')];
   for (const [title, objects, expected] of [
@@ -90,7 +90,7 @@ t.test('a starting workload is not a problem until a pod restarts or takes too l
   }
 });
 
-t.test('scaling to zero is a problem for the Service, and for a workload that recently had traffic', async (t) => {
+t.test('scaling to zero is a problem for the Service, and for a workload with recent traffic', async (t) => {
   const objects = [workload('Deployment', { replicas: 0 }), service];
   t.ok(isProblem(await findingOf('Service', objects)));
   t.ok(isProblem(await findingOf('Deployment', objects, { succeededMs: nowMs - 5_000 })));

@@ -99,7 +99,7 @@ t.test('a lossy link is named, and its impact is unknown', async (t) => {
   ]);
 });
 
-t.test('a kube-proxy failure cuts off its node\'s pods from DNS and Services if they depend on it', async (t) => {
+t.test('a dead kube-proxy cuts off its node\'s pods from DNS and Services if they rely on it', async (t) => {
   const services = [service('back', [2]), service('front', [1])];
   const kill = outage('kube-proxy-1', 25);
   const expected = {
@@ -147,7 +147,7 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
   });
 });
 
-t.test('failures from a partitioned client are not reported as an outage of the Services it calls', async (t) => {
+t.test('failures of a partitioned client do not count as an outage of the Services it calls', async (t) => {
   const services = [
     service('kubernetes', [1], { ...failing(0, 20), backends: [] }),
     service('remote', [2], failing(0, 10)),
@@ -165,7 +165,7 @@ t.test('failures from a partitioned client are not reported as an outage of the 
   );
 });
 
-t.test('an injected power-off is described as a power-off, not as the signals that simulate it', async (t) => {
+t.test('an injected power-off is described as such, not as the signals that simulate it', async (t) => {
   const causes = [{ kind: 'fault.injected', subject: 'fault/f1' }] as const;
   const records = [
     ...fault({ ...node1, sendsSignals: true, isPowerOff: true }),

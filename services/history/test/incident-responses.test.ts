@@ -40,7 +40,7 @@ await t.test('an incident keeps its ID if history-0 crashes right after returnin
   t.equal((await show(1)).title, title);
 });
 
-await t.test('incident IDs stay valid when incidents merge, history-0 restarts, and they split again', async (t) => {
+await t.test('incident IDs stay valid across a merge, a history-0 restart and a split', async (t) => {
   const { pass, tracer, show, list, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs();
   tracer.step(crash);
@@ -57,6 +57,7 @@ await t.test('incident IDs stay valid when incidents merge, history-0 restarts, 
   );
   await crashAndRestart();
   t.match(await show(2), { id: 1, requestedId: 2, title: 'kills pods' });
+  // The fault turns out to have ended before the second crash, so that crash is a separate incident again.
   tracer.step({ kind: 'fault.healed', ...fault, timeMs: timeMs + 1_000 });
   await pass(1);
   t.match(
@@ -76,6 +77,7 @@ await t.test('a withdrawn incident is not listed, but can still be read by its I
   });
   await pass(1);
   t.equal((await show(1)).state, 'ongoing');
+  // This late step shows that the scheduler had just started, when an expired Lease is normal.
   tracer.step({ kind: 'component.started', subject: 'component/scheduler-0', text: 'starts', timeMs });
   await pass(11);
   t.strictSame((await list()).incidents, []);
@@ -115,7 +117,7 @@ await t.test('an empty list is marked as incomplete for as long as the disk is f
   t.strictSame([incidents.length, freshnessWarnings(freshness)], [1, []]);
 });
 
-await t.test('with a slow disk, history-0 responds within a second and reports how old its data is', async (t) => {
+await t.test('with a slow disk, history-0 responds within a second and reports the data age', async (t) => {
   const { pass, tracer, list, history } = await setUp();
   history.faults.disk = { fsyncDelayMs: 20_000 };
   tracer.step(crash);

@@ -91,7 +91,7 @@ t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
   t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: changedMs + 100 })), [], 'no outage for a single denied query right after the change');
 });
 
-t.test('denied DNS queries explain a Service\'s lost traffic only if both began at the same time', async (t) => {
+t.test('denied DNS queries explain a Service\'s lost traffic only if the two coincide', async (t) => {
   const diagnoseAfter = (succeededMs: number) =>
     diagnoseLostClients(withoutDns({ createdMs: 0, queryMs: nowMs, succeededMs }), service);
   t.match(await diagnoseAfter(changedMs), { state: 'doubtful', changes: [{ kind: 'NetworkPolicy' }] });

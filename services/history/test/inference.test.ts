@@ -139,7 +139,7 @@ t.test('an apiserver that recovers later, and a list that hangs, are reported to
   );
 });
 
-t.test('briefly following a paused leader because of buffered messages opens no second incident', async (t) => {
+t.test('briefly following a paused leader due to buffered messages opens no second incident', async (t) => {
   const incidents = reports([
     step(0, 'etcd-raft-0', 'component.stalled', { untilMs: at(4) }),
     step(1, 'etcd-raft-2', 'raft.followed', { subject: 'term/3' }),

@@ -54,7 +54,7 @@ t.test('each field of a filter selects lines', async (t) => {
   t.match((await queryHistory({ grep: '^b' })).lines, [{ node: 'node-1', stream: 'stdout', ...line }]);
 });
 
-t.test('a search for a pod does not decode other pods\' blocks, even if their lines contain its name', async (t) => {
+t.test('a search for a pod does not decode other pods\' blocks, even if they mention the pod', async (t) => {
   const { write, store, run } = await simulatedStore();
   for (const pod of ['web-1', 'web', 'db']) await write(originOf(pod), 1, ['calls "web"']);
   const { signal } = new AbortController();
@@ -118,6 +118,7 @@ t.test('following the logs page by page returns each line exactly once', async (
   const readMore = async () => {
     const response = await queryHistory({ after: position, limit: 23, pod: 'loud' });
     position = response.position;
+    // True if the page had any lines.
     return read.length < read.push(...textsOf(response));
   };
   for (const texts of batches) {
@@ -135,6 +136,7 @@ t.test('a response is limited to 4 MiB of JSON', async (t) => {
   await write(originOf('binary'), 1, numbered(100, '\x01'.repeat(10_000)));
   const newest = await queryHistory();
   const first = await queryHistory({ after: position });
+  // Each control character takes 6 bytes in JSON, so 69 of the 100 lines fit.
   t.strictSame([newest.lines.length, first.lines.length], [69, 69]);
   t.equal((await queryHistory({ before: newest.older })).lines.length, 31);
   t.equal((await queryHistory({ after: first.position })).lines.length, 31);

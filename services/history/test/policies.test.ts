@@ -88,7 +88,7 @@ t.test('the removal of a namespace label that a policy selects is the cause', as
   t.strictSame(found?.changes.flatMap(fieldTexts), ['metadata.labels.team: "shop" -> (not set)']);
 });
 
-t.test('a Service is broken if a label removal blocks one client, even while other clients are served', async (t) => {
+t.test('a Service is broken if a label removal blocks one client, even if others are served', async (t) => {
   const found = await diagnoseRelabeling([{ team: 'shop' }, {}], nowMs);
   t.equal(found?.state, 'broken');
 });

@@ -10,6 +10,7 @@ import { changedFields } from '../src/diagnosis/fields.js';
 
 const value = 'Zebra4';
 const longValue = `${value} "x"/&horse-battery-staple`;
+/** Matches either secret value, also in base64. */
 const leak = /Zebra|battery|WmVicm/;
 const metadata = { name: 'web', namespace: 'shop', uid: '1', creationTimestamp: '2026-01-01T00:00:10Z' };
 

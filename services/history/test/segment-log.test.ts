@@ -62,7 +62,7 @@ await t.test('blocks are found by their time, and removed when they are too old'
   t.strictSame(await numbers({ sinceMs: at(10), untilMs: at(13) }), [10, 11, 12]);
 });
 
-await t.test('after a power cut the blocks are intact, and the cursor points to the last stored block', async (t) => {
+await t.test('after a power cut the blocks are intact, and the cursor is at the last block', async (t) => {
   for (const seed of range(1, 30)) {
     const { simulation, open } = setUp(seed);
     const first = await open();

@@ -61,7 +61,7 @@ t.test('received data counts as a Service success, and a stalled connection as a
   t.strictSame(observe({ ...stall, peerAddress: primary }), []);
 });
 
-t.test('a pod on an unresponsive node has no current sockets, but connections to it still show its name', async (t) => {
+t.test('a pod on an unresponsive node has no current sockets, but is still named as a peer', async (t) => {
   const sockets = new ObservedSockets(
     silentTelemetry(createRealWorld({ host: 'test' }), 'history', 'history-0'),
   );

@@ -122,6 +122,7 @@ t.test('downsampling counts each sample once, even with late samples and a resta
   }
   for (let atMs = 0; atMs < 10 * minuteMs; atMs += 10_000)
     await add(atMs, [pod('web-3', { cpu: 1, restarts: 1 })], 'node-2');
+  // Each of the 210 samples above has one restart, so the total must be 210 at every resolution.
   const check = async (lengthMs: number, stepMs: number) => {
     const response = await queryHistory({ by: 'workload', untilMs: startMs + lengthMs });
     const { cpu, restarts } = response.series[0]?.curves ?? {};
@@ -160,6 +161,7 @@ t.test('with 200 pods, the default size keeps samples for a day and summaries fo
       atMs,
       names.map((name) => pod(name, { restarts: 0, pods: 1, ...values() })),
     );
+  // The samples cover a sixth of an hour. Extrapolate how many hours each part can hold.
   const hours = Object.fromEntries(parts().map(({ name, bytes, bytesMax }) => [name, bytesMax / bytes / 6]));
   t.ok(
     Number(hours.usage) > 24 && Number(hours['usage-1m']) > 96 && Number(hours['usage-10m']) > 168,

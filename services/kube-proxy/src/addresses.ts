@@ -25,9 +25,8 @@ export class LocalAddresses {
   }
 
   /**
-   * Returns the wanted addresses that the interface does not have, because it was not found or `ip` failed.
-   * Addresses that are `inUse` are not removed, so that open connections survive the deletion of their
-   * Service.
+   * Returns the desired addresses that the interface does not have, because it was not found or `ip` failed.
+   * `inUse` are not removed, so that open connections survive the deletion of their Service.
    */
   async sync(wanted: ReadonlySet<string>, inUse: readonly string[] = []): Promise<ReadonlySet<string>> {
     this.#work = this.#work.then(() => this.#change(wanted, new Set([...wanted, ...inUse])));

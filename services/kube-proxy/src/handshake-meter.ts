@@ -26,6 +26,7 @@ export class HandshakeMeter {
     queue.length += 1;
     return (hasResponse) => {
       queue.length -= 1;
+      // The wait ends with a response, or when the last waiting connection closes.
       if (queue.length === 0) this.#queues.delete(server);
       else if (!hasResponse) return;
       const untilMs = this.#tracer.nowMs();

@@ -4,7 +4,7 @@ import t from 'tap';
 import { DeniedPorts } from '../src/denied-ports.js';
 import { Binding } from '../src/proxy/binding.js';
 
-t.test('addresses held by another kube-proxy are retried every 10 s, and bound as soon as they are free', async (t) => {
+t.test('addresses held by another kube-proxy are retried every 10 s, and bound once free', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('kube-proxy');
   const { log } = silentTelemetry(world, 'kube-proxy', 'test');

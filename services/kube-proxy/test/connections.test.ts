@@ -39,7 +39,7 @@ function listener(host: string, port: number, backends: readonly Backend[]) {
   return { key: host, host, port, service: 'default/web:http', backends, affinityMs: undefined };
 }
 
-t.test('a connection through the load balancer and kube-proxy is recorded as one trace with its outcome', async (t) => {
+t.test('a connection through the load balancer and kube-proxy has one trace with its outcome', async (t) => {
   const server = createServer((socket) =>
     socket.on('data', (data) => (String(data) === 'crash' ? socket.resetAndDestroy() : socket.end('answer'))),
   );
@@ -73,7 +73,7 @@ t.test('a connection through the load balancer and kube-proxy is recorded as one
     telemetry.messages.follow((record) => {
       if (joiner.add(record, 0) && record.hop?.outcome !== 'open') hops += 1;
     });
-  // Sends a request through both proxies, and returns the joined connection record. Its `way` lists the hops.
+  // Sends a request through both proxies, and returns the joined connection record with its route.
   const request = async (backends: readonly Backend[], text = 'ask', nodes = [node]) => {
     balancer.apply([{ ...listener(hosts.balancer, port, nodes), preferred: { backends: nodes } }]);
     proxy.apply([listener(hosts.proxy, port, backends)]);
@@ -112,6 +112,7 @@ t.test('each UDP flow is counted and recorded once', async (t) => {
   const dependencies = dependenciesOf('kube-proxy');
   const { journal, messages } = dependencies.telemetry;
   const counter = new ConnectionCounter(world.timers, journal);
+  // The policy check allows the first two flows, and denies the third.
   const proxy = new UdpProxy({ ...dependencies, counter, permits: () => messages.recent().length < 2 });
   t.teardown(() => {
     proxy.stop();

@@ -139,7 +139,7 @@ t.test('a client with session affinity stays with its backend', async (t) => {
   t.not(await backendNameAt(port), first, 'the client moves when its backend is removed');
 });
 
-t.test('connections skip a backend that refuses them, and try it last for a while', async (t) => {
+t.test('connections skip a backend that refuses them, and are reset if all backends refuse', async (t) => {
   const alive = await startBackend(t, 'alive');
   const dead = { host: '127.0.0.1', port: 1, name: 'dead' };
   const { proxy } = startProxy(t);

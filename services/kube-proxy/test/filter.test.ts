@@ -128,7 +128,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
   );
 });
 
-t.test('a table whose current contents are unknown is deleted and recreated in one transaction', async (t) => {
+t.test('a table whose contents are unknown is deleted and recreated in one transaction', async (t) => {
   const { apply } = tableChange(table, undefined, rules([fromWeb], [pod('db-0', 2)]));
   t.match(apply, /^add table ip kubelab_test\ndelete table ip kubelab_test\nadd table ip kubelab_test\n/);
   t.match(apply, /\nadd chain ip kubelab_test forward \{ type filter hook forward /);

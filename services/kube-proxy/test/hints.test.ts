@@ -81,7 +81,7 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
     t.strictSame(chosenOctets(endpoints, more), wanted, title);
 });
 
-t.test('pods of hollow (simulated) nodes are not used as backends, because their IPs are unreachable', async (t) => {
+t.test('pods of hollow (simulated) nodes are not backends, because their IPs are unreachable', async (t) => {
   const hollow = endpoint('2', { nodeName: 'hollow-0', addresses: ['10.128.0.2'] });
   t.strictSame(chosenOctets([hollow, endpoint('3', { nodeName: 'node-1', addresses: ['10.128.0.3'] })]), [
     '3',

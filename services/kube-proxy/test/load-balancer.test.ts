@@ -52,7 +52,7 @@ function listenerOf(spec: Service['spec'], slice: EndpointSlice): DesiredListene
 
 const names = (backends: readonly Backend[] = []) => backends.map(({ name }) => name).join(' ');
 
-t.test('a published NodePort forwards to the nodes that serve it, and prefers nodes with endpoints', async (t) => {
+t.test('a published NodePort forwards to the nodes that serve it, preferring nodes with pods', async (t) => {
   const all = listenerOf({}, podsOn(1, 1, 3));
   t.equal(names(all?.backends), 'node-1 node-2 node-3');
   t.equal(names(all?.preferred?.backends), 'node-1 node-1 node-3');
@@ -74,7 +74,7 @@ t.test('nodes that are excluded or created manually get no connections', async (
   t.strictSame(targets, [{ name: 'node-1', host: '10.0.0.1' }]);
 });
 
-t.test("kube-proxy sends load balancer connections to pods on its node, unless those pods refuse them", async (t) => {
+t.test("kube-proxy sends load balancer connections to pods on its node, unless they refuse", async (t) => {
   const [, listener] = desiredListeners({
     services: [service()],
     slices: [podsOn(1, 2)],
@@ -91,7 +91,7 @@ t.test("kube-proxy sends load balancer connections to pods on its node, unless t
   t.strictSame(chooseTwice('172.30.64.1'), ['node-1', 'node-2']);
 });
 
-t.test('the load balancer avoids nodes that fail health checks, even if they accept connections', async (t) => {
+t.test('nodes that fail health checks are avoided, even if they accept connections', async (t) => {
   const startBackend = async (host: string, name: string) => {
     const server = createServer((socket) => socket.end(name)).listen(0, host);
     t.teardown(() => server.close());

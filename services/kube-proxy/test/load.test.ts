@@ -172,7 +172,7 @@ t.test('large, random, half-open and slow connections do not affect others', asy
   t.pass('the backend connections close when the clients disconnect');
 });
 
-t.test('a client receives the response even if the server closes the connection during the upload', async (t) => {
+t.test('a client gets the response even if the server closes the connection during the upload', async (t) => {
   const { port, serve } = await startProxy(t);
   const server = await startBackend(t, (socket) => {
     socket.once('data', () => socket.pause().write('too large', () => socket.destroy()));

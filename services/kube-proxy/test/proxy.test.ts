@@ -81,6 +81,7 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
   t.equal(await sendRequest(port), 'ECONNRESET');
   proxy.apply([listener([])]);
   t.equal(await sendRequest(port), 'ECONNREFUSED');
+  // With `listensAlways`, a connection without backends is accepted and reset, so that it can be counted.
   const balancer = new TcpProxy({ world, telemetry, counter, listensAlways: true });
   t.teardown(() => balancer.stop());
   balancer.apply([listener([])]);

@@ -29,6 +29,7 @@ t.test('a strict proxy chooses at random, never retries, and ignores failures', 
   balancer.failed(dead, 0);
   // The dead backend still gets about half of the 400 connections.
   t.ok(Math.abs(choices().filter((name) => name === 'dead').length - 200) < 40);
+  // Round robin would never choose the same backend three times in a row.
   t.match(choices().join(), 'dead,dead,dead');
   t.equal(balancer.choose(listener, { ...choice, refused: [dead] }), undefined);
   t.equal(balancer.choose({ ...listener, backends: [] }, choice), undefined);

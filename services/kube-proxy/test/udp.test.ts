@@ -146,6 +146,7 @@ t.test('unanswered datagrams are resent to another endpoint when their endpoint 
   const received: string[] = [];
   unresponsive.on('message', (data, { port, address }) => {
     received.push(data.toString());
+    // Answer only the first of the two queries, once both have arrived.
     if (received.length === 2) unresponsive.send(`silent:${received[0]}`, port, address);
   });
   const b = await startBackend(t, 'b');

@@ -1,3 +1,5 @@
+// The entry point of the hollow kubelet, which simulates many nodes in one process.
+
 import { FlagError, runComponent } from '@kubelab/component';
 import { hollowNodesMax } from './hollow/hollow-nodes.js';
 import { startHollowKubelet } from './hollow/start.js';

@@ -53,6 +53,7 @@ t.test('a node can be stopped while its kubelet is still removing a pod', async 
   t.teardown(() => world.disk.remove(directory));
   const pod = `${directory}/pods/uid-going`;
   await world.disk.makeDirectory(`${pod}/containers/main_0`);
+  // Simulates the race: the pod's folder disappears just before it is listed.
   const list = async (path: string) => {
     if (path.startsWith(pod)) await world.disk.remove(pod);
     return world.disk.list(path);

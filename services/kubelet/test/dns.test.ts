@@ -60,7 +60,7 @@ t.test('entries beyond the limits of resolvers are omitted, with a warning', asy
   t.match(warnings, [/^Nameserver limits were exceeded/, /^Search Line limits were exceeded/]);
 });
 
-t.test("trailing dots are stripped from the host's search domains, and the root domain is dropped", async (t) => {
+t.test("host search domains lose their trailing dots, and the root domain is dropped", async (t) => {
   t.equal(resolvConf({}, cluster, 'search . lan. lan\n'), clusterConf);
   t.equal(resolvConf({ dnsPolicy: 'Default' }, cluster, 'search .\n'), '');
 });

@@ -44,7 +44,7 @@ t.test('thresholds are parsed, and invalid ones refused', async (t) => {
     t.throws(() => parseThresholds(text), Error, text);
 });
 
-t.test('eviction order: usage above the request, then priority, then the excess over the request', async (t) => {
+t.test('pods above their request are evicted first, by priority and then by excess usage', async (t) => {
   const all = [
     candidate('within', 500, { request: '1Gi' }),
     candidate('little-above', 20, { request: '10Mi' }),

@@ -100,6 +100,7 @@ t.test('memory limits count the private memory of a container', async (t) => {
   for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, running(name));
   const forkedStats = async () =>
     (await kubelet.runtime.ListContainerStats()).find((stats) => stats.podSandboxId === 'uid-forked');
+  // Wait until the summed RSS, which counts shared pages once per worker, is well above the 100Mi limit.
   while (((await forkedStats())?.memoryBytes ?? 0) < 150 * mebi) await world.timers.sleep(25);
   const state = () => main(api.pod('greedy'))?.state?.terminated;
   while (state() === undefined) {

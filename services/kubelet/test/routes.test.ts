@@ -5,7 +5,7 @@ import t from 'tap';
 import { NodeRoutes } from '../src/node/routes.js';
 import { eventually, world } from './cluster.js';
 
-t.test('a node adds routes to other nodes only, retries on failure, and restores a deleted route', async (t) => {
+t.test('a node routes to other nodes only, retries on failure, and restores a deleted route', async (t) => {
   const node = (name: string, number: number): Node => ({
     apiVersion: 'v1',
     kind: 'Node',

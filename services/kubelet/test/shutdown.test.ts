@@ -54,7 +54,7 @@ t.test(
   },
 );
 
-t.test('a pod that ignores SIGTERM is killed when the shutdown grace period for regular pods ends', async (t) => {
+t.test('a pod that ignores SIGTERM is killed after the grace period for regular pods', async (t) => {
   const kubelet = virtualKubelet();
   kubelet.add('deaf', { terminationGracePeriodSeconds: 3600 }, stopsAfter('3600s'));
   await kubelet.pass(1_000);

@@ -128,6 +128,7 @@ export class EventWriter {
   }
 
   #enqueue(occurrences: EventSeries): void {
+    // Without a timer, the writer is not running.
     if (this.#timer === undefined) return;
     if (this.#waiting.size < waitingMax) this.#waiting.add(occurrences);
     else this.#dropped += 1;

@@ -146,7 +146,7 @@ t.test('domain counts are recomputed correctly after the change log overflows', 
   t.equal(snapshot.count(byZone).in('a'), 1);
 });
 
-t.test('DomainCounts finds the lowest pod count, optionally overriding the count of one domain', async (t) => {
+t.test('DomainCounts finds the lowest pod count, optionally overriding one domain’s count', async (t) => {
   const cache = new SchedulerCache();
   const counts = new DomainCounts(byZone);
   t.equal(counts.lowest(), 0, 'without domains');

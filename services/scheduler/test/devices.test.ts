@@ -41,7 +41,7 @@ function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
   return typeof result === 'string' ? result : result.map(({ offered }) => offered.device.name).join();
 }
 
-t.test('the search backtracks when an earlier request took the device that a later request needs', async (t) => {
+t.test('the search backtracks if a later request needs a device that is already chosen', async (t) => {
   const requests = [request('any'), request('special', onBus(7))];
   t.equal(search({ requests }, slice([7, 8])), '1,0');
   const constraints = [{ matchAttribute: 'd/bus' }];

@@ -103,7 +103,7 @@ t.test('the search stops with enough candidates, if one of them violates no disr
   }
 });
 
-t.test('a nominated pod preempts again unless a victim is still terminating on a usable nominated node', async (t) => {
+t.test('a nominated pod preempts again unless a victim is terminating on its usable node', async (t) => {
   const cases: [PodOptions, condition: object, victims: string][] = [
     [{}, {}, ''],
     [{ deleting: false }, {}, 'y'],
@@ -130,7 +130,7 @@ t.test('a nominated pod preempts again unless a victim is still terminating on a
   }
 });
 
-t.test('a preemptor is gated while its victims are deleted, and lower-priority nominations are cleared', async (t) => {
+t.test('preemption gates the preemptor during deletions and clears lower-priority nominations', async (t) => {
   for (const [isDue, isRefused, expected] of [
     [false, false, []],
     [true, false, ['activate']],

@@ -306,7 +306,7 @@ t.test('a what-if request does not preempt pods', async (t) => {
   t.strictSame(preempted, []);
 });
 
-t.test('a scheduling cycle that simulated preemption leaves the topology spread counts unchanged', async (t) => {
+t.test('simulating preemption leaves the topology spread counts unchanged', async (t) => {
   const spread = {
     labels: { app: 's' },
     topologySpreadConstraints: [

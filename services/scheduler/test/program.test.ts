@@ -2,7 +2,7 @@ import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { withConfigCopy } from '../src/program.js';
 
-t.test('an external kube-scheduler gets a copy of its config with clientConnection.kubeconfig set', async (t) => {
+t.test('kube-scheduler gets a copy of its config with clientConnection.kubeconfig set', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler-2');
   const program = (...args: string[]) => ({ path: '/bin/kube-scheduler', args, directory: '/own' });

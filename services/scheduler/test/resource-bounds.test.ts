@@ -28,7 +28,7 @@ function filterResult(used: Record<string, string>, wanted: Record<string, strin
 }
 
 for (const name of resources) {
-  t.test(`${name}: a request above the free amount is unschedulable, above capacity unresolvable`, async (t) => {
+  t.test(`${name}: exceeding free room is unschedulable; exceeding capacity is unresolvable`, async (t) => {
     const [unschedulable, unresolvable] = [
       `unschedulable: Insufficient ${name}`,
       `unresolvable: Insufficient ${name}`,

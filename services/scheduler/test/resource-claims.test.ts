@@ -114,7 +114,7 @@ t.test('a reserved device is unavailable to other pods until its binding fails',
   t.equal(feasibleNodes(testCluster, podWithClaims('y')), 'b');
 });
 
-t.test('only missing allocations and reservations are written, and unreserve keeps written allocations', async (t) => {
+t.test('preBind writes only missing allocations and reservations; unreserve keeps the writes', async (t) => {
   const testCluster = clusterWithClaims(
     claim('x'),
     claim('y'),

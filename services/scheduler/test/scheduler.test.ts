@@ -86,7 +86,7 @@ t.test(
   },
 );
 
-t.test('a burst of pods never exceeds the capacity of a node, even before the watch reports the bindings', async (t) => {
+t.test('a burst of pods never overfills a node, even before the watch reports the bindings', async (t) => {
   const { api, run, on, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   const names = Array.from({ length: 20 }, (_, index) => `p${index}`);
@@ -295,7 +295,7 @@ t.test('the decision that placed a pod goes to the journal, and not into the pod
   t.match(kept, [{ uid, decision: { node: nodeOf('p'), refused: [{ nodes: ['c'] }], scores } }]);
 });
 
-t.test('repeated failures of an unchanged pod form an event series whose final count is written', async (t) => {
+t.test('repeated failures of an unchanged pod form an event series with a final count', async (t) => {
   const { api, run: advance, put } = await setUp(t);
   api.put('nodes', node('a', { unschedulable: true }));
   put(pod('p'));
@@ -374,7 +374,7 @@ t.test(
   },
 );
 
-t.test('a pod waits until its ResourceClaim exists and is allocated, then binds to the node of its devices', async (t) => {
+t.test('a pod waits for an allocated ResourceClaim, then binds to the node of its devices', async (t) => {
   const { api, run: advance, on: nodeOf, condition, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
   put(pod('p', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] }));

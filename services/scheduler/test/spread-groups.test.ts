@@ -15,7 +15,7 @@ import {
 } from './support.js';
 import { meta, nodes } from './volume-objects.js';
 
-t.test('pods with the same selector but different node inclusion policies do not share cached counts', async (t) => {
+t.test('pods that differ only in their node inclusion policies do not share cached counts', async (t) => {
   const taints = [{ key: 'k', effect: 'NoSchedule' }];
   const testCluster = cluster({
     nodes: [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' }, taints })],

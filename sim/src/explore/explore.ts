@@ -52,6 +52,7 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
       const current = replay(bounds, options, steps);
       const actions = current.enabled();
       for (const action of actions) {
+        // An action mutates the group, so every action except the last needs a freshly replayed copy.
         const group = action === actions.at(-1) ? current : replay(bounds, options, steps);
         const failure = tryApply(group, action);
         transitions += 1;

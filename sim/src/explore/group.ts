@@ -22,8 +22,8 @@ export type Action =
   /** The process exits, loses what was not synced, and restarts from its disk. */
   | { readonly type: 'crash'; readonly at: number }
   /**
-   * Delivers the message or finishes the write at this position. Position 0 keeps the order of
-   * sending; any other one overtakes.
+   * Delivers the message or finishes the write at this position. Position 0 of the queue preserves FIFO
+   * order; any other position is a reordering.
    */
   | { readonly type: 'next'; readonly place: number }
   /** The oldest message is lost. */

@@ -19,7 +19,7 @@ interface TargetedFault {
 /** Faults that exist only in the etcd simulation. */
 export type SimulatedFault =
   | { readonly kind: 'failingDisk'; readonly durationMs: number }
-  /** One leader after the other crashes, some after being cut off, and returns soon (paper, figure 8). */
+  /** Crashes and restarts a series of leaders, one per entry of `strikes` (Raft paper, figure 8). */
   | { readonly kind: 'hunt'; readonly strikes: readonly LeaderCrash[] }
   /** Flips a bit in the synced log while the member is down. `at` in [0, 1) selects the bit. */
   | { readonly kind: 'rot'; readonly at: number }

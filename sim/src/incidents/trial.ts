@@ -69,6 +69,7 @@ export class Trial {
     const repairs: Promise<void>[] = [];
     await scene.pass(1);
     for (const planned of schedule) {
+      // Raise the write rate shortly before each fault, so that the start of an outage is measured precisely.
       const leadMs = faults.length === 0 ? fastWritesMs : Math.min(fastWritesMs, planned.gapMs);
       await scene.pass(Math.max(0, planned.gapMs - leadMs) / 1_000);
       this.#writer.alertUntilMs = scene.nowMs + fastWritesMs;

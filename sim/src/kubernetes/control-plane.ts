@@ -5,7 +5,10 @@ import { startHistory } from '@kubelab/history-service';
 import { startScheduler } from '@kubelab/scheduler';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 
-/* Starts the real control plane components on simulated hosts. Used by the simulator and by the cluster that runs inside a browser tab. */
+/*
+ * Starts the real control plane components on simulated hosts. Used by the simulator and by the cluster that
+ * runs inside a browser tab.
+ */
 
 export const wirePort = 6_444;
 const memberPort = 2_380;

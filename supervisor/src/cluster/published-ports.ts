@@ -20,7 +20,7 @@ export function portExpression(port: number, variable?: string): string {
 }
 
 /**
- * Maps a default port number to the host port that Docker Compose publishes, by evaluating `portExpression`.
+ * Maps a default port number to the host port that Docker Compose publishes, like `portExpression`.
  * Without Compose, returns the port unchanged.
  */
 export function publishedPort({ published }: Pick<ClusterOptions, 'published'>, port: number): number {

@@ -10,6 +10,7 @@ import type { World } from '@kubelab/world';
  */
 export function identityFiles(topology: Topology): ReadonlyMap<string, readonly string[]> {
   const filesOf = (name: string) => ['ca.crt', `${name}.crt`, `${name}.key`];
+  // `slice(1)` skips ca.crt, which has no expired version.
   const components = instancesOf(topology).map(({ name, description }): [string, string[]] => [
     name,
     [

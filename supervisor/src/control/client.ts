@@ -112,6 +112,7 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
         if (!(error instanceof WireError)) throw error;
         const isLate = waitsIfSlow && isRepeatable && error.code === 'deadlineExceeded';
         if (client.connected && !isLate) throw new UsageError(error.message);
+        // If no connection was open during this attempt, the request was not sent.
         const mayRepeat = isRepeatable || connections === closedConnections;
         const isClosed = error.code === 'canceled' && !absent.signal.aborted;
         if (!waitsIfSlow || isClosed || !(await isSupervisorListening(world, cluster, tls))) {

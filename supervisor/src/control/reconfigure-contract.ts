@@ -14,7 +14,7 @@ export type Change =
   | { readonly action: 'add'; readonly kind: string; readonly own: InstanceSettings }
   /** With `force`, a node is removed although it cannot be drained. */
   | { readonly action: 'remove'; readonly name: string; readonly force: boolean }
-  /** A member leaves the store, and joins it again under the same name with an empty disk. */
+  /** An etcd member leaves the etcd cluster and rejoins under the same name with an empty disk. */
   | { readonly action: 'replace'; readonly name: string };
 
 /** The state of a change that has been accepted. */

@@ -24,6 +24,7 @@ export function labelsAndTaintsPatch(
   const otherTaints = spec?.taints?.filter(
     ({ key, effect }) => ![...previousKeys, ...managedKeys].includes(`${key}:${effect}`),
   );
+  // Keys with a colon are taints (`KEY:EFFECT`). In a merge patch, null deletes a label.
   const dropped = Object.fromEntries(
     previousKeys.filter((key) => !key.includes(':')).map((key) => [key, null]),
   );

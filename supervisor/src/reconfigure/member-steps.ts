@@ -77,7 +77,10 @@ export function promote(dependencies: StepDependencies): Step {
   };
 }
 
-/** A leader first transfers its leadership, so that etcd need not wait for an election timeout. */
+/**
+ * Removes the member from etcd. A leader first transfers its leadership, so that etcd need not wait for an
+ * election timeout.
+ */
 export function leaveStore(dependencies: StepDependencies): Step {
   return {
     text: `remove ${dependencies.name} from the etcd cluster`,

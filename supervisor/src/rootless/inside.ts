@@ -66,6 +66,7 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
       case 'port': {
         if (socket === undefined) return;
         const close = serveOutside(world, socket, message.address);
+        // An address without a Service belongs to a component.
         (message.address.service === '' ? componentPorts : publisher).published(message.address, close);
         return;
       }

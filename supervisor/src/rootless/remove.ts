@@ -6,7 +6,7 @@ import { removeInside } from './enter.adapter.js';
 
 const removeTimeoutMs = 600_000;
 
-/** Like removeWithAllOwners(), for large folders. `rm` needs an eighth of the CPU time of Node.js. */
+/** Like `removeWithAllOwners`, for large folders. `rm` needs an eighth of the CPU time of Node.js. */
 export async function removeImageFiles(
   host: SupervisorHost,
   directory: string,

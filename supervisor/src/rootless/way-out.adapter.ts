@@ -51,6 +51,7 @@ export async function startOutboundNetwork(pid: number, placement: Placement): P
   return reasons.join('; ');
 }
 
+/** Resolves to undefined once the program is ready, or to the reason why it failed. */
 function start(command: readonly string[]): Promise<string | undefined> {
   return new Promise((resolve) => {
     const child = spawn('/bin/sh', [assetPath('way-out.sh'), ...command], {

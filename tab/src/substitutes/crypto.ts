@@ -3,7 +3,10 @@ import { sha1 } from '@noble/hashes/legacy.js';
 import { sha256, sha512 } from '@noble/hashes/sha2.js';
 import type { CHash } from '@noble/hashes/utils.js';
 
-/* Replaces the hash functions of node:crypto in the browser bundle. WebCrypto is asynchronous, which would make the simulation nondeterministic. */
+/*
+ * Replaces the hash functions of node:crypto in the browser bundle. WebCrypto is asynchronous, which would
+ * make the simulation nondeterministic.
+ */
 
 const algorithms = new Map<string, CHash>(Object.entries({ sha1, sha256, sha512 }));
 

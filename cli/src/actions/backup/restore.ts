@@ -27,7 +27,10 @@ export interface RestoreOptions {
   readonly volumes?: boolean;
 }
 
-/** `kubelab restore` */
+/**
+ * Implements `kubelab restore`: replaces the cluster's data with a backup. If there is no cluster, stages the
+ * backup for the first `kubelab up`.
+ */
 export async function restore(
   host: CommandHost,
   dataDirectory: string,

@@ -9,6 +9,7 @@ import { runBuiltInKubectl } from '../access/kubectl.js';
  */
 export async function suiteKubectl(host: CommandHost, args: readonly string[]): Promise<number> {
   const rest = [...args];
+  // Also matches "--", so that arguments after that separator are left alone.
   const at = rest.findIndex((word) => /^--(kubeconfig(=.*)?)?$/s.test(word));
   let path = host.env.KUBECONFIG;
   if (rest[at] === '--kubeconfig') path = rest.splice(at, 2)[1];

@@ -35,7 +35,10 @@ export async function listExercises(
   for (const message of list.invalid) terminal.progress(`warning: ${message}`);
 }
 
-/** Returns the exit code. */
+/**
+ * Prints which goals of the open exercise are met. Returns exit code 0 if the exercise is solved, otherwise
+ * 1.
+ */
 export async function checkExercise(
   host: CommandHost,
   dataDirectory: string,

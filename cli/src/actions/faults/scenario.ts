@@ -76,6 +76,8 @@ export async function runScenario(
           if (!interrupted) await client.request(liveMethods.proceed, { head: {}, payload: noBytes });
           continue;
         }
+        // A `loan` event asks this command to grant chaos-0 temporary permissions, using the user's
+        // credentials.
         if ('loan' in event && event.loan !== undefined) {
           await grantTemporarily(
             {

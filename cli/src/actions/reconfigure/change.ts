@@ -27,6 +27,8 @@ export function changeCluster(
     const request = () => client.reshape(change);
     const names = await (docker?.noting(request) ?? request());
     const state: ChangeState = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
+    // With Compose, the wrapper script may have to run Docker first. It then resumes the change with `kubelab
+    // finish`.
     if (!(await docker?.accepted(encodeChangeState(state)))) await complete(session, state);
   });
 }

@@ -39,6 +39,7 @@ export async function runTest(
     for (const signal of terminationSignals)
       process.on(signal, () => {
         received = signal;
+        // A command that shares the terminal has already received keyboard signals such as Ctrl-C.
         if (!(sharesTerminal && keyboardSignals.includes(signal))) tree?.signal(signal);
         done();
       });

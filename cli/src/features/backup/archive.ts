@@ -171,6 +171,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
   })) {
     const from = position;
     position += Buffer.isBuffer(part) ? part.length : part.header.length;
+    // Only entry headers matter here. The first entry is the manifest, which has already been read.
     if (Buffer.isBuffer(part) || from === 0) continue;
     if (snapshot === undefined) {
       if (part.path !== names.snapshot) break;

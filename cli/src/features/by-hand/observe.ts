@@ -118,7 +118,7 @@ async function certificateDefects({ world }: CommandHost, cluster: ClusterOption
   );
 }
 
-/** Returns undefined if the component does not respond in time. */
+/** Returns a component's readiness and role, or undefined if it does not respond in time. */
 export async function queryInstance(
   host: CommandHost,
   cluster: ClusterOptions,

@@ -27,6 +27,7 @@ export interface CheckReport {
     readonly perSecond: number;
   };
   readonly latencyMs: { readonly p50: number; readonly p99: number; readonly max: number };
+  /** How many operations of each type were verified. */
   readonly checked: {
     readonly register: number;
     readonly set: number;

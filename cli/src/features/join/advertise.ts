@@ -41,6 +41,7 @@ export async function requireAdvertisable(
   if (advertiseAddress === undefined) return;
   requireHostNetwork(host, cluster);
   try {
+    // Called only to bind to the address, which fails if this machine does not have it.
     await isPortInUse({ host: advertiseAddress, port: 0 });
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error;

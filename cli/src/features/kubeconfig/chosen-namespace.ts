@@ -13,7 +13,7 @@ export async function chosenNamespace(
 }
 
 /**
- * Like chosenNamespace, for commands that read a named object. Scripts for kubelab 0.11 and earlier expect
+ * Like `chosenNamespace`, for commands that read a named object. Scripts for kubelab 0.11 and earlier expect
  * `default`, so `default` is used if the object exists there but not in the context's namespace. `objects`
  * are the candidates, as KIND/NAME.
  */

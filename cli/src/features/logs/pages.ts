@@ -19,7 +19,7 @@ const noticeDelayMs = 3_000;
 const busyLines = 100;
 
 /**
- * Yields the last `count` lines in pages, oldest first, and the newest page last.
+ * Yields the last `count` lines in pages, oldest first.
  *
  * history-0 returns the newest page first, so all pages are read before the first is printed. Pages are
  * buffered compressed, so they take less memory than they take on history-0's disk.

@@ -105,6 +105,7 @@ export async function chooseContainerSetup(
   const found = await detectContainerSupport(host, requirements, async (attempt) => {
     const key = `${attempt.placement} ${attempt.ociRuntime}`;
     const cached = outcomes.get(key);
+    // An empty string records a success.
     if (cached === '') return undefined;
     // A cached failure is retried if the user asks for that runtime explicitly.
     if (cached !== undefined && requirements.ociRuntime === undefined) return cached;

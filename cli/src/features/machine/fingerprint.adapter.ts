@@ -26,9 +26,9 @@ const privilegeFields = /^(Uid|Gid|CapEff|CapBnd|NoNewPrivs|Seccomp):/;
 const sharedFolders = /^\/(usr|etc|opt|proc|sys)(\/|$)/;
 
 /**
- * Returns the cache key for container self-test results: a hash of everything that determines whether
- * containers work in the folder: the programs, the kernel and its settings, the user's ids and privileges,
- * the mounts, and the build of kubelab.
+ * Returns the cache key for container self-test results. The key is a hash of everything that determines
+ * whether containers work in the folder: the programs, the kernel and its settings, the user's ids and
+ * privileges, the mounts, and the build of kubelab.
  */
 export function fingerprint(host: Pick<CommandHost, 'root' | 'node' | 'version'>, folder: string): string {
   const inRoot = (path: string) => `${host.root}/${path}`;

@@ -32,7 +32,7 @@ export type SelfTestResult =
 /** Further checks, for `kubelab doctor`. */
 export interface ExtraChecks {
   readonly terminal?: boolean;
-  /** Called after a success, with the pid of a process in the self-test's network namespace. */
+  /** Called after a successful self-test, with the pid of a process in the self-test's network namespace. */
   readonly look?: (pid: number) => Promise<void>;
 }
 

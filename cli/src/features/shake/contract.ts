@@ -38,7 +38,7 @@ export type RunEvent =
       readonly object: KubeObject;
       readonly revision: number;
     }
-  /** A write of the operator. `action` is `create`, `patch/status` and so on. */
+  /** A write request from the operator. `action` is `create`, `patch/status` and so on. */
   | {
       readonly is: 'write';
       readonly action: string;
@@ -46,7 +46,7 @@ export type RunEvent =
       readonly code: number;
       readonly hadEffect: boolean;
     }
-  /** A change that a watch of the operator selects, whether or not a fault holds it. */
+  /** A watch event for the operator, even if a fault withholds the event. */
   | { readonly is: 'event'; readonly action: ChangeType; readonly target: ObjectIdentity }
   | {
       readonly is: 'read';
@@ -77,10 +77,13 @@ export type PlanKind = (typeof planKinds)[number];
 export type Plan = { readonly step: number } & (
   | { readonly kind: 'restart' | 'down' }
   | { readonly kind: 'kill' | 'lose' | 'fail'; readonly trigger: Trigger }
-  /** The watch is held until the end of the stage `until`. */
+  /** Watch events are withheld until the end of the stage `until`. */
   | { readonly kind: 'miss'; readonly trigger: Trigger; readonly until: number }
   | { readonly kind: 'lag'; readonly resource: string }
-  /** Lists show the resource right `before` or `after` its first change in the stage `from`. */
+  /**
+   * List requests return the resource as it was right `before` or `after` its first change in the stage
+   * `from`.
+   */
   | {
       readonly kind: 'stale';
       readonly resource: string;

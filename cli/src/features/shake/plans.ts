@@ -97,8 +97,8 @@ function plansForUndoneChanges(
           (isDeleted || baseline.isRestored(label, { step, until: later.step })),
       )?.step;
       if (trigger === undefined || until === undefined) return [];
-      // Never withhold watch events across a stage that deletes an object, because the operator would not
-      // remove its finalizer, so the next step would still find the old object.
+      // Never withhold watch events across a stage that deletes an object. The operator would not remove its
+      // finalizer, so the next step would still find the old object.
       const between = baseline.stages.filter((stage) => stage.step > step && stage.step < until);
       const canBeHeld = between.every(({ steps }) => steps[0]?.do !== 'delete');
       if (!isDeleted || trigger.action === 'DELETED')

@@ -112,7 +112,7 @@ export class Recorder {
     ];
   }
 
-  /** Writes the entries that have waited long enough, or all entries with `all`. */
+  /** Writes the entries that have waited long enough, or all entries on the final flush. */
   flush(all: boolean): void {
     const { host, startedAtMs, writer, stop } = this.#options;
     const settled = all ? Number.POSITIVE_INFINITY : host.world.clock.nowMs() - startedAtMs - settleMs;

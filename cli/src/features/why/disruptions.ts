@@ -13,7 +13,10 @@ import {
 import { impactOn } from './fault-scope.js';
 import type { LiveEvidence } from './read-evidence.js';
 
-/* Findings of `kubelab why` about injected faults and failed components, which API objects reflect late or not at all. */
+/*
+ * Findings of `kubelab why` about injected faults and failed components, which API objects reflect late or
+ * not at all.
+ */
 
 export function faultFinding({ id, text }: FaultRecord, state: Finding['state'] = 'broken'): Finding {
   const found = finding(state, { kind: 'Fault', namespace: '', name: id }, `is active: ${text}`);

@@ -13,7 +13,10 @@ import {
 } from '@kubelab/history-service/diagnosis';
 import type { LiveEvidence } from './read-evidence.js';
 
-/* The notes that `kubelab why` prints with its findings. Notes report facts without claiming that they cause anything. They never change the exit code. */
+/*
+ * The notes that `kubelab why` prints with its findings. Notes report facts without claiming that they cause
+ * anything. They never change the exit code.
+ */
 
 const notesMax = 5;
 const recentRestartMs = 300_000;

@@ -7,6 +7,7 @@ import { prepare, schedule, untilRunning } from '../cluster/steps.js';
 const priorityPod = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
   pod(appMetadata(name, name), { priorityClassName, nodeName, ...requesting({ cpu }) });
 
+/** Creates three PriorityClasses and nodes with 4 CPUs. Victims stay terminating until `finish` is called. */
 async function setUp(session: Session, ...nodes: string[]): Promise<void> {
   for (const [name, value] of Object.entries({ low: 1, middle: 10, high: 100 }))
     await session.create(manifest('scheduling.k8s.io/v1', 'PriorityClass', name, { value }));

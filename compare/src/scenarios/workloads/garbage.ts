@@ -9,6 +9,7 @@ const withFinalizer = { finalizers: ['example.com/keep'] };
 const blocking = { blockOwnerDeletion: true };
 const foreground = { propagationPolicy: 'Foreground' };
 
+/** Returns metadata with an owner reference to each of the named ConfigMaps. */
 async function ownedBy(session: Session, names: readonly string[], more: object = {}): Promise<object> {
   return {
     ownerReferences: await Promise.all(

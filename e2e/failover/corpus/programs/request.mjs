@@ -1,5 +1,3 @@
-// The HTTP client that the sample applications of the failover tests share.
-
 import dns from 'node:dns';
 import http from 'node:http';
 import https from 'node:https';
@@ -7,10 +5,7 @@ import { text } from 'node:stream/consumers';
 
 const addresses = new Map();
 
-/**
- * Caches DNS results, which is safe because all hosts are Services with a fixed IP. A lookup for each request
- * would queue up in the thread pool.
- */
+/** All hosts are Services with a fixed address. A lookup for each request would queue up in the thread pool. */
 function lookup(host, options, done) {
   if (addresses.has(host)) return void setImmediate(done, null, ...addresses.get(host));
   dns.lookup(host, options, (error, ...result) => {

@@ -17,5 +17,5 @@ export function serve(handle) {
   });
 }
 
-// PID 1 ignores SIGTERM unless it has a handler. This handler covers the time until serve() replaces it.
+// Without a handler, the first process of a container ignores SIGTERM while it starts.
 process.on('SIGTERM', () => process.exit(0));

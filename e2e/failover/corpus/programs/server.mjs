@@ -1,5 +1,4 @@
-// A stateless HTTP server for the failover tests. Environment variables turn on behaviours such as a slow
-// start, a dependency or a lock file.
+// A stateless HTTP server.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from './request.mjs';

@@ -1,7 +1,5 @@
-// A sample database for the failover tests: a replicated, append-only set of values. It acknowledges a value
-// once two members have it in memory, or once a single instance has it in DATA_FILE. A member that starts
-// copies the values of its peers. ONLY_COPY (the single member that stores values) and REPLICATION_DELAY_MS
-// deliberately weaken durability.
+// A set of values that only grows. It acknowledges a value once two members have it in memory, or once a single
+// instance has it in DATA_FILE. A member that starts copies the values of the others.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from './request.mjs';

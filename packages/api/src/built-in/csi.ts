@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of the Container Storage Interface (CSI) kinds.
+
 import type { CSIDriver, CSINode, VolumeAttachment } from '../generated/types.js';
 import { ageColumn, boolean, column, nameColumn, unset } from '../printing/column.js';
 import {

@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of Events, in both the core group and events.k8s.io.
+
 import type { Event } from '../generated/types.js';
 import { age, column, nameColumn, wide } from '../printing/column.js';
 import { coreEventValidator, eventValidator } from '../validate/cluster/events.js';

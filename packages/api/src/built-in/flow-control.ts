@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of the API Priority and Fairness kinds.
+
 import type { FlowSchema, PriorityLevelConfiguration } from '../generated/types.js';
 import { ageColumn, column, nameColumn, none } from '../printing/column.js';
 import { flowSchemaValidator, priorityLevelValidator } from '../validate/extension/flow-control.js';

@@ -1,3 +1,5 @@
+// The API behavior and `kubectl get` columns of Jobs and CronJobs.
+
 import type { CronJob, Job } from '../generated/types.js';
 import {
   age,

@@ -284,7 +284,10 @@ function valueOrFailure(step: () => Value): Value {
   }
 }
 
-/** The first overload whose first `checked` parameters accept the arguments is called. */
+/**
+ * Plans a call to the first overload that accepts the arguments. Only the given number of leading arguments
+ * is type-checked at run time.
+ */
 function invoke(operands: readonly Step[], overloads: readonly Overload[], checked: number): Step {
   const [only] = overloads;
   return (run) => {

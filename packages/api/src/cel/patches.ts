@@ -17,7 +17,10 @@ const jsonPatchType = structOf(
   ]),
 );
 
-/** `Object.spec` is the type of the field `spec`. Its fields are checked when the change is applied. */
+/**
+ * Resolves a type name in a mutation, such as `JSONPatch` or `Object.spec` (the type of the field `spec`).
+ * The fields of `Object` types are checked when the change is applied.
+ */
 export function patchType(name: string): Type | undefined {
   if (name === jsonPatchType.name) return jsonPatchType;
   return /^Object(\.|$)/.test(name) ? { kind: 'struct', name, params: [] } : undefined;

@@ -2,7 +2,10 @@ import { namedGoTypes } from '../generated/go-names.js';
 import { shortType } from '../rules/index.js';
 import type { Field, FieldType, ScalarType } from '../schema.js';
 
-/* Reproduces the error messages of Go's decoders, so that kubelab rejects malformed values with the same text as Kubernetes. */
+/*
+ * Reproduces the error messages of Go's decoders, so that kubelab rejects malformed values with the same text
+ * as Kubernetes.
+ */
 
 const scalarNames: Readonly<Record<ScalarType, string>> = {
   string: 'string',

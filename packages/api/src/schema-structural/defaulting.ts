@@ -5,7 +5,8 @@ import { additionalOf, itemsOf, propertiesOf, propertyOf, type Schema } from './
 /**
  * Applies the defaults of a CRD schema to a custom resource, in place. A null in a field that does not allow
  * it is replaced by the default, or removed if there is none. Nulls in lists without a default are kept, and
- * rejected by validation (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable).
+ * rejected by validation
+ * (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable).
  */
 export function applySchemaDefaults(schema: Schema, value: unknown, options?: DefaultingOptions): void {
   if (Array.isArray(value)) {

@@ -4,7 +4,8 @@ import { isIP, parseCidr, standardCidr, standardIp } from '../values/ip.js';
 
 /**
  * The string formats that Kubernetes validates in custom resources (go-openapi's strfmt). Other formats are
- * only documentation. https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
+ * only documentation.
+ * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
 const formats: Readonly<Record<string, (text: string) => boolean>> = {
   datetime: (text) =>

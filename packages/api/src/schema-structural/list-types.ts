@@ -42,6 +42,7 @@ function duplicates(schema: Schema, list: readonly unknown[], path: string): Fie
     const text = equalityText(key);
     const timesSeen = seen.get(text) ?? 0;
     seen.set(text, timesSeen + 1);
+    // Each duplicate is reported once, at its second occurrence.
     return timesSeen === 1 ? [fieldErrors.duplicate(`${path}[${at}]`, key)] : [];
   });
 }

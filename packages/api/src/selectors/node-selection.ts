@@ -18,7 +18,10 @@ export function compileNodeTerms(terms: readonly NodeSelectorTerm[]): NodeMatche
   return (node) => matchers.some((matches) => matches(node));
 }
 
-/** Checks spec.nodeSelector and the required node affinity. Returns undefined if the pod has neither. */
+/**
+ * Returns a matcher for spec.nodeSelector and the required node affinity. Returns undefined if the pod has
+ * neither.
+ */
 export function requiredNodeAffinity(pod: Pod): NodeMatcher | undefined {
   const selector = Object.entries(pod.spec?.nodeSelector ?? {});
   const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;

@@ -26,7 +26,7 @@ export function hostPortsOf(pod: Pod): readonly HostPort[] {
   return found ?? none;
 }
 
-/** Whether a wanted port is already taken, with the same protocol and an overlapping address. */
+/** Whether a requested port is already in use, with the same protocol and an overlapping address. */
 export function hostPortsConflict(wanted: readonly HostPort[], taken: readonly HostPort[]): boolean {
   return taken.length > 0 && wanted.some((port) => taken.some((other) => overlaps(port, other)));
 }

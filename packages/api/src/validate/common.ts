@@ -4,7 +4,10 @@ import { Cursor } from './cursor.js';
 import { dns1035Label, dnsLabel, dnsSubdomain, pathSegment } from './formats.js';
 import { checkAnnotations, checkLabels } from './metadata.js';
 
-/* Name, label and annotation validation for callers that have a plain value and a field path instead of a `Cursor`. */
+/*
+ * Name, label and annotation validation for callers that have a plain value and a field path instead of a
+ * `Cursor`.
+ */
 
 const nameFormats = { subdomain: dnsSubdomain, label: dnsLabel, dns1035: dns1035Label, path: pathSegment };
 export type NameRule = keyof typeof nameFormats;

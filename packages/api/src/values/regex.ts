@@ -84,7 +84,8 @@ const tokenPattern = new RegExp(
  */
 export function programSize(source: string): number {
   if (source.length > programSizeMax) return source.length;
-  // For each open group: its size so far, and its last part, to which a quantifier may apply.
+  // For each open group, `last` is the size of its last element, which a quantifier may multiply, and
+  // `before` is the total size of the earlier elements.
   const groups = [{ before: 0, last: 0 }];
   let group = { before: 0, last: 0 };
   for (const [text, least, hasMost, most] of source.matchAll(tokenPattern)) {

@@ -18,7 +18,7 @@ export type CronFields = Readonly<Record<'minute' | 'hour' | 'day' | 'month' | '
 type Cron =
   /** `timeZone` comes from a prefix such as `TZ=UTC`, which only old CronJobs have. */
   | { readonly fields: CronFields; readonly timeZone: string | undefined }
-  /** Whole seconds, and at least one. */
+  /** An `@every` interval, rounded down to whole seconds, with a minimum of one second. */
   | { readonly everyMs: number };
 
 interface Bounds {

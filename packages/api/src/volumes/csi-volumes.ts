@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto';
 import { knownKind } from '../kinds.js';
 
-/* The CSI volume and attachment names that kubelets, the attach/detach controller and CSI drivers share. The formats match Kubernetes. */
+/*
+ * The CSI volume and attachment names that kubelets, the attach/detach controller and CSI drivers share. The
+ * formats match Kubernetes.
+ */
 
 export const volumeAttachmentKind = knownKind('storage.k8s.io', 'v1', 'VolumeAttachment');
 export const csiDriverKind = knownKind('storage.k8s.io', 'v1', 'CSIDriver');

@@ -116,7 +116,7 @@ interface Parsed {
 }
 
 /**
- * Each line that eventsOf() has to indent costs another parse. These limits bound the time for a hostile
+ * Each line that `eventsOf` has to indent costs another parse. These limits bound the time for a hostile
  * text.
  */
 const passesMax = 500;

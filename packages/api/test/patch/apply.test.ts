@@ -155,7 +155,7 @@ t.test('force takes over fields, and other managers lose them', async (t) => {
   t.strictSame(fieldsOf(second, 'two'), { 'f:data': { 'f:a': {} } });
 });
 
-t.test('an update takes ownership of the fields that it changes, and removed fields lose their owner', async (t) => {
+t.test('an update owns the fields that it changes, and removed fields lose their owner', async (t) => {
   const first = apply(configMapKind, 'one', undefined, config({ a: '1', b: '2', c: '3' }));
   const second = update(configMapKind, 'kubectl-edit', first, config({ a: '9', b: '2' }), 1);
   t.strictSame(fieldsOf(second, 'one'), { 'f:data': { 'f:b': {} } });

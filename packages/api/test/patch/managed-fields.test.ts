@@ -167,7 +167,7 @@ t.test('merging large objects that shrink, or cause conflicts, takes linear time
   t.ok(user + system < 5_000_000, `${user + system} µs`);
 });
 
-t.test('conflicts and ownership transfers work between managers that use different API versions', async (t) => {
+t.test('conflicts and ownership transfers work across API versions', async (t) => {
   const versions = ['v1', 'v2'].map((version) =>
     findKind({ group: 'autoscaling', version, kind: 'HorizontalPodAutoscaler' }),
   );

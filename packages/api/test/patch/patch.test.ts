@@ -223,7 +223,7 @@ for (const row of [...appendixA, ...additionalRows]) {
   });
 }
 
-t.test('a JSON patch may have up to 10,000 operations', async (t) => {
+t.test('a JSON patch is rejected unless it is a list of at most 10,000 operations', async (t) => {
   t.match(
     apiErrorOf(() => jsonPatch({}, { op: 'add' })),
     /^400 /,

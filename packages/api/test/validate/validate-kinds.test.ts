@@ -317,7 +317,7 @@ t.test('role rules must name verbs and resources', async (t) => {
   ]);
 });
 
-t.test('a RoleBinding grants a role to subjects, and cannot change its role', async (t) => {
+t.test('a RoleBinding needs valid subjects and a valid roleRef, and cannot change its roleRef', async (t) => {
   const roleRef = { kind: 'ClusterRole', name: 'r' };
   const binding = (kind: KindInfo, subjects: object[], more: object = {}) =>
     errorsOf(kind, { roleRef, subjects, ...more }).map(shorten);

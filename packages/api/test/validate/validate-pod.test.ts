@@ -324,7 +324,7 @@ const updateErrors = (before: object, after: object) =>
   findings(podKind, podWith(after), podWith(before)).map((text) => text.replace(/ than `spec.*/, ''));
 const immutableError = 'spec: Forbidden: pod updates may not change fields other';
 
-t.test('tolerations of a pod can be added, and their tolerationSeconds changed, but not removed', async (t) => {
+t.test('a pod update may add tolerations or change tolerationSeconds, but not remove any', async (t) => {
   const a = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
   const b = { key: 'b', operator: 'Exists' };
   const tolerationError =

@@ -46,10 +46,7 @@ const ingressSpec = (more: object) => ({
   ],
 });
 
-/**
- * Each case has a resource name as kubectl accepts it, the object's fields, and all expected errors. The
- * object's name defaults to "x".
- */
+/** Each case has a resource name, the fields of an object named "x", and all expected errors. */
 const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wrong: readonly string[]])[] = [
   ['sts', { spec: { selector, template, serviceName: 's' } }, []],
   // A container may mount a volume that only `volumeClaimTemplates` defines.

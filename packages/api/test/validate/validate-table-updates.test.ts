@@ -156,6 +156,7 @@ for (const [name, resource, before, after, ...expectedErrors] of rows)
   t.test(name, async (t) => {
     const kind = findResourceByName(resource);
     if (kind === undefined) throw new Error(`no kind ${resource}`);
+    // A row that expects a status error is validated as an update of the status subresource.
     const found = findings(kind, after, before, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
       (text, at) => text.slice(0, expectedErrors[at]?.length),
     );

@@ -77,7 +77,7 @@ t.test('quantities compare exactly across binary and decimal units', async (t) =
   t.equal(compareQuantities('-1', '0'), -1);
 });
 
-t.test('the value of an absent quantity is 0', async (t) => {
+t.test('quantityValue converts a quantity to a number, and an absent quantity to 0', async (t) => {
   t.equal(quantityValue(undefined), 0);
   t.equal(quantityValue('250m'), 0.25);
   t.equal(quantityValue('1Ki'), 1024);

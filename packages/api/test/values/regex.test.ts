@@ -41,7 +41,7 @@ t.test('a pattern whose repetitions expand too far is refused before it is compi
   t.ok(user + system < 2_000_000, `${user + system} µs`);
 });
 
-t.test('a trailing backslash does not slow down the rejection of an unterminated character class', async (t) => {
+t.test('a trailing backslash does not slow down rejecting an unterminated character class', async (t) => {
   const unterminated = '[[:a'.repeat(12_000);
   const cost = (pattern: string) => {
     const before = process.cpuUsage();

@@ -20,6 +20,7 @@ export const nodesAmong = (names: readonly string[]): string[] => ofKind(names, 
 export function podCuts(groups: Groups, oneWay: boolean, cluster: Resolver): Effect[] {
   return groups.flatMap((group, index) => {
     const peers = peersOf(separatedInstances(groups, index, oneWay), cluster);
+    // A one-way partition blocks only the traffic from the first group to the other groups.
     const oneDirection = index === 0 ? 'out' : 'in';
     const fault: NetworkCut = { action: 'cut', peers, direction: oneWay ? oneDirection : 'both' };
     const capableNodes = nodesAmong(group).filter(

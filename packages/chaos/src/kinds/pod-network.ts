@@ -67,6 +67,7 @@ export const podDelay: FaultType<PodNetworkFault> = {
   command: {
     examples: ['pod-delay shop/app=web shop/app=db --delay 200ms'],
     fields(words, options) {
+      // With an option that only podLink supports, the command injects a podLink fault instead.
       const isLink = ['loss', 'jitter', 'bandwidth', 'reset'].some((name) => options[name] !== undefined);
       return { ...argumentFields('pod-delay', words, options), ...(isLink ? { kind: 'podLink' } : {}) };
     },
@@ -145,6 +146,7 @@ function argumentFields(command: string, words: readonly string[], options: Faul
   const [from, to, ...more] = words.filter((word) => word !== '/');
   if (to === undefined || more.length > 0)
     throw new ArgumentError(`${command} needs two sets of pods, such as: db-0 shop/app=db`);
+  // The --from option belongs to the isolate fault, and must not overwrite the first set of pods.
   const { loss, from: _isolatedFrom, ...others } = options;
   return { from, to, lossRate: loss, ...others };
 }

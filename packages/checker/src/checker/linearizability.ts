@@ -193,6 +193,7 @@ class Search<State, Operation> {
     let cursor = this.#first();
     while (this.#remaining > 0) {
       if (this.#seen.size > this.#configurationsMax) return this.#result('undecided');
+      // The cursor has reached the return of an operation that is not placed yet, so this order fails.
       if (cursor > this.#entries.length) {
         this.#recordFailure(cursor - 1 - this.#entries.length);
         const back = this.#backtrack();

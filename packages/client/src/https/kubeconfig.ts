@@ -32,7 +32,8 @@ const unsupported: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reads the current context of a kubeconfig file. Rejects with UserFileError if the file is unreadable or invalid. Format: https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/
+ * Reads the current context of a kubeconfig file. Rejects with UserFileError if the file is unreadable or
+ * invalid. Format: https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/
  */
 export async function readKubeconfig(disk: Pick<Disk, 'readFile'>, path: string): Promise<KubeconfigContext> {
   try {

@@ -216,6 +216,8 @@ class EtcdStore implements Store {
       } catch (error) {
         const failure = error instanceof GrpcError ? fromGrpcStatus(error, { write }) : error;
         if (!(failure instanceof StoreError)) throw error;
+        // A timeout with the "etcdserver" prefix is a response from the member. Any other timeout means that
+        // no response arrived.
         const isHung = failure.code === 'timeout' && !failure.message.startsWith('etcdserver');
         endRequest(isHung || failure.code === 'unavailable' ? undefined : clock.monotonicMs());
         if (signal?.aborted === true || this.#closed || !mayRetry(failure, false)) throw failure;

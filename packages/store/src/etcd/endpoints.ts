@@ -42,6 +42,7 @@ export class Endpoints {
     this.#currentIndex = world.random.int(this.#endpoints.length);
   }
 
+  /** Returns the member to use, after failing over if the selected member has stopped responding. */
   current(): Endpoint {
     const endpoint = this.#current();
     if (!endpoint.silence.lasts(this.#world.clock.monotonicMs(), responseTimeoutMs)) return endpoint;

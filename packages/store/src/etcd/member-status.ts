@@ -39,8 +39,9 @@ export async function fetchMemberStatus(
 }
 
 /**
- * etcd reports the compact revision only to a watch that starts at a compacted revision. (HashKV also returns
- * the compact revision, but reads every key.)
+ * Returns the compact revision, or 0 if revision 1 has not been compacted. etcd reports the compact revision
+ * only to a watch that starts at a compacted revision. (HashKV also returns the compact revision, but reads
+ * every key.)
  */
 async function fetchCompactRevision(
   world: TimerWorld,

@@ -38,7 +38,7 @@ export class ConnectionCounter {
     this.#journal = journal;
   }
 
-  /** `port` is `NAMESPACE/SERVICE` or `NAMESPACE/SERVICE:PORT`. */
+  /** Counts one connection to a Service port, given as `NAMESPACE/SERVICE` or `NAMESPACE/SERVICE:PORT`. */
   add(port: string, outcome: CountedOutcome, openedMs: number): void {
     if (!this.#journal.isKept) return;
     let count = this.#counts.get(port);

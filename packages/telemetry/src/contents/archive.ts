@@ -50,7 +50,7 @@ export interface OpenedMessage extends OpenedPart {
  */
 export class MessageArchive {
   readonly #perList: number;
-  /** By direction and rank, the least recently used first. */
+  /** Message lists, keyed by direction and rank, the least recently used first. */
   readonly #lists = new Map<string, ListedMessage[]>();
   readonly #contents = { routine: new Contents(), ordinary: new Contents(), decisive: new Contents() };
   readonly #writes = new Map<number, WriteDifference>();

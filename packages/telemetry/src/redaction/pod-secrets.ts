@@ -41,6 +41,7 @@ export function podCredentials({ pod, secretValues }: OutputSource): string[] | 
   for (const variable of podContainers(pod).flatMap((container) => listAt(container, 'env'))) {
     const { name, value, valueFrom } = propertiesOf(variable);
     if (!isCredentialName(String(name))) continue;
+    // The value of a credential from a ConfigMap or a file is not available here.
     if (valueAt(valueFrom, 'configMapKeyRef') ?? valueAt(valueFrom, 'fileKeyRef')) return undefined;
     if (typeof value === 'string' && !/^(true|false|yes|no|0|1)$/i.test(value)) credentials.push(value);
   }

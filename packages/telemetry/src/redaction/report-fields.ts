@@ -6,8 +6,8 @@ const generatedToken = /(?=[a-z]{0,15}\d)[a-z\d]{16}/i;
 
 /**
  * Decides whether `kubelab why` and incident reports hide the values of a changed field, such as
- * `spec.containers[web].env[DB_PW].value`. Users share reports, so a value is hidden as soon as its field
- * name or text contains a word such as "password".
+ * `spec.containers[web].env[DB_PW].value`. Users share reports, so a free-text value is hidden as soon as its
+ * field name or text contains a word such as "password".
  */
 export function isHiddenInReports(kind: string, field: string, values: readonly unknown[]): boolean {
   if (kind === 'Secret' || field.startsWith('binaryData.')) return true;

@@ -55,8 +55,8 @@ export function redactSetting(name: string, value: string): string {
 }
 
 /**
- * `label` is what users call the value: its key, its sibling `name` field, or the preceding command-line
- * flag.
+ * Redacts a value recursively. `label` is what users call the value: its key, its sibling `name` field, or
+ * the preceding command-line flag.
  */
 function redactValue(value: unknown, path: FieldPath, label: string): unknown {
   if (path.length > depthMax) return hiddenValue;

@@ -8,8 +8,8 @@ import { basename, dirname } from 'node:path';
 const pathBytesMax = 103;
 
 /**
- * Returns a path of the same socket that is short enough for the system. It is valid until `release()`. On
- * Linux, a long path is shortened by opening its folder and using /proc/self/fd/N/NAME. Throws if the path
+ * Returns an equivalent socket path that fits the system's length limit. The path is valid until `release()`.
+ * On Linux, a long path is shortened by opening its folder and using /proc/self/fd/N/NAME. Throws if the path
  * cannot be shortened.
  */
 export function shortSocketPath(path: string): { readonly path: string; release(): void } {

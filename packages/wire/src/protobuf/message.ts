@@ -61,6 +61,7 @@ export type MessageInput<T> = T extends MessageType<infer _Out, infer In> ? In :
 export function message<F extends Fields>(fields: F): MessageType<Decoded<F>, Encodable<F>>;
 export function message(fields: Fields): MessageType<Record<string, unknown>> {
   const entries = Object.entries(fields).sort(([, a], [, b]) => a.id - b.id);
+  // ProtobufWriter fills its buffer from the end, so everything is written in reverse order.
   const backwards = entries.toReversed();
   const byId = new Map(entries.map((entry) => [entry[1].id, entry]));
   const read = (reader: ProtobufReader): Record<string, unknown> => {

@@ -5,11 +5,11 @@ export interface Kernel {
   readonly nowMs: number;
   readonly random: Random;
   isUp(host: string): boolean;
-  /** Runs regardless of crashed or paused hosts. */
+  /** Schedules a callback that runs even if hosts crash or are paused. */
   schedule(delayMs: number, run: () => void): void;
   /**
-   * Runs on a host: never if the host crashes first, and later if it is paused. `data` is added to the hash
-   * that checks whether two runs are identical.
+   * Schedules a callback on a host. The callback is dropped if the host crashes first, and deferred while the
+   * host is paused. `data` is added to the hash that checks whether two runs are identical.
    */
   scheduleOn(host: string, delayMs: number, run: () => void, data?: Uint8Array): void;
   /**

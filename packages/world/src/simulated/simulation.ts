@@ -99,8 +99,8 @@ export class Simulation {
   }
 
   /**
-   * Flips a bit in a file below `folder`, to simulate bit rot. `at` in [0, 1) selects the file and the
-   * position.
+   * Flips a bit in a file below `folder`, to simulate bit rot. The last argument, in [0, 1), selects the file
+   * and the position.
    */
   rot(
     name: string,

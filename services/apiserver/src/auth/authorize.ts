@@ -74,7 +74,7 @@ export class Authorizer {
     return this.#rbac.rulesFor(user, namespace).rules;
   }
 
-  /** Reasons why the result of rulesFor may be incomplete. */
+  /** Reasons why the result of `rulesFor` may be incomplete. */
   ruleErrors(user: UserInfo, namespace: string): string[] {
     const { errors } = this.#rbac.rulesFor(user, namespace);
     const isNode = this.#modes.includes('Node') && nodeNameOf(user) !== undefined;

@@ -29,7 +29,8 @@ export type Vertex =
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
 
 /**
- * The objects that a node needs: its pods, the objects that those pods reference, the PVs of their PVCs, and the Secrets of those PVs (https://kubernetes.io/docs/reference/access-authn-authz/node/). References of
+ * The objects that a node needs: its pods, the objects that those pods reference, the PVs of their PVCs, and
+ * the Secrets of those PVs (https://kubernetes.io/docs/reference/access-authn-authz/node/). References of
  * mirror pods are ignored, because kubelets create these pods themselves.
  *
  * Each request scans all pods for those of its node. Only the names that a pod refers to are cached.

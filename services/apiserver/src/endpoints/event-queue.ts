@@ -46,7 +46,7 @@ export class EventQueue {
     this.overflow();
   }
 
-  /** Ends the queue after the waiting events and the optional `last` one. */
+  /** Ends the queue after the waiting events and the optional `last`. */
   finish(last: Uint8Array | undefined): void {
     if (this.#finished) return;
     this.#finished = true;

@@ -11,7 +11,7 @@ export interface WatchChange {
 /** Delivers the events of one watch to its client. */
 export interface WatchOutlet {
   send(change: WatchChange): void;
-  /** Ends the watch after the optional `last` event. */
+  /** Ends the watch after sending `last`, if given. */
   finish(last: Uint8Array | undefined): void;
   /** Ends the watch with 410. */
   expire(): void;
@@ -25,7 +25,7 @@ export interface WatchGate {
   change(change: WatchChange): void;
   /** Calls `send` after all earlier changes have been sent. The bookmark may also be dropped. */
   bookmark(send: () => void): void;
-  /** Ends the watch. The final event `last` is sent only if all earlier changes have been sent. */
+  /** Ends the watch. `last` is sent only if all earlier changes have been sent. */
   end(last: Uint8Array | undefined): void;
   /** Called when the watch has ended. Idempotent. */
   close(): void;

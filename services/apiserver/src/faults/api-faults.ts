@@ -95,8 +95,8 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   /**
-   * Returns the gate through which faults act on a watch. `known` is the ObservedRequest that observers
-   * already received for this watch, if any.
+   * Returns the gate through which faults act on a watch. If observers already received an ObservedRequest
+   * for this watch, the gate reuses it.
    */
   watch(
     call: ApiCall,

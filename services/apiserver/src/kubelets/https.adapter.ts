@@ -88,7 +88,7 @@ export class KubeletHttps {
     }
   }
 
-  /** The connection breaks after `deadlineMs`, unless keep() is called. */
+  /** The connection breaks after `deadlineMs`, unless `keep` is called. */
   async #connect(deadlineMs: number): Promise<Pick<Exchange, 'socket' | 'keep'>> {
     const { context, address, tls, call } = this.#options;
     if (this.#isClosed || call?.signal.aborted === true) throw new Error('the client has gone');

@@ -260,6 +260,7 @@ export class ApiObjects {
       const isPlain = isReadAsStored(kind);
       if (isSame && ((isPlain && cached === undefined) || (await this.storage.holds(kind, old)))) return old;
       cached = undefined;
+      // The cached object was outdated, so try again with the object from the store.
       if (isSame && isPlain) continue;
       const companions =
         aspect.subresource === '' ? await this.#strategyOf(kind).companions?.(old, next, scope) : undefined;

@@ -110,7 +110,7 @@ interface Queues {
   readonly handSize: number;
 }
 
-/** A level with a share of the concurrency. Other levels may borrow `lendable` percent of it. */
+/** A level with a share of the concurrency. Other levels may borrow up to `lendable` of that share. */
 function limited(name: string, shares: number, lendable: number, queues?: Queues) {
   const limitResponse =
     queues === undefined

@@ -50,7 +50,7 @@ export class Compactor {
     this.#last = { atMs: world.clock.monotonicMs(), revision: 0, writtenBytes: 0 };
   }
 
-  /** Interval at which check() should be called. */
+  /** Interval at which `check` should be called. */
   get checkEveryMs(): number {
     return Math.max(checkEveryMsMin, Math.min(this.#intervalMs, earlyIntervalMs));
   }

@@ -39,7 +39,8 @@ export function checkNamespace({ kind, namespace }: Omit<ObjectRef, 'name'>, { m
 }
 
 /**
- * `actual` is empty if the object does not exist. The error message includes the etcd key, as in Kubernetes.
+ * The actual UID is empty if the object does not exist. The error message includes the etcd key, as in
+ * Kubernetes.
  */
 export function checkUid({ kind, namespace, name }: ObjectRef, actual: string, wanted = ''): void {
   if (wanted === '' || wanted === actual) return;

@@ -59,7 +59,7 @@ export function listFrame(
   const head = bytesWrittenBy(() => {
     if (!metadataLast) writer.bytes(listMeta);
     writer.varint(raw);
-    // The tag of `raw`: field 2, with wire type 2 (length-delimited).
+    // The tag of the envelope's payload: field 2, with wire type 2 (length-delimited).
     writer.varint(2 * 8 + 2);
     writeTypeMeta(apiVersion, kind);
     writer.bytes(magic);

@@ -413,10 +413,10 @@ export class Storage {
   }
 
   /**
-   * Executes an operation and its companions exactly once, if the key still has the `expected` revision. If
-   * the response is lost, for example because the leader failed, `findAppliedRevision` checks whether the
-   * write was applied. Returns the new revision, and the start time of the successful attempt. Rejects with
-   * RacedError if a condition fails.
+   * Executes an operation and its companions exactly once, if the key is still at `expected`. If the response
+   * is lost, for example because the leader failed, `findAppliedRevision` checks whether the write was
+   * applied. Returns the new revision, and the start time of the successful attempt. Rejects with RacedError
+   * if a condition fails.
    */
   async #execute(
     operation: Operation & { readonly key: Uint8Array },

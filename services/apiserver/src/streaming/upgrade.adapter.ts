@@ -121,6 +121,7 @@ function clientProtocols({ request, protocol }: UpgradeRequest): string[] {
 /** Returns the preferred protocol among those that the client offers, or undefined if none is supported. */
 function chooseProtocol(client: UpgradeRequest, upgrade: StreamUpgrade): string | undefined {
   const names = clientProtocols(client);
+  // The plain WebSocket protocols can forward only the ports that the request's query lists.
   const needsPorts = (name: string) => client.protocol === 'websocket' && name !== tunnelProtocol;
   return protocols[`${client.protocol} ${upgrade.type}`]?.find(
     (name) =>

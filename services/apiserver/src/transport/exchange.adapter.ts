@@ -163,6 +163,7 @@ export async function readBody(
       } catch (error) {
         refuse(error);
       } finally {
+        // Stop draining a rejected body that is far beyond the limit.
         if (size > 8 * bodyBytesMax) request.destroy();
       }
     });
@@ -232,6 +233,7 @@ export async function writeStreamedBody(
       );
     return bytes.byteLength === 0 || to.write(frame(bytes));
   };
+  // Fast path: the producer writes chunks directly as long as they fit into the output buffer.
   offerChunks?.((chunk) => {
     if (to.destroyed || to.writableLength + chunk.bytes.byteLength >= to.writableHighWaterMark) return false;
     write(chunk);

@@ -224,6 +224,7 @@ t.test('rules that evaluate to false reject the object', async (t) => {
 });
 
 const invalid = (rule: string, why: string) => `${rulePath}.rule: Invalid value: ${quoted(rule)}: ${why}`;
+/** Formats a rule as Kubernetes prints its Go struct in validation errors. */
 const quoted = (Rule: string, MessageExpression = '') =>
   JSON.stringify({
     Rule,

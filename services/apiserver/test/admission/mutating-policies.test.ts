@@ -205,6 +205,7 @@ t.test('mutating policies apply through their bindings', async (t) => {
     t.strictSame(found, row.result, `${row.name}: ${response.text}`);
   }
 
+  // Case 5 is 'an error rejects the request'.
   const rejection = await send(5, {});
   const causes = [{ message: String(rejection.at('message')) }];
   const details = { name: 'row-5', kind: 'configmaps', causes };

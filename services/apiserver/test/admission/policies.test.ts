@@ -250,7 +250,7 @@ t.test('policies and bindings', async (t) => {
   });
   const dryRun = { dryRun: 'All' };
 
-  t.test('a policy takes effect only through a binding, with the validationActions of that binding', async (t) => {
+  t.test('a policy takes effect only through the validationActions of a binding', async (t) => {
     const validations = [
       { expression: '!has(object.data.bad)', message: 'no bad things', reason: 'Forbidden' },
     ];

@@ -15,7 +15,7 @@ const pod = (name: string, more: object = {}) => ({
   spec: { containers: [{ name: 'c', image: 'nginx:1' }], ...more },
 });
 
-t.test('the default roles apply as soon as the apiserver is ready, even if watch events are delayed', async (t) => {
+t.test('the default roles apply once the apiserver is ready, even with delayed watch events', async (t) => {
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   // This delays each watch response, so the objects that are written at start arrive a second or two late.
   store.watchDelayMs = 5;

@@ -400,6 +400,7 @@ function decodeList(body: Uint8Array, itemsFieldNumber = 2) {
     Buffer.from(asBytes(field.value)).toString(),
   );
   const fields = [...rawFields(asBytes(unknown.get(2)))];
+  // The metadata and the items are fields 1 and 2, in either order.
   const metadata = fields.find((field) => field.number === 3 - itemsFieldNumber)?.value;
   const version = [...rawFields(asBytes(metadata))].find((field) => field.number === 2)?.value;
   return {

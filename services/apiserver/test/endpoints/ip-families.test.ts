@@ -163,7 +163,7 @@ t.test('in a dual-stack cluster', async (t) => {
     t.equal((await create('two', { clusterIP: second })).code, 201, 'the second address is free again');
   });
 
-  await t.test('changing to ExternalName releases the cluster IPs, and changing back allocates an IP', async (t) => {
+  await t.test('ExternalName releases the cluster IPs, and ClusterIP allocates a new IP', async (t) => {
     await create('named', { ipFamilyPolicy: 'RequireDualStack' });
     const named = await patch('named', external);
     t.strictSame(familiesOf(named), [undefined, undefined, 0], named.text);

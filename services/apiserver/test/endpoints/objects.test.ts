@@ -254,7 +254,7 @@ t.test('objects', async (t) => {
     );
   });
 
-  t.test('a new Node keeps its status; an object can have only one controller', async (t) => {
+  t.test('create keeps the status of a Node, and rejects two controllers or a malformed body', async (t) => {
     const node = { metadata: { name: 'n' }, status: { capacity: { memory: '1.1Gi' } } };
     const created = await call('POST', '/api/v1/nodes', { body: node });
     t.equal(created.at('status.capacity.memory'), '1181116006400m');

@@ -15,7 +15,7 @@ t.test('repeated and concurrent writes', async (t) => {
       body: { apiVersion: 'v1', metadata: { name: 'a' }, ...object },
     });
 
-  await t.test('a second field manager conflicts on an equal quantity unless it sends the canonical form', async (t) => {
+  await t.test('an equal quantity from a second manager conflicts unless it is canonical', async (t) => {
     const limit = async (manager: string, cpu: unknown) => {
       const containers = [{ name: 'c', image: 'i', resources: { limits: { cpu } } }];
       return (

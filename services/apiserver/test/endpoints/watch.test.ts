@@ -39,7 +39,7 @@ t.test('lists and watches', async (t) => {
     t.ok(Number(rest.at('metadata.resourceVersion')) > Number(first.at('metadata.resourceVersion')));
   });
 
-  t.test('resourceVersion of a list: exact, not older than, too large', async (t) => {
+  t.test('a list honours exact and minimum resourceVersions, and rejects invalid values', async (t) => {
     const revision = await revisionOf();
     await create('e');
     const exact = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
@@ -132,7 +132,7 @@ t.test('lists and watches', async (t) => {
     t.match(old.events, [{ type: 'ERROR', object: { code: 410, message: /^too old resource version: 2 / } }]);
   });
 
-  t.test('an apiserver returns 503 and is not ready while etcd is down, and recovers afterwards', async (t) => {
+  t.test('an apiserver returns 503 and is not ready while etcd is down, then recovers', async (t) => {
     store.away = true;
     t.match((await call('GET', `${configMaps}/a`)).json, { code: 503, reason: 'ServiceUnavailable' });
     t.match((await call('POST', configMaps, { body: { metadata: { name: 'z' } } })).json, { code: 503 });

@@ -319,7 +319,7 @@ t.test('writing', async (t) => {
   });
 });
 
-t.test('if a generated name exists, another one is generated', async (t) => {
+t.test('concurrent creates with generateName get distinct names', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
   const created = await Promise.all(

@@ -52,7 +52,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
     t.strictSame((await call('GET', `${collection}/forms`)).at('spec'), { b: 'new' });
   });
 
-  await t.test('objects that an earlier kubelab release stored without pruning keep their fields', async (t) => {
+  await t.test('unpruned objects from an earlier kubelab release keep their fields', async (t) => {
     const names = { plural: 'olds', kind: 'CronTab' };
     const version = (name: string, properties: object) => ({
       name,
@@ -95,7 +95,7 @@ t.test('changing a CRD that has stored objects', async (t) => {
     t.equal((await create('new', { tags: ['b', 'b'] })).code, 422);
   });
 
-  await t.test('in CEL rules, set equality ignores order and set concatenation drops duplicates', async (t) => {
+  await t.test('in CEL, set equality ignores order and set concatenation drops duplicates', async (t) => {
     const rules = [{ rule: 'self == oldSelf' }, { rule: 'size(self + self) == size(self)' }];
     await applyCrd({ tags: { ...list, 'x-kubernetes-list-type': 'set', 'x-kubernetes-validations': rules } });
     await create('order', { tags: ['a', 'b'] });

@@ -35,8 +35,8 @@ const expected500Errors =
   /resourceVersion should not be set|failed to create typed patch|unknown patch type|declared merge key|"target\.(name|kind):/;
 
 /**
- * Sends a request and checks the rules for all responses: never a 5xx, errors are a Status, and the CPU time
- * is below the limit. The body of a successful watch is not read.
+ * Sends a request and checks the rules for all responses: no unexpected 5xx, errors are a Status, and the CPU
+ * time is below the limit. The body of a successful watch is not read.
  */
 export async function send(server: TestServer, request: FuzzRequest): Promise<FuzzResponse> {
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);

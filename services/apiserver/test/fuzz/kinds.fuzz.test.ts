@@ -7,7 +7,7 @@ import { object } from './random-objects.js';
 const runsPerKind = 40;
 const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
-t.test('a random object is either rejected, or can be updated unchanged, shown as a Table and deleted', async (t) => {
+t.test('a random object is rejected, or can be written back, shown as a Table and deleted', async (t) => {
   const server = await readyServerWithVersion();
   t.teardown(() => server.stop());
   const { call } = server;

@@ -7,6 +7,7 @@ import { readyServer, type TestServer } from '../harness.js';
 const path = '/api/v1/namespaces/default/configmaps';
 const merge = { 'content-type': 'application/merge-patch+json' };
 
+/** Returns the resourceVersion of the new ConfigMap. */
 async function create(server: TestServer, name: string): Promise<string> {
   const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { a: '1' } };
   return String((await server.call('POST', path, { body })).at('metadata.resourceVersion'));

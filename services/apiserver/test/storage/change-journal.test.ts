@@ -76,6 +76,7 @@ t.test('Secret values and other credentials are redacted in the journal', async 
   await call('POST', `${core}/configmaps`, { body: { metadata: { name: 'login' }, data } });
   const records = recordsOf('login');
   t.equal(records.length, 5);
+  // "aHVudGVy" is "hunter" in base64.
   t.notMatch(JSON.stringify(records), /hunter|aHVudGVy/);
   t.has(records[1], { changedKeys: ['password'], object: { data: { password: '(not kept)' } } });
   t.match(JSON.stringify(records[3]), '/run/token');

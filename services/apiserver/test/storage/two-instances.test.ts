@@ -21,7 +21,7 @@ t.test('two apiservers that share a store', async (t) => {
   const instance = (at: number) => both[at % 2] ?? first;
 
   t.test(
-    'objects that one apiserver writes can be read, listed, selected and counted at the other',
+    'objects that one apiserver writes can be read, listed, selected and paged at the other',
     async (t) => {
       for (let at = 0; at < 20; at += 1) {
         const name = `w${at}`;

@@ -19,10 +19,12 @@ export interface Attempt {
   readonly isOpen: boolean;
   readonly hintsShown: number;
   readonly isSolutionShown: boolean;
+  /** The result of the most recent check. */
   readonly check?: ExerciseCheck;
 }
 
 export interface Progress {
+  /** The names of the exercises that the learner has solved. */
   readonly solved: readonly string[];
   readonly attempt?: Attempt;
 }

@@ -106,7 +106,9 @@ export async function setUp(
     throw new StepFailure('its check already passes, so there is nothing to fix');
 }
 
-/** Waits for the default service account, without which a namespace accepts no pods. */
+/**
+ * The expectation that the default ServiceAccount exists. Without that account, a namespace accepts no pods.
+ */
 function defaultAccountExists(namespace: string): Expectation {
   const name = { kind: { group: '', version: 'v1', kind: 'ServiceAccount' }, namespace, name: 'default' };
   const test = { is: 'equals', value: 'default' } as const;

@@ -62,6 +62,7 @@ export class OperationLog {
     return edges.reduce((most, atMs, at) => Math.max(most, atMs - (edges[at - 1] ?? atMs)), 0);
   }
 
+  /** Counts the writes in the period that got no response, and so may or may not have been applied. */
   ambiguousWrites(fromMs: Moment, toMs: Moment): number {
     return count(this.#ambiguous, fromMs, toMs);
   }

@@ -92,6 +92,7 @@ export function conditionClause(condition: Condition): string {
 }
 
 function fieldClause({ name, path, test }: Condition & { is: 'object' }): string {
+  // Every existing object has such a field, so its absence means that the object does not exist.
   const isAlwaysSet =
     path === '.metadata.name' || (name.kind.kind === 'Namespace' && path === '.status.phase');
   if (test.is === 'absent' && isAlwaysSet) return `${objectPhrase(name)} does not exist`;

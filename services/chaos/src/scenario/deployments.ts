@@ -40,8 +40,8 @@ export async function checkDeployment(
 }
 
 /**
- * If `wanted` has no tag, any tag matches. A container with a `command` never matches, because it overrides
- * the image's entrypoint.
+ * If the expected image has no tag, any tag matches. A container with a `command` never matches, because it
+ * overrides the image's entrypoint.
  */
 function runsImage({ image = '', command = [] }: Container, wanted: string): boolean {
   const name = image.replace(/^docker\.io\/(library\/)?/, '');

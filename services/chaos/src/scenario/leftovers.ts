@@ -10,7 +10,10 @@ import type { ObjectName } from './scenario.js';
 export type UndoEntry =
   | { readonly is: 'faults'; readonly reason: string }
   | { readonly is: 'quota' }
-  /** chaos-0 can delete a `lentObject` only while the temporary grant of its scope exists. */
+  /**
+   * A `lentObject` was created with a temporary grant. chaos-0 can delete the object only while that grant
+   * exists.
+   */
   | { readonly is: 'object' | 'lentObject'; readonly target: ObjectName; readonly uid?: string | undefined }
   | {
       readonly is: 'patch';

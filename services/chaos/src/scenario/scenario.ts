@@ -47,14 +47,14 @@ export type StoreAction =
 export type Step = StepBase &
   (
     | { readonly do: 'apply'; readonly objects: readonly KubeObject[] }
-    /** `merge` is a JSON merge patch (RFC 7386). A temporary one is undone at the end. */
+    /** `merge` is a JSON merge patch (RFC 7386). A temporary patch is undone at the end. */
     | {
         readonly do: 'patch';
         readonly target: ObjectName;
         readonly merge: unknown;
         readonly isTemporary: boolean;
       }
-    /** Writes a ConfigMap again and again. With `untilFull`, the store must refuse one of the writes. */
+    /** Writes a ConfigMap repeatedly. With `untilFull`, the step fails unless etcd runs out of space. */
     | {
         readonly do: 'rewrite';
         readonly target: ObjectName;
@@ -63,7 +63,10 @@ export type Step = StepBase &
         readonly untilFull: boolean;
       }
     | { readonly do: 'store'; readonly request: StoreAction }
-    /** Creates the Secret of a Service's certificate. Later webhooks at this Service trust it. */
+    /**
+     * Creates the Secret of a Service's certificate. Webhook configurations that later steps apply for this
+     * Service get the matching `caBundle`.
+     */
     | { readonly do: 'certificate'; readonly service: string; readonly target: ObjectName }
     | { readonly do: 'delete'; readonly targets: readonly ObjectName[] }
     /** `as` is a name by which a later step can heal the fault. */
@@ -125,14 +128,17 @@ export type Condition =
       readonly node: string | undefined;
       readonly count: number;
     }
-  /** Whether a component responds when others connect to it. */
+  /** Whether a component responds to a new connection. */
   | { readonly is: 'component'; readonly name: string; readonly answers: boolean }
   | { readonly is: 'node'; readonly name: string; readonly ready: boolean }
   /** All nodes have a taint with this key, or `KEY:EFFECT`. Without a key: no node is cordoned. */
   | { readonly is: 'nodes'; readonly taint: string | undefined }
   /** A GET from a new connection through each Ready node: to the node port, or else to the cluster IP. */
   | { readonly is: 'service'; readonly namespace: string; readonly name: string; readonly answers: boolean }
-  /** The rollout is complete, with at least `count` pods. They run the own program of `image`. */
+  /**
+   * The rollout is complete, with at least `count` pods. If `image` is set, a container must run that image
+   * with its default command.
+   */
   | {
       readonly is: 'deployment';
       readonly namespace: string;
@@ -150,11 +156,11 @@ export type Condition =
     }
   /** The Service selects the pods that the Deployment creates. */
   | { readonly is: 'backing'; readonly namespace: string; readonly name: string; readonly service: string }
-  /** The rules lead `/` of this host to a port of a Service that responds. */
+  /** The Ingress routes the path `/` of this host to a Service port that responds. */
   | { readonly is: 'ingress'; readonly namespace: string; readonly name: string; readonly host: string }
   /** The number of nodes that run a container of this pod, whatever the API says. */
   | { readonly is: 'copies'; readonly namespace: string; readonly name: string; readonly count: number }
-  /** Whether the API answers a list with 429. */
+  /** Whether the apiserver serves a list request or throttles it with 429. */
   | {
       readonly is: 'api';
       readonly namespace: string;
@@ -184,7 +190,10 @@ export type Condition =
       readonly request: Readonly<Record<'namespace' | 'verb' | 'group' | 'resource', string>>;
     }
   | { readonly is: 'verdict'; readonly state: string }
-  /** The hits of the scenario's last fault, also while it is active. */
+  /**
+   * How often the scenario's last fault has affected traffic. The count is available while the fault is still
+   * active.
+   */
   | { readonly is: 'hits'; readonly comparison: Comparison; readonly value: number }
   /** A metric in the report of the scenario's last fault. Times are in milliseconds. */
   | {

@@ -42,6 +42,7 @@ export async function undo(dependencies: ScenarioDependencies, undoLog: UndoLog)
   const rank = (entry: UndoEntry) =>
     order.indexOf(entry.is) - (entry.is === 'lentObject' && entry.target.namespace === undefined ? 0.5 : 0);
   for (const entry of undoLog.all.reverse().sort((a, b) => rank(a) - rank(b))) {
+    // Keep the grant while any `lentObject` remains, because deleting that object requires the grant.
     if (entry.is === 'loan' && undoLog.all.some(({ is }) => is === 'lentObject')) continue;
     try {
       await undoEntry(dependencies, entry);

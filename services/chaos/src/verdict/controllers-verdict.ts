@@ -41,6 +41,7 @@ export interface ControllersStatus {
   /** The number of resource kinds that are checked. */
   readonly kinds: number;
   readonly converged: boolean;
+  /** Describes each object that does not match its spec yet. */
   readonly waitingFor: readonly string[];
   /** Monotonic time of the last change of `converged`. */
   readonly sinceMs: number;

@@ -52,6 +52,7 @@ export interface StoreVerdictDependencies {
 
 export interface StoreStatus {
   readonly operations: number;
+  /** The number of operations whose outcome is unknown. */
   readonly unknown: number;
   /** All operations that completed before this moment (milliseconds since the epoch) have been checked. */
   readonly checkedTo: number;
@@ -240,6 +241,8 @@ export class StoreVerdict {
   async #runClient(name: string, store: Store, isOver: () => boolean): Promise<void> {
     const { world, clients, members } = this.#dependencies;
     for (let window = this.#window; window !== undefined && !isOver(); window = this.#window) {
+      // The longest random pause between a client's operations: twice the mean pause that gives the target
+      // rate.
       const thinkMsMax =
         (2_000 * (clients + Object.keys(currentOf(members)).length)) /
         (this.#dependencies.operationsPerSecond ?? operationsPerSecondDefault);

@@ -13,8 +13,10 @@ export type AcknowledgedWrite = SeenEvent;
 
 export interface LedgerCounts {
   readonly events: number;
+  /** The number of events that a watch skipped or delivered with different content. */
   readonly gaps: number;
   readonly duplicates: number;
+  /** The number of events and bookmarks that arrived out of order. */
   readonly backwards: number;
   /** A description of the first problem. */
   readonly example: string | undefined;
@@ -164,7 +166,8 @@ export class WatchLedger {
     if (known !== undefined) return known;
     const fresh: KnownEvent = { event, source, seenBy: new Set() };
     this.#known.set(event.resourceVersion, fresh);
-    // If a watch had already passed this version before it was known, #settle finds the missing event.
+    // If a watch had already passed this version before it was known, the later check for gaps finds the
+    // missing event.
     if (this.#known.size > knownMax) this.#dropOldest();
     return fresh;
   }

@@ -103,6 +103,7 @@ export class WatchVerdict {
   }
 
   status(): LedgerCounts & { readonly watches: number } {
+    // One failover watch, and two watches for each apiserver.
     const watches = this.#apiserverWatches === undefined ? 0 : 1 + 2 * this.#apiserverWatches.values().length;
     return { watches, ...this.#ledger.counts() };
   }

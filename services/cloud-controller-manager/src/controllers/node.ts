@@ -8,8 +8,8 @@ const uninitializedTaint = 'node.cloudprovider.kubernetes.io/uninitialized';
 /**
  * Updates Nodes from the provider's machines, like Kubernetes' cloud-node and cloud-node-lifecycle
  * controllers:
- * - A node with the taint `uninitializedTaint` gets its provider ID, labels and addresses, and loses the
- *   taint.
+ * - A node with the cloud provider's uninitialized taint gets its provider ID, labels and addresses, and
+ *   loses the taint.
  * - Other nodes only get their provider ID.
  * - A node that is not ready is deleted if its machine no longer exists.
  */

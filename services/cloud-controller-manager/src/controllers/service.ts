@@ -35,6 +35,7 @@ export const serviceController: CloudController = {
     services.handle({
       changed: (service, old, trace) => {
         const isManaged = wantsBalancer(service) || hasFinalizer(service);
+        // Called for its side effect: the provider reserves the addresses that the Service already has.
         if (isManaged && old === undefined) balancers?.recognizes(service);
         if (!isManaged) return;
         if (old !== undefined && !deepEqual(old.spec, service.spec)) edited.add(keyOf(service));

@@ -128,6 +128,8 @@ export class IngressServer {
         return;
       }
       const serveAsHttp = () => serveWithoutUpgrade(server, request, { socket, head });
+      // With pipelining, an earlier response on this connection may still be in progress, and must finish
+      // first.
       const latest = this.#latest.get(socket);
       if (latest === undefined || latest.closed) {
         serveAsHttp();

@@ -21,6 +21,7 @@ export function failureMessageOf(error: unknown): string {
   throw error;
 }
 
+/** Returns a function that records Events about the object. */
 export function recorderFor({ events }: CloudContext, object: KubeObject, { trace }: CallContext) {
   return (type: 'Normal' | 'Warning', reason: string, message: string) =>
     events.record(object, { type, reason, message, trace });

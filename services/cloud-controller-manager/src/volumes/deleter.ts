@@ -30,7 +30,10 @@ export async function reclaim(
   };
   const isDeleted = deletionTimestamp !== undefined;
   const deletesDisk = spec.persistentVolumeReclaimPolicy === 'Delete';
+  // The disk is deleted only if the PV is Released, or is terminating and has no claim. Otherwise, only the
+  // finalizer is updated to match the reclaim policy.
   if (!deletesDisk || (status?.phase !== 'Released' && !(isDeleted && spec.claimRef === undefined))) {
+    // A finalizer cannot be added to a terminating object.
     if (!deletesDisk || !isDeleted) await setFinalizer(deletesDisk);
     return undefined;
   }

@@ -53,6 +53,7 @@ export async function startVolumeControllers(
   follow('claim', claims, (claim) => (volumeOf(claim)?.spec?.csi?.driver ?? provisionerOf(claim)) === driver);
   follow('volume', volumes, ({ spec }) => spec?.csi?.driver === driver);
   follow('attachment', attachments, ({ spec }) => spec.attacher === driver);
+  // A released PV can be reclaimed only after its attachments are gone.
   attachments.handle({
     deleted: ({ spec }, trace) => queue.add(`volume ${spec.source.persistentVolumeName}`, trace),
   });

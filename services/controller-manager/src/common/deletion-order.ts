@@ -16,8 +16,8 @@ function sidecarStatuses({ spec, status }: Pod): ContainerStatus[] | undefined {
 
 /**
  * Sorts pods for a scale-down, with the pod to delete first at the front. In order of precedence, it prefers
- * pods that are unscheduled, are not running, are not ready, have lower `costs`, became ready more recently,
- * have restarted more often, or are newer.
+ * pods that are unscheduled, are not running, are not ready, have lower values from `costs`, became ready
+ * more recently, have restarted more often, or are newer.
  */
 export function deletionOrder(pods: readonly Pod[], costs: (pod: Pod) => number[] = () => []): Pod[] {
   const rankOf = (pod: Pod): number[] => [

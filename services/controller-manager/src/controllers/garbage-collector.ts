@@ -37,7 +37,9 @@ const waitsForDependents = (object: KubeObject): boolean =>
 
 /**
  * Implements cascading deletion. Dependents are deleted after all their owners (background), are deleted
- * before their owner (foreground), or only lose their owner reference (orphan). Owners are identified by uid, so a new object with an old name is not an owner. https://kubernetes.io/docs/concepts/architecture/garbage-collection/
+ * before their owner (foreground), or only lose their owner reference (orphan). Owners are identified by uid,
+ * so a new object with an old name is not an owner.
+ * https://kubernetes.io/docs/concepts/architecture/garbage-collection/
  */
 export const garbageCollector: Controller = {
   name: 'garbage-collector',

@@ -214,6 +214,8 @@ export function exec(
   };
   socket.addEventListener('message', ({ data }: MessageEvent<ArrayBuffer>) => {
     const bytes = new Uint8Array(data);
+    // The first byte of a frame is its channel: 0 is stdin, 1 stdout, 2 stderr, 3 the exit status and 4 a
+    // terminal resize.
     const channel = bytes[0];
     const payload = bytes.subarray(1);
     if (channel === 1 || channel === 2) handlers.output(payload, channel);

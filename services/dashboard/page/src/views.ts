@@ -1,5 +1,6 @@
 import type { MenuEntry, View } from './view.js';
 
+/** The dashboard's navigation menu, which also defines the route of each view. */
 export const menu: readonly MenuEntry[] = [
   {
     title: 'Learn',

@@ -22,7 +22,7 @@ export interface HistorySources {
  * of the history service.
  * - `changes` { group?, resource?, namespace?, name?, after?, without? } -> { revision, changes, ... }
  * - `object` { group, resource, namespace, name, revision } -> { revision, object?, modRevision? }
- * - between { from, to, namespace? } -> { differences }
+ * - `between` { from, to, namespace? } -> { differences }
  */
 export async function handleHistory(sources: HistorySources, path: string, body: unknown): Promise<unknown> {
   const fields = isObject(body) ? body : {};

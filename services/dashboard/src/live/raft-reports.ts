@@ -17,6 +17,7 @@ interface RaftReport {
   readonly atMs: number;
   /** The members whose status has changed. */
   readonly members: readonly Status[];
+  /** The members that have become unreachable since the previous report. */
   readonly gone: readonly string[];
 }
 

@@ -56,7 +56,8 @@ export class Forwarder {
     for (const server of (await servers()).slice(0, serversMax)) {
       try {
         const answer = await exchange.query(server, query, transport);
-        // NOERROR (0) and NXDOMAIN (3) are final. After SERVFAIL or REFUSED, try the next server.
+        // NOERROR (0) and NXDOMAIN (3) are final. After any other code, such as SERVFAIL or REFUSED, try the
+        // next server.
         if (answer.rcode === 0 || answer.rcode === 3) return answer;
         failure = new Error(`${server.host} answered with the status ${answer.rcode}`);
       } catch (error) {

@@ -22,7 +22,7 @@ const checkIntervalMs = 2_000;
  */
 const unresponsiveAfterChecks = 3;
 /**
- * How often to try creating the Service when its cluster IP is rejected. The rejection can be temporary,
+ * How many times to try creating the Service when its cluster IP is rejected. The rejection can be temporary,
  * while another DNS server is creating the same Service.
  */
 const createAttemptsMax = 10;

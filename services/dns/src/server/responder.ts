@@ -173,6 +173,7 @@ export class Responder {
     const rcode =
       answer === undefined ? 'no answer' : (rcodeNames.get(answer.readUInt16BE(2) & 15) ?? 'other');
     this.#responses.add({ rcode });
+    // Offset 6 of the DNS header holds the number of answer records.
     const isEmpty = rcode === 'NOERROR' && answer?.readUInt16BE(6) === 0;
     messages.record(
       {

@@ -29,6 +29,7 @@ export function readUpstreamResponse(
   const end = headerBytes + questionBytes.length;
   if (message.length < end || message.readUInt16BE(0) !== id) return undefined;
   const flags = message.readUInt16BE(2);
+  // Require the response (QR) flag and exactly one question.
   if ((flags & 0x8000) === 0 || message.readUInt16BE(4) !== 1) return undefined;
   const sentQuestion = Buffer.from(questionBytes).toString('latin1').toLowerCase();
   if (message.toString('latin1', headerBytes, end).toLowerCase() !== sentQuestion) return undefined;

@@ -33,7 +33,10 @@ export type Answer =
   /** The name exists, but has no records of this type. */
   | { readonly kind: 'noData' }
   | { readonly kind: 'noName' }
-  /** The answers lead to `target`, outside of the cluster. Its records of the queried type are appended. */
+  /**
+   * The CNAME chain ends at `target`, a name outside the cluster. The caller resolves that name upstream and
+   * appends its records.
+   */
   | { readonly kind: 'alias'; readonly answers: readonly ResourceRecord[]; readonly target: string }
   /** The question is not about this cluster. */
   | { readonly kind: 'outside' };

@@ -26,6 +26,7 @@ import { serveWithoutStore } from './stand-by.js';
  * gives up.
  */
 const waitTimeoutMs = 20_000;
+/** How long a joining member waits between two checks of the member list. */
 const joinRetryMs = 500;
 
 export interface GuardedConfig extends EtcdRaftConfig {
@@ -157,6 +158,7 @@ async function requireNeverStarted(
     if (config.remoteRestore === true) context.telemetry.log.warn({}, waitingMessage());
     else controller.abort();
   }, waitTimeoutMs);
+  // The first member whose response shows that this member has run before.
   let witness: string | undefined;
   const request = async ([to, address]: ReturnType<typeof otherMembers>[number]) => {
     const response = await queryBootstrapState(context, {

@@ -20,6 +20,7 @@ export function withRetainedPort(world: World): World {
       open.options = options;
       const port = open;
       const close = async () => {
+        // A later listen() call has taken over the port, so the socket stays open.
         if (port.options !== options) return;
         open = undefined;
         await port.listener.close();

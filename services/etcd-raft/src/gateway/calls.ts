@@ -33,6 +33,9 @@ export interface Output {
   drained(): Promise<void>;
 }
 
+/**
+ * Creates the handler of a unary method. The handler decodes the request and encodes the result of `handle`.
+ */
 export function unary<Request, RequestInput, Response, ResponseInput>(
   method: Method<Request, RequestInput, Response, ResponseInput>,
   handle: (request: Request, caller: Caller) => Promise<ResponseInput>,
@@ -51,6 +54,10 @@ export interface MessageOutput<Response> {
   drained(): Promise<void>;
 }
 
+/**
+ * Creates the handler of a bidirectional streaming method. The handler decodes and encodes the messages for
+ * `serve`.
+ */
 export function stream<Request, RequestInput, Response, ResponseInput>(
   method: Method<Request, RequestInput, Response, ResponseInput>,
   serve: (
@@ -81,7 +88,7 @@ async function* decoded<T>(input: AsyncIterable<Uint8Array>, decode: (bytes: Uin
   for await (const bytes of input) yield decode(bytes);
 }
 
-/** A call with one request and a stream of responses. */
+/** Creates the handler of a method with one request and a stream of responses. */
 export function serverStream<Request, RequestInput, Response, ResponseInput>(
   method: Method<Request, RequestInput, Response, ResponseInput>,
   serve: (request: Request, output: MessageOutput<ResponseInput>, caller: Caller) => Promise<void>,

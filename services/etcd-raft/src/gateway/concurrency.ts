@@ -16,8 +16,8 @@ import { runOperation } from './kv.js';
 /**
  * Locks and elections, built from keys as in etcd. A client that requests a lock or leadership creates the
  * key `<name>/<lease in hex>` with its lease, and holds the lock when no older key exists under the name. It
- * loses the lock when its lease expires or is revoked. Clients that do this themselves (etcdctl lock, elect)
- * and clients of these methods therefore exclude each other.
+ * loses the lock when its lease expires or is revoked. `etcdctl lock` and `etcdctl elect` create the same
+ * keys on the client side, so they compete for the same locks.
  */
 const { electionMethods, lockMethods, observeMethod } = etcdServices;
 

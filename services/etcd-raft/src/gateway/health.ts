@@ -10,6 +10,7 @@ export function healthCalls(server: EtcdServer): readonly Call[] {
   return [
     unary(etcdServices.healthMethods.check, async (_request, caller) => {
       const { leader } = await server.status(caller);
+      // A leader ID of all zeros means that no leader is known.
       const status: 'serving' | 'notServing' = /^0*$/.test(leader) ? 'notServing' : 'serving';
       return { status };
     }),

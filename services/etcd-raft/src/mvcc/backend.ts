@@ -54,8 +54,9 @@ export interface Backend {
   /** Reads the body of a version whose `slab` is undefined. */
   body(version: Version): Uint8Array;
   /**
-   * Removes versions that a compaction dropped. Only committed versions may be removed. The removal need not
-   * be atomic with the next commit, because compacted versions are ignored even if they are still stored.
+   * Removes versions that a compaction dropped. Only committed versions may be removed. The removal is
+   * written after earlier commits. It need not be atomic with the next commit, because compacted versions are
+   * ignored even if they are still stored.
    */
   remove(versions: readonly Version[]): void;
   /**
@@ -67,7 +68,7 @@ export interface Backend {
   settled(): Promise<void>;
   /** Removes all versions and meta. */
   clear(): void;
-  /** True while move() can free memory. */
+  /** True while some slabs are sparsely used, so that moving bodies out of them can free memory. */
   readonly sparse: boolean;
   /** Moves a body out of a sparse slab. */
   move(version: Version): void;

@@ -32,7 +32,7 @@ export function nameBounds(range: KeyRange): NameRange {
   return nameRange(range) ?? { low, high: `${low}\0` };
 }
 
-/** Returns undefined for a single key. */
+/** Converts a key range to a range of key names. Returns undefined for a single key. */
 export function nameRange(range: KeyRange): NameRange | undefined {
   const { rangeEnd } = range;
   if (rangeEnd === undefined || rangeEnd.byteLength === 0) return undefined;

@@ -193,8 +193,8 @@ export class MvccStore {
   }
 
   /**
-   * Returns the errors `compacted` and `futureRevision` like etcd. Takes effect immediately;
-   * physicallyCompacted() waits for the free space.
+   * Discards the history before `revision`. Returns the errors `compacted` and `futureRevision` like etcd.
+   * Takes effect immediately; `physicallyCompacted` waits until the space is freed.
    */
   compact(revision: number): { readonly revision: number } | StoreError {
     if (revision > this.#revision) return storeError('futureRevision');
@@ -274,8 +274,8 @@ export class MvccStore {
   }
 
   /**
-   * Like snapshot(), for writers of other formats. Compaction frees nothing until release() is called. body()
-   * throws if the state was replaced meanwhile. Throws while the state is being replaced.
+   * Like snapshot(), for writers of other formats. Compaction frees nothing until release() is called.
+   * Reading a body throws if the state was replaced meanwhile. Throws while the state is being replaced.
    */
   view(): StoreView {
     this.#throwIfRestoring();

@@ -45,7 +45,7 @@ export function* writeSnapshot(
   { reusesMemory = false }: SnapshotOptions = {},
 ): Generator<Uint8Array, void, undefined> {
   let crc = 0;
-  /** Writes the head of a frame whose payload is already in its place. */
+  /** Writes the header of a frame whose payload is already in the buffer. */
   const sealFrame = (kind: number, framed: Buffer): Buffer => {
     framed.writeUInt32BE(framed.byteLength - frameHeadBytes, 0);
     framed[8] = kind;

@@ -82,7 +82,7 @@ export class Version implements VersionFields {
 const noValue = new Uint8Array(0);
 
 /**
- * Builds the KeyValue of a version whose bytes start at offset `at` of `body`. The key and value are not
+ * Builds the KeyValue of a version whose bytes start at the given offset in `body`. The key and value are not
  * copied.
  */
 export function toKeyValue(version: Version, body: Uint8Array, at: number): KeyValue {

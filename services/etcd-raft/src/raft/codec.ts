@@ -167,6 +167,7 @@ export function describeMessage(fields: Uint8Array): { kind: string; key: string
   const type = types[reader.u8()];
   if (type === undefined) throw new BytesError('no such raft message');
   const kind = traceNames[type];
+  // The two bytes() calls after the term skip the sender and the recipient.
   const term = `term ${reader.uint()}`;
   reader.bytes();
   reader.bytes();

@@ -11,7 +11,9 @@ import { raftLimits } from './types.js';
  */
 export class Progress {
   state: 'probe' | 'replicate' | 'snapshot' = 'probe';
+  /** The highest index that is known to be replicated on the follower (the Raft paper's matchIndex). */
   match = 0;
+  /** The index of the next entry to send (the Raft paper's nextIndex). */
   next: number;
   /** The follower has responded since the last quorum check. */
   recentActive: boolean;

@@ -190,7 +190,7 @@ export class Raft {
     this.#stepCurrentTerm(message);
   }
 
-  /** The hardState and entries of a Ready are on disk. */
+  /** Called when the hardState and entries of a Ready are on disk. */
   persisted({ hardState, entries }: Pick<Ready, 'hardState' | 'entries'>): void {
     if (hardState !== undefined) this.#core.durableTerm = Math.max(this.#core.durableTerm, hardState.term);
     const last = entries.at(-1);

@@ -319,6 +319,8 @@ async function resolveIdentity(
     known.initialMembers.some(
       ({ id, peerUrls }) => id === known.id && peerUrls.includes(urlOf(localAddress)),
     );
+  // For a new cluster, the flags determine the ids. A member that joined or was restored uses its stored
+  // record; a joining member without a record queries the cluster.
   const wanted =
     config.initialClusterState !== 'existing' && !isRestoredHere
       ? newCluster(config)

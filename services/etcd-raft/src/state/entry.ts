@@ -112,7 +112,7 @@ const traceFlag = 1;
 const userFlag = 2;
 const internalFlag = 4;
 
-/** Encodes an entry with a transaction, which is copied unchanged after the head. */
+/** Encodes an entry with a transaction, which is copied unchanged after the header. */
 export function encodeTxnEntry(request: Uint8Array, origin: Origin): Uint8Array {
   const head = startEntry('txn', origin, 96).finish();
   const entry = new Uint8Array(head.byteLength + request.byteLength);

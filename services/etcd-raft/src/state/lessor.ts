@@ -154,6 +154,7 @@ export class Lessor {
     this.#grantListener = listener;
   }
 
+  /** Whether this member tracks the lease deadlines, which it does from promote() until demote(). */
   get isPrimary(): boolean {
     return this.#extendMs !== undefined;
   }

@@ -4,8 +4,8 @@ import type { AuthStore } from './auth.js';
 /** Lifetime of a token after its last use on a member, as for etcd's simple tokens (--auth-token-ttl). */
 export const tokenTtlMs = 300_000;
 /**
- * The size of the LRU cache of verified tokens. An evicted token loses its extensions, and expires at the
- * time that it was signed with.
+ * The size of the LRU cache of verified tokens. An evicted token loses its extensions, and expires at its
+ * original `expiresAtMs`.
  */
 const verifiedMax = 1_000;
 

@@ -94,7 +94,7 @@ export type Step =
   | { readonly txn: TxnRequest }
   | { readonly deleteKeys: readonly string[] }
   | { readonly range: RangeRequest }
-  /** Distance from the newest revision; negative for a future one. */
+  /** Compacts this many revisions before the newest revision. A negative number selects a future revision. */
   | { readonly compactBack: number }
   | { readonly batchEnds: true }
   | { readonly settles: true };

@@ -82,7 +82,7 @@ t.test('refused requests change nothing, not even the revision', async (t) => {
   await end();
 });
 
-t.test('nested comparisons see the state before the transaction, while range reads see its writes', async (t) => {
+t.test('nested comparisons see the state before the transaction; reads see its writes', async (t) => {
   const { store, end } = memory.open();
   const exists = { key: bytes('a'), target: 'version', result: 'greater', number: 0 } as const;
   const result = store.txn(

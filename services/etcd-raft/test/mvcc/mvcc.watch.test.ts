@@ -205,7 +205,7 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
 }
 
 for (const kind of kinds)
-  t.test(`${kind.name}: a slow reader does not delay other watches, and catches up from history`, async (t) => {
+  t.test(`${kind.name}: a slow reader delays no other watch, and catches up from history`, async (t) => {
     const { store, end } = kind.open();
     const slow = new Reader();
     const fast = new Reader();
@@ -292,7 +292,7 @@ t.test('a watch from before the compacted revision is cancelled with that revisi
   await end();
 });
 
-t.test('a watch whose history is compacted while it waits is cancelled instead of skipping events', async (t) => {
+t.test('a paused watch whose history is compacted is cancelled, and skips no events', async (t) => {
   const { store, end } = memory.open();
   const reader = new Reader();
   store.hub.watch(everything, reader);

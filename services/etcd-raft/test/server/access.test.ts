@@ -116,7 +116,7 @@ t.test('the chaos controller can only access keys under /kubelab-verdict/', asyn
   await t.rejects(watch(), refused);
 });
 
-t.test('of all store methods, a node may call only the health check, and the dashboard only reads', async (t) => {
+t.test('a node may call only the health check, and the dashboard only read methods', async (t) => {
   const world = createRealWorld({ host: 'access-test' });
   const { server, close } = openSoloServer(world, silentTelemetry(world, 'etcd-raft', 'access-test'));
   const node = { commonName: 'system:node:node-1', organizations: ['system:nodes'] };

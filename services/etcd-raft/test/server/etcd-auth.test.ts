@@ -84,7 +84,7 @@ t.test('leases do not bypass permissions', async (t) => {
   });
 });
 
-t.test('logins need the password; changing it revokes tokens; disabling auth allows every request', async (t) => {
+t.test('logins check the password, a new password revokes tokens, and auth can be disabled', async (t) => {
   const { group, root } = await startWithAuth(3);
   await group.run(async () => {
     const { auth } = group.follower();

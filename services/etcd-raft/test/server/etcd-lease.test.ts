@@ -21,7 +21,7 @@ async function waitForDeletion(group: EtcdCluster, key: string): Promise<number>
   return group.simulation.nowMs;
 }
 
-t.test('any member grants and renews leases; an expired lease\'s keys are deleted in one revision', async (t) => {
+t.test('followers serve lease requests; an expired lease\'s keys are deleted in one revision', async (t) => {
   const group = await startCluster(1);
   await group.run(async () => {
     const server = group.follower();

@@ -164,7 +164,7 @@ t.test('leadership is transferred to the named member', async (t) => {
   });
 });
 
-t.test('a member that moved is reached at its new address', async (t) => {
+t.test('peer URLs can be updated, and replication resumes once they are correct again', async (t) => {
   const group = await startCluster(5);
   await group.run(async () => {
     const moved = memberNames.find((name) => name !== group.leaderName()) ?? '';

@@ -18,7 +18,7 @@ const hasConverged = (group: EtcdCluster) => () =>
   new Set([...group.members.values()].map(({ state }) => `${state.appliedIndex} ${state.fingerprint()}`))
     .size === 1;
 
-t.test('every member accepts writes, sees its own writes at once, and serves linearizable reads', async (t) => {
+t.test('every member accepts writes, sees them at once, and serves linearizable reads', async (t) => {
   const group = await startCluster(1);
   await group.run(async () => {
     for (const name of memberNames) {

@@ -67,7 +67,7 @@ t.test('a member that has lost its log does not run under its old id', async (t)
   });
 });
 
-t.test('two wiped members do not bootstrap a new cluster, whether the third member is down or up', async (t) => {
+t.test('two wiped members do not bootstrap a new cluster, whether the third is down or up', async (t) => {
   const cluster = new EtcdCluster(2, { waitForMembers: true });
   await cluster.run(async () => {
     await startWithData(cluster);

@@ -67,7 +67,7 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
   );
 });
 
-t.test('a watch without a start revision first reports the current revision, then progress on request', async (t) => {
+t.test('a watch without a start revision reports the current revision, then progress', async (t) => {
   const store = openStore(t);
   await write(store, put('b'));
   const watch = store.watch({ ...all, progressNotify: true });

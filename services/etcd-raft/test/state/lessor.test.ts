@@ -13,7 +13,7 @@ function createLessor(meta = new MetaMap()): Lessor {
   return leases;
 }
 
-t.test('duplicate and invalid grants are refused, and revoking a lease returns its sorted keys', async (t) => {
+t.test('duplicate and invalid grants are refused; revoking a lease returns its sorted keys', async (t) => {
   const leases = createLessor();
   t.equal(leases.grant(7n, 60, 0), undefined);
   t.equal(leases.grant(7n, 60, 0)?.message, 'etcdserver: lease already exists');

@@ -99,7 +99,7 @@ function applyAll(state: StoreState, commands: readonly Command[], from: number,
   });
 }
 
-t.test('the same entries result in the same state, regardless of batch sizes and snapshot restores', async (t) => {
+t.test('the same entries give the same state, whatever the batch sizes and snapshot restores', async (t) => {
   for (let seed = 1; seed <= 12; seed += 1) {
     const commands = commandsOf(seed * 7_919, 300);
     const uninterrupted = open();
@@ -148,7 +148,7 @@ t.test('a reopened LMDB state reports its applied index and the configuration at
   await reopened.store.close('over');
 });
 
-t.test('alarms block the affected operations, and are replicated', async (t) => {
+t.test('alarms block the affected operations until they are deactivated', async (t) => {
   const state = open();
   bootstrap(state);
   const run = (index: number, command: Command) => {

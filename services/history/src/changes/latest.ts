@@ -29,6 +29,7 @@ export class Latest<T> {
   add(item: T, timeMs: number, bytes: number, key?: string): void {
     this.#entries.push({ item, timeMs, bytes, key });
     this.#bytes += bytes;
+    // Allow 25% above the limits, so that the entries need not be sorted after every addition.
     if (this.#entries.length > this.#limit * 1.25 || this.#bytes > responseBytesMax * 1.25) this.#trim();
   }
 

@@ -41,6 +41,7 @@ export class SpanLog implements LaneSink {
   cursor(source: string): Cursor | undefined {
     const [a, b] = [this.notable.cursor(source), this.routine.cursor(source)];
     if (a === undefined || b === undefined) return a ?? b;
+    // Return the later cursor: compare the source's runs first, and then the positions within a run.
     return (Number(a.run) - Number(b.run) || a.last - b.last) > 0 ? a : b;
   }
 

@@ -81,6 +81,10 @@ function depthOf({ first }: TraceSummary): number {
   return first.isRoot === true ? 0 : first.user === '' ? 2 : 1;
 }
 
+/**
+ * Chooses the request that represents a trace: the earlier of the two, except that reads and Event requests
+ * rank last.
+ */
 function primaryRequest(a: TraceRequest | undefined, b: TraceRequest | undefined): TraceRequest | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   const isMinor = ({ action }: TraceRequest) => Number(/^(get|list) | Event$/i.test(action));

@@ -44,6 +44,7 @@ async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query
   const isWanted = (trace: TraceSummary) =>
     trace.startMs >= sinceMs && trace.startMs <= untilMs && matches(trace);
   const found = new Map<string, TraceSummary>();
+  // Holds only start times, to compute the cutoff before which the search can skip blocks.
   const starts = new Latest<undefined>(limit);
   const cutoffMs = () => starts.cutoffMs - marginMs;
   const search = { sinceMs: sinceMs - marginMs, untilMs: untilMs + marginMs, cutoffMs, signal };

@@ -61,6 +61,7 @@ async function store(
   const unacknowledged = new Map<Lane, number>();
   let run: number | undefined;
   for await (const { head, payload } of stream) {
+    // The first message has no records. It identifies the component's current run.
     if (run === undefined) {
       run = Number(propertiesOf(head).run);
       for (const sink of Object.values(sinks)) sink.opened?.(source, run);

@@ -2,7 +2,7 @@ import type { Lane } from '@kubelab/telemetry';
 
 /** Tracks how far the history service lags in storing the records that components send. */
 export class CollectionProgress {
-  /** For each component, the timestamp of its oldest record that is not stored yet. */
+  /** For each component whose batch is being stored, the time from which its records may still be missing. */
   readonly #waiting = new Map<string, number>();
   readonly #listeners: ((lane: Lane, fromMs: number) => void)[] = [];
 

@@ -45,6 +45,7 @@ export type Scope = Omit<Ref, 'name'> & { readonly name?: string | undefined };
 
 /** The response of `history.traffic { service: 'NAMESPACE/NAME' }`, for operators. */
 export interface Traffic {
+  /** The time of the last successful connection. */
   readonly succeededMs?: number | undefined;
   /** The current streak of failed connections, if there is one. */
   readonly failures?: Readonly<Record<'count' | 'denied' | 'fromMs' | 'toMs', number>> | undefined;

@@ -22,8 +22,8 @@ export function deniedDnsClients(failed: readonly FailedConnection[]): string[] 
 }
 
 /**
- * Finds the NetworkPolicy change that blocks the DNS queries of a running pod. Such a pod cannot resolve
- * Service names, so the outage appears in no Service's failed connections.
+ * Finds the NetworkPolicy change that blocked DNS for a pod that already existed and still sends queries.
+ * Such a pod cannot resolve Service names, so the outage appears in no Service's failed connections.
  */
 export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<Finding | undefined> {
   const query = (await evidence.failedConnections()).find(

@@ -24,8 +24,8 @@ export function finding(
 }
 
 /**
- * Builds the finding "`subject` `text`, because `cause`". `changes` are blamed in addition to the changes of
- * `cause`.
+ * Extends the finding `cause` with its effect: `text`, a statement about `subject`, becomes the first link of
+ * the chain. `changes` are blamed in addition to the changes of `cause`.
  */
 export function because(
   subject: Ref,

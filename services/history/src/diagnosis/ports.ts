@@ -280,8 +280,9 @@ function portEdit({ service, port }: PortCase, sinceMs: number): Suspect {
 }
 
 /**
- * Pods without a readiness probe are ready even if they serve no clients, so a ready pod does not prove that
- * an edit of its workload was harmless.
+ * Matches edits of the image, command, arguments or environment of the pod's workload. Pods without a
+ * readiness probe are ready even if they serve no clients, so a ready pod does not prove that an edit of its
+ * workload was harmless.
  */
 async function workloadEdit({ evidence, pod }: PortCase): Promise<Suspect> {
   return {

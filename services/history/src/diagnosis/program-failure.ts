@@ -42,7 +42,10 @@ export async function explainProgram(
   return cause === undefined ? weighed : probablyBecause(weighed, cause);
 }
 
-/** A Service called `app` gives new pods `APP_PORT=tcp://IP:PORT`, which many programs read as a number. */
+/**
+ * Detects a failure that a service link variable has caused. A Service called `app` gives new pods
+ * `APP_PORT=tcp://IP:PORT`, which many programs read as a number.
+ */
 async function diagnoseServiceLink(
   { evidence, pod, source }: ContainerCase,
   output: string,

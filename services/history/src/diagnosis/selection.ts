@@ -51,6 +51,7 @@ async function diagnoseSelector(
   const ref = refOf(service);
   const selector = service.spec?.selector ?? {};
   let previousTarget: KubeObject | undefined;
+  // Matches every edit. As a side effect, it records the object that an earlier selector matched.
   const did: Suspect['did'] = (before) => {
     previousTarget ??= others.find((other) => selects(before, other));
     return true;

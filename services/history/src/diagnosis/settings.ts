@@ -10,6 +10,7 @@ export function configEditSuspects(pod: Pod, container: Container): (Suspect & R
   const volumes = (pod.spec?.volumes ?? []).filter(({ name }) =>
     volumeMounts.some((mount) => mount.name === name),
   );
+  // Each pair is [ConfigMap name, Secret name]. Either name may be undefined.
   const pairs = [
     ...env.map(({ valueFrom }) => [valueFrom?.configMapKeyRef?.name, valueFrom?.secretKeyRef?.name]),
     ...envFrom.map(({ configMapRef, secretRef }) => [configMapRef?.name, secretRef?.name]),

@@ -50,6 +50,10 @@ export function isReady(pod: Pod): boolean {
   return conditionOf(pod, 'Ready')?.status === 'True' && !pod.metadata.deletionTimestamp;
 }
 
+/**
+ * Returns a workload's desired number of pods (the field named "wanted"), and its numbers of ready and
+ * up-to-date pods.
+ */
 export function countsOf({
   kind,
   spec,

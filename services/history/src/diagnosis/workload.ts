@@ -127,7 +127,10 @@ async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Prom
   return found && (isRepeated && evicted.length > 1 ? found : { ...found, state: 'waiting' });
 }
 
-/** Even in a healthy rollout, new pods may have to wait until old pods release their resources. */
+/**
+ * Whether new pods lack resources while old pods are still terminating. That can happen even in a healthy
+ * rollout.
+ */
 function isMakingRoom({ links }: Finding, pods: readonly Pod[], nowMs: number): boolean {
   const lacksRoom = /exceeded quota|Insufficient|Too many|free ports|anti-affinity/.test(
     links.at(-1)?.text ?? '',

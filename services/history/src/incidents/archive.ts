@@ -6,6 +6,9 @@ import type { LogLimits } from '../storage/segment-log.js';
 
 /** The oldest incidents are removed beyond this number, because their summaries stay in memory. */
 const incidentsMax = 1_000;
+/**
+ * A marker file that persists `#evictedMs`, so that evicted incidents still count as expired after a restart.
+ */
 const evictedFile = 'evicted';
 
 export type StoredIncident = Omit<Incident, 'gaps'>;
@@ -71,7 +74,7 @@ export class Archive implements Part {
     return archive;
   }
 
-  /** Returns the listed incidents, oldest first. */
+  /** Returns the incidents that were not withdrawn, oldest first. */
   entries(): Entry[] {
     return this.allEntries().filter(isListed);
   }

@@ -66,6 +66,7 @@ export class Downtime {
     } else if (earlierRun !== undefined && aliveMs !== undefined && componentKindOf(name) !== undefined)
       this.#exits.set(name, this.unobservedExit(name, Math.min(run, telemetry.journal.run)));
     if (!this.hasClusterRunOn && !this.#hasClusterStopped) {
+      // Infer a whole-cluster crash only if `kubelab down` was not used and most components have restarted.
       if (!isWithoutDown || this.#exits.size <= sources.list().length / 2) return;
       this.#recordClusterCrash();
     }

@@ -71,6 +71,7 @@ export class BackendSeries {
   }
 
   #entry(service: string): Entry {
+    // Reinsert the entry, so that the map stays in least-recently-used order.
     const entry = this.#entries.get(service) ?? { points: [], slices: new Map() };
     this.#entries.delete(service);
     this.#entries.set(service, entry);

@@ -85,6 +85,7 @@ export class EndpointSeries {
   }
 
   #entry(service: string): Entry {
+    // Reinsert the entry, so that the map stays in least-recently-used order.
     const entry = this.#entries.get(service) ?? { points: [], slices: new Map(), isDeleted: false };
     this.#entries.delete(service);
     this.#entries.set(service, entry);

@@ -91,6 +91,7 @@ export class FailedConnections {
     const clientPod = hop.clientPod ?? undefined;
     const key = `${clientPod} ${hop.service}`;
     const last = hop.attempts.at(-1);
+    // Skip a connection that is older than the recorded failure, or has not tried a backend yet.
     if (hop.startMs < (this.#entries.get(key)?.timeMs ?? 0) || (hop.outcome === 'open' && !last)) return;
     this.#entries.delete(key);
     if (last?.result === 'connected') return;

@@ -65,6 +65,7 @@ export class Shaper {
   }
 
   #queueMs({ clock }: ClockAndRandom, transfer: Transfer): number {
+    // Adds the transfer to its path's send queue, and returns the time until it has been sent.
     const { bandwidthBytesPerSecond } = this.#segment;
     if (!Number.isFinite(bandwidthBytesPerSecond)) return 0;
     const nowMs = clock.monotonicMs();

@@ -144,6 +144,7 @@ export function serviceTable(input: ServiceTableInput): NftTable {
     if (chain !== undefined) (isWildcard ? maps.nodePorts : maps.services).set(key, `goto ${chain}`);
     const { backends, serving = backends } = listener;
     if (backends.length === 0) {
+      // Drop if the Service has endpoints that this listener may not use. Reject if it has none.
       const verdict = serving.length > 0 ? 'drop' : 'goto reject-chain';
       (isWildcard ? maps.emptyNodePorts : maps.emptyServices).set(key, verdict);
     }
@@ -272,6 +273,7 @@ function masqueradeMatches(
   { input: { nodeName, neighbours }, family: { ip } }: TableParts,
   backend: Backend,
 ): string[] {
+  // The empty match selects every client.
   if (backend.nodeName === undefined) return [''];
   if (backend.nodeName === nodeName || neighbours.has(backend.nodeName))
     return [`${ip} saddr ${backend.host} `, 'fib saddr type local '];

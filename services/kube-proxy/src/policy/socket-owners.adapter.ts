@@ -24,7 +24,7 @@ const recentMax = 16;
 /** Limit of links that are read at once. */
 const linksMax = 64;
 
-/** The synchronous (`now`) and asynchronous (`later`) way to read each type of /proc entry. */
+/** The synchronous and asynchronous way to read each type of /proc entry. */
 const readers = {
   file: {
     now: (path: string) => readFileSync(path, 'latin1'),
@@ -70,7 +70,7 @@ export class SocketOwners {
     return step.value;
   }
 
-  /** Like podAddress(), but does not block the event loop. */
+  /** Like `podAddress`, but does not block the event loop. */
   async podAddressAsync(ends: SocketEnds): Promise<string | undefined> {
     const search = this.#search(ends);
     let step = search.next();

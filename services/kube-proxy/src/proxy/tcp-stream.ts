@@ -32,8 +32,8 @@ export interface TcpStream {
 /** The callbacks for incoming data. None is called after the end of the stream or an error. */
 export interface StreamReader {
   /**
-   * The `bytes` buffer is reused after this returns. If the reader pauses the stream, it stays valid until
-   * the stream is resumed.
+   * The `bytes` buffer is reused after this returns. If the reader pauses the stream, the buffer stays valid
+   * until the stream is resumed.
    */
   data(bytes: Uint8Array): void;
   /** The peer has sent FIN, but can still receive. */

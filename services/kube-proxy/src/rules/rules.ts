@@ -40,7 +40,7 @@ export interface DesiredListener {
   /** Without backends, nothing listens at the address, so the system refuses connections. */
   readonly backends: readonly Backend[];
   /**
-   * The backends whose existing UDP flows stay open, including terminating backends that get no new flows.
+   * The backends whose existing UDP flows stay open, including terminating ones, which may get no new flows.
    * Default: `backends`.
    */
   readonly serving?: readonly Backend[];

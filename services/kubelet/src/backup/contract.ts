@@ -25,6 +25,7 @@ export interface VolumeFolders {
   provide(volume: string): Promise<void>;
 }
 
+/** Describes a difference between a volume and its backup. */
 export interface BackupWarning {
   readonly text: string;
   /**

@@ -53,6 +53,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
     },
     install: async (volume) => {
       const { folder, staged, replaced } = pathsOf(volume);
+      // Fail before the volume is touched if nothing is staged.
       await lstat(staged);
       await removeFolder(replaced);
       await rename(folder, replaced).catch((error: unknown) => {

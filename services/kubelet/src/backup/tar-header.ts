@@ -87,6 +87,7 @@ function blockOf(
   writeNumber(block, fields.gid, gid);
   writeNumber(block, fields.size, sizeBytes);
   writeNumber(block, fields.mtime, Math.floor(mtimeSeconds));
+  // The checksum field at offset 148 counts as spaces in the checksum. The type flag follows it.
   block.write(`${' '.repeat(8)}${flags[type]}`, 148, 'latin1');
   block.write(target, 157, nameBytes, 'latin1');
   block.write(magic, 257, 'latin1');

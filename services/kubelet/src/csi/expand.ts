@@ -45,6 +45,7 @@ export async function expandIfDue(
     const message = `MountVolume.NodeExpandVolume failed for volume "${volume.metadata.name}" : ${why}`;
     return record('Warning', 'VolumeResizeFailed', message);
   }
+  // Remove all resize conditions, such as Resizing and FileSystemResizePending.
   const conditions = claim.status?.conditions?.filter(({ type }) => !type.includes('Resiz')) ?? [];
   const status = { capacity: { storage }, conditions, allocatedResourceStatuses: null };
   const { namespace, name, resourceVersion } = claim.metadata;

@@ -162,6 +162,7 @@ export class NodeFaults implements FaultableNode {
     });
     const isIsolated = cuts.some(({ addresses, peers }) => addresses === undefined && peers === undefined);
     const hosts = new Set(sharesNetwork && isIsolated ? sandboxes.map(({ ip }) => ip) : []);
+    // Switch the probes' source address before the isolation begins, and back only after it has ended.
     if (isIsolated) this.#isolatedHosts = hosts;
     await this.#cuts.write(cuts);
     this.#isolatedHosts = hosts;

@@ -142,7 +142,10 @@ export class HollowPods {
     this.#queue.add(key, trace);
   }
 
-  /** Delayed reconciliations wait in the timing wheel instead of having a timer each. */
+  /**
+   * Reconciles a pod on each node that runs it or has to clean it up. Delayed reconciliations wait in the
+   * timing wheel instead of having a timer each.
+   */
   async #reconcile(key: string, trace: Traceparent | undefined): Promise<undefined> {
     const nodes = this.#nodesByPod.get(key) ?? new Set();
     let requeueMs: number | undefined;

@@ -153,6 +153,7 @@ export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Re
   if (matchingRules.length === 0) return annotations;
   const annotate = (container: Container, candidates: readonly ParsedRule[]) => {
     for (const [key, value] of Object.entries(settingsOf(container, candidates))) {
+      // The start delay applies to the whole pod, so its annotation has no container prefix.
       const prefix = key === 'start-delay' ? '' : `${container.name}.`;
       if (hollowSetting(podAnnotations, key, container.name) === undefined)
         annotations[`${prefix}${hollowDomain}/${key}`] = value;

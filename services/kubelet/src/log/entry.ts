@@ -79,6 +79,7 @@ export function parseEntries(data: Uint8Array): { readonly entries: LogEntry[]; 
     if (end < 0) return { entries, bytes: from };
     const timeEnd = timeEndOf(data, from);
     const endsLine = data[timeEnd + tagAt] === fullLineTag;
+    // `stdout` and `stderr` first differ at index 3, so that byte identifies the stream.
     entries.push({
       time: normalizeTime(decoder.decode(data.subarray(from, timeEnd))),
       stream: data[timeEnd + streamAt + 3] === 'o'.charCodeAt(0) ? 'stdout' : 'stderr',

@@ -31,7 +31,7 @@ export async function readStep(
     return { isAtEnd: next === undefined, dropped: next === undefined ? 0 : joiner.skipTo(next, undefined) };
   }
   // A runtime may append to a file after the next file was created. So a file counts as complete only when
-  // the next file has data.
+  // the next file has data or has itself been rotated.
   const isComplete =
     next !== undefined &&
     (afterNext !== undefined || (await unlessAbsent(disk.fileSize(`${logPath}/${next}`))) !== 0);
@@ -41,6 +41,8 @@ export async function readStep(
     const leftBytes = Math.max(0, (await file.size()) - offset);
     const data = await file.read(offset, Math.min(leftBytes, stepBytesMax));
     const isLast = leftBytes <= stepBytesMax;
+    // Include an unterminated entry only if it ends a complete file, or fills the whole chunk and would stall
+    // the reader.
     joiner.read(data, Math.floor(clock.nowMs()), isLast ? isComplete : !data.includes(newline));
     if (isLast && isComplete) joiner.place = { part: next, offset: 0 };
     return { isAtEnd: isLast && !isComplete, dropped: 0 };

@@ -106,7 +106,7 @@ interface Pipe {
  * containers neither exit nor block when the kubelet exits. Their outputs are named pipes, which the
  * containers themselves hold open for reading and writing.
  *
- * When a container's pipes exist, its shim writes the container's directory path to the named pipe `control`
+ * When a container's pipes exist, its shim writes the container's directory path to the control pipe
  * (assets/shim.sh). A restarted writer searches the folders for earlier containers. The pipes are deleted
  * when all output has been written.
  */
@@ -121,8 +121,8 @@ export class LogWriter {
   /** Runs until the node's folder is removed, then calls `onEnd`. */
   start(onEnd: () => void): void {
     const control = `${this.#dataDirectory}/logs/control`;
-    // Scan before opening `control`, to unblock shims that are waiting for a log writer. Scan again
-    // afterwards to find shims that wrote to `control` while no writer was reading it.
+    // Scan before opening the control pipe, to unblock shims that are waiting for a log writer. Scan again
+    // afterwards to find shims that wrote to the pipe while no writer was reading it.
     this.#scanContainers();
     // Open the pipe read-write, so that it does not report EOF when a shim closes it.
     const fd = openSync(control, O_RDWR | O_NONBLOCK);

@@ -7,8 +7,11 @@ export interface Machine {
   readonly os: string;
   readonly architecture: string;
   readonly kernelVersion: string;
+  /** The Node.js version. */
   readonly nodeVersion: string;
+  /** The path of the Node.js executable. */
   readonly nodePath: string;
+  /** The value of the PATH environment variable. */
   readonly path: string;
 }
 

@@ -4,7 +4,7 @@ import { type ProbeResult, probeTimeout } from './probe.adapter.js';
 
 const responseBytesMax = 4_096;
 /**
- * Added to the gRPC deadline, so that probeTimeout() fires first. Unlike the deadline, probeTimeout() does
+ * Added to the gRPC deadline, so that the probe's timeout fires first. Unlike the deadline, that timeout does
  * not count time during which the kubelet was paused.
  */
 const callExtraMs = 3_600_000;

@@ -16,7 +16,7 @@ export class ContainerEvents {
     });
   }
 
-  /** False does not imply that the container has exited: it may be untracked. */
+  /** Whether the container is known to be running. False may also mean that it is untracked. */
   runs(containerId: string): boolean {
     return this.#running.has(containerId);
   }

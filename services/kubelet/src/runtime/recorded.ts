@@ -16,5 +16,6 @@ export async function recordedProcess(world: World, path: string): Promise<Proce
     .split(/\s+/);
   if (!Number.isInteger(pid)) return undefined;
   const reference = await world.processes.reference(pid);
+  // `fields` starts at field 3, so index 19 is the start time. The last element is the boot id.
   return reference?.startToken === `${fields.at(-1)}/${fields[19]}` ? reference : undefined;
 }

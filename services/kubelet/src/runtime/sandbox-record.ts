@@ -18,7 +18,7 @@ export async function readSandbox<Sandbox extends PodSandbox>(
   directory: string,
 ): Promise<Sandbox | undefined> {
   // If both files exist, the node was temporarily downgraded to kubelab 0.4.0, which writes only
-  // sandbox.json. That file is then the newer one, so it is read first.
+  // sandbox.json. That file is then newer and may have another pod address, so it is read first.
   const found =
     (await readRecord<Sandbox>(world, `${directory}/${defaultFile}`)) ??
     (await readRecord<Sandbox>(world, `${directory}/${userNamespaceFile}`));

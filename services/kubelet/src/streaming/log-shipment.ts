@@ -34,6 +34,7 @@ export interface ShipmentDependencies {
   readonly watchOnce: WatchOnce;
 }
 
+/** The progress of following and sending one container's log. */
 interface Tail {
   readonly log: ContainerLog;
   /** Undefined until history-0 has reported where to resume, and again after the whole log has been sent. */

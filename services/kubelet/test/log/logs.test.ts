@@ -94,7 +94,7 @@ async function queryLogs(
   }
 }
 
-t.test('the handler supports the options of kubectl logs, and explains why a log is unavailable', async (t) => {
+t.test('the handler supports kubectl logs options, and explains why a log is unavailable', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());

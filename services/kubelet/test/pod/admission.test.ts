@@ -105,7 +105,7 @@ t.test('the latest labels of the node must match the selector', async (t) => {
   t.strictSame(outcome(kubelet, 'two'), running, 'a label change does not affect a running pod');
 });
 
-t.test('running pods stay on their node after a restart of the kubelet', async (t) => {
+t.test('admission counts the host ports of pods that started before a kubelet restart', async (t) => {
   const kubelet = virtualKubelet(node);
   t.teardown(() => kubelet.stop());
   await kubelet.runtime.RunPodSandbox({

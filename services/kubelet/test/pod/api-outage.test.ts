@@ -16,7 +16,8 @@ t.test('probes and restarts continue during an API outage', async (t) => {
   kubelet.add('web', { containers: [container] });
   await kubelet.pass(10_000);
 
-  // Like the real transport, requests wait for an apiserver until they are cancelled.
+  // The API is down until 35 s. As with the real transport, requests wait for the apiserver unless they are
+  // cancelled.
   const send = api.request.bind(api);
   api.request = async (request) => {
     while (simulation.nowMs < 35_000) {

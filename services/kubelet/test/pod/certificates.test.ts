@@ -75,6 +75,7 @@ t.test('a certificate is awaited, renewed with a new key, and kept if its renewa
   await t.rejects(files(), /not issued yet/);
   deleteRequest();
   await t.rejects(files(), /not issued yet/);
+  // The deleted request has been replaced by a new one.
   t.has(request().spec, { podUID: 'uid-web', nodeUID: 'uid-a', serviceAccountUID: 'uid-default' });
   const first = await completeRequest('Issued');
   t.equal(first.both, first.key + pem('AAAA'));

@@ -17,6 +17,7 @@ t.test(
     });
     const pod = { name: 'a', namespace: 'default', uid: 'uid', hostNetwork: false, annotations: {} };
     const { id: sandbox } = await runtime.RunPodSandbox(pod);
+    // Repeat, because the stop signal races with the startup of the container's process.
     for (let attempt = 0; attempt < 5; attempt += 1) {
       const id = await runtime.CreateContainer(sandbox, {
         name: 'main',

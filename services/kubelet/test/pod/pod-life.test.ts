@@ -133,6 +133,7 @@ t.test('an exit is recorded even if the first status of the pod is already Faile
   const steps = t.capture(tracer, 'step');
   const kubelet = virtualKubelet(undefined, undefined, false, tracer);
   const start = kubelet.runtime.StartContainer.bind(kubelet.runtime);
+  // Delay the start call, so that the container exits before the first status write.
   kubelet.runtime.StartContainer = (id) => start(id).then(() => kubelet.world.timers.sleep(2_000));
   const exit = { ...hollowAnnotation('run-duration', '1s'), ...hollowAnnotation('exit-code', '3') };
   kubelet.add('job', { restartPolicy: 'Never', containers: [{ name: 'main', image: 'a' }] }, exit);

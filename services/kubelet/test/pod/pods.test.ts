@@ -95,7 +95,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
   t.teardown(() => kubelet.destroy());
   const exec = (script: string) => ({ exec: { command: ['sh', '-c', script] } });
 
-  t.test('postStart runs together with the container, preStop before SIGTERM', async (t) => {
+  t.test('postStart runs, and a deleted pod with a preStop hook exits cleanly', async (t) => {
     const lifecycle = { postStart: exec('echo started > post'), preStop: exec('echo ending > pre') };
     const script = 'trap "cat post pre > both; exit 0" TERM; while :; do sleep 0.05; done';
     const pod = shellPod('hooked', script, { restartPolicy: 'Never' }, { lifecycle });
@@ -137,7 +137,7 @@ t.test('hooks, deadlines and pull policies', async (t) => {
     t.match(main(api.pod('late'))?.state, { terminated: { exitCode: 143 } });
   });
 
-  t.test('a missing image causes ErrImageNeverPull or ImagePullBackOff, depending on the pull policy', async (t) => {
+  t.test('a missing image causes ErrImageNeverPull or ImagePullBackOff, by pull policy', async (t) => {
     api.putPod(shellPod('never', 'true', {}, { image: 'absent', imagePullPolicy: 'Never' }));
     api.putPod(shellPod('absent', 'true', {}, { image: 'absent' }));
     const waiting = (name: string) => () => main(api.pod(name))?.state?.waiting;

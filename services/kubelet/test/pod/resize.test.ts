@@ -126,7 +126,7 @@ t.test('if the runtime cannot resize, the resize stays in progress with its erro
   kubelet.stop();
 });
 
-t.test('resize feasibility, cgroup values and the next step are computed from requests and limits', async (t) => {
+t.test('requests and limits determine feasibility, cgroup values and the next resize step', async (t) => {
   const wanted = { milliCpu: 1000, memoryBytes: 100 };
   const allocatable = { cpu: '2', memory: '100' };
   t.equal(resizeProblem(wanted, { others: [], allocatable }), undefined);

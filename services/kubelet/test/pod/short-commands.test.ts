@@ -4,7 +4,7 @@ import { LogWriterProcess, stopLogWriter } from '../../src/runtime/log-writer.js
 import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
 import { freshDirectory, log, world, writeImageCatalogue } from '../cluster.js';
 
-t.test('the exit code is reported even if a container exits before the runtime looks up its process', async (t) => {
+t.test('the exit code is reported even if the process exits before the runtime looks it up', async (t) => {
   const directory = freshDirectory();
   t.teardown(async () => {
     await stopLogWriter(world, `${directory}/node`);

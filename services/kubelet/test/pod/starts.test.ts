@@ -1,7 +1,7 @@
 import t from 'tap';
 import { PendingOperations } from '../../src/pod/starts.js';
 
-t.test('close() waits for in-flight operations; operations submitted afterwards never start or settle', async (t) => {
+t.test('close() waits for in-flight operations; later operations never start or settle', async (t) => {
   const starts = new PendingOperations();
   const seen: string[] = [];
   let finish = () => {};

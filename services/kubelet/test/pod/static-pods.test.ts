@@ -111,7 +111,7 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
   pods.stop();
 });
 
-t.test('editing a manifest replaces the pod; a mirror pod without a manifest is deleted, not run', async (t) => {
+t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
   const { api, pods, statics, changes, pass: advance, write, remove } = await setUp();
   pods.start();
   await write('web.yaml', manifest('one'));

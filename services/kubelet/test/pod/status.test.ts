@@ -276,7 +276,7 @@ t.test('a condition keeps its transition time while its status stays the same', 
   });
 });
 
-t.test('a status patch preserves conditions set by other clients and removes stale kubelet entries', async (t) => {
+t.test('a status patch keeps the conditions of other clients and removes stale kubelet entries', async (t) => {
   const gate = { type: 'example.com/gate', status: 'True' };
   const before = [
     { type: 'Ready', status: 'False', reason: 'ContainersNotReady', message: 'c' },

@@ -416,7 +416,7 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
     t.throws(() => mountsFor({ subPath }), { name: 'ConfigError' });
 });
 
-t.test('the termination message comes from terminationMessagePath, or from the log of a failed container', async (t) => {
+t.test('termination messages come from terminationMessagePath or a failed container’s log', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());

@@ -67,7 +67,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.strictSame(await nodeB.present(app), first);
   });
 
-  await t.test('all nodes see which credentials pulled an image, until an anonymous pull succeeds', async (t) => {
+  await t.test('all nodes see an image’s pull credentials until an anonymous pull succeeds', async (t) => {
     await nodeA.pull(other, { username: 'ann', password: 'p' });
     t.equal((await nodeB.present(other))?.pulledWith?.length, 1);
     t.equal((await nodeB.pull(other, undefined)).pulledWith, undefined);
@@ -123,7 +123,7 @@ t.test('all nodes of a machine share images', async (t) => {
     t.equal(countUnpacked(), 2, 'the other image and its base');
   });
 
-  await t.test('on a full disk, GC removes unused images, but not those that were loaded from files', async (t) => {
+  await t.test('on a full disk, GC removes unused images, except those loaded from files', async (t) => {
     const store = new ImageStore(world, imageStore);
     const [image] = await store.list();
     t.match(image, { name: `${other}:latest` });

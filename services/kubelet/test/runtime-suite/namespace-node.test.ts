@@ -399,7 +399,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     t.equal(pod.status()?.restartCount, 0);
   });
 
-  await t.test('a pod started by an older kubelab without OCI bundles is restarted immediately', async (t) => {
+  await t.test('a pod from an older kubelab without OCI bundles is restarted immediately', async (t) => {
     const pod = create(node, 'earlier', { containers: [script('exec sleep 300')] });
     await pod.ready();
     const folder = `${node.directory}/node/pods/uid-earlier`;

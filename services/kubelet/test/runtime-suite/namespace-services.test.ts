@@ -237,7 +237,7 @@ async function testFamily(t: Test, lab: Lab, addresses: Addresses): Promise<void
     t.equal(await b.request(serviceAddress), `${other} ${of(ipB)}`);
   });
 
-  await t.test('a UDP client with a fixed source port is rerouted when its endpoint is removed', async (t) => {
+  await t.test('a UDP client with a fixed port is rerouted when its endpoint is removed', async (t) => {
     const skip = missingPrograms('conntrack');
     if (skip !== undefined) return void t.pass(t.name, { skip });
     const fixedPort = { ...udp, localPort: 4_444 };

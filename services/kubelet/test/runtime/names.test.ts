@@ -78,10 +78,13 @@ t.test('every program uses the resolv.conf of the pod, if mount namespaces are a
 async function startServer(t: { teardown(after: () => void): void }, knownName: string): Promise<string> {
   const socket = createSocket('udp4');
   socket.on('message', (message, { port, address }) => {
+    // The query name follows the 12-byte DNS header. It ends with a zero byte, followed by 4 bytes of type
+    // and class.
     const end = message.indexOf(0, 12) + 5;
     const labels = message.toString('latin1', 12, end - 5).replace(/[^\w-]/g, '.');
     const isFound = labels.slice(1) === knownName && message.readUInt16BE(end - 4) === 1;
     const head = Buffer.from(message.subarray(0, end));
+    // Sets the flags to NOERROR or NXDOMAIN, and then the record counts.
     head.writeUInt16BE(isFound ? 0x8180 : 0x8183, 2);
     head.writeUInt32BE(isFound ? 0x0001_0001 : 0x0001_0000, 4);
     head.writeUInt32BE(0, 8);

@@ -108,7 +108,7 @@ t.test('terminals belong to the group tty, unless the mapped GID is too high for
   t.strictSame(devptsGidOptions('10.64.128.2'), []);
 });
 
-t.test('an ID outside the pod’s user namespace is rejected, and the error gives the valid range', async (t) => {
+t.test('an ID outside the pod’s user namespace is rejected, with the valid range', async (t) => {
   const identity = { uid: 1, gid: 1, groups: [1, 100_001], home: '/' };
   t.throws(
     () => assertIdsExist(identity, sandboxOf({ hostUsers: false })),
@@ -178,7 +178,7 @@ t.test('sysctls that affect the host are rejected, and pod sysctls override the 
   t.strictSame(sysctlsOf(sandboxOf({ hostNetwork: true }), 1), []);
 });
 
-t.test('the built-in runtime rejects features that need crun or runc, with an installation hint', async (t) => {
+t.test('the built-in runtime rejects features that need crun or runc, with an install hint', async (t) => {
   const directory = freshDirectory();
   mkdirSync(directory);
   t.teardown(() => rmSync(directory, { recursive: true }));

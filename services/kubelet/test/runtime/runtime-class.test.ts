@@ -109,7 +109,7 @@ async function checkPodAccess(t: Test, runtime: ContainerRuntime): Promise<void>
   }
 }
 
-t.test('a node with the namespace runtime runs pods with the handler `process` as host processes', async (t) => {
+t.test('a namespace runtime node runs pods with the handler `process` as host processes', async (t) => {
   const missing = await missingForNamespaces(world);
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const directory = freshDirectory();

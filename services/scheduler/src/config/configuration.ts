@@ -153,6 +153,7 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
     const inherited = disabled.includes('*')
       ? []
       : multiPointNames.filter((name) => !disabled.includes(name));
+    // Plugins that are both inherited from multiPoint and enabled explicitly run first.
     const overriding = explicit.filter((name) => inherited.includes(name));
     const names = new Set([...overriding, ...inherited, ...explicit]);
     const found: Plugin[] = [];

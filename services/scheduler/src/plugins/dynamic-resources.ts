@@ -213,6 +213,7 @@ function resourceClaimsOf(pod: Pod, listers: Listers): ResourceClaim[] | string 
     const isOwn = claim.metadata.ownerReferences?.some(
       ({ uid, controller }) => controller && uid === metadata.uid,
     );
+    // A claim that was generated from a template must be owned by the pod.
     if (source !== entry && !isOwn)
       return `ResourceClaim ${key} was not created for pod ${keyOf(pod)} (pod is not owner)`;
     if (!claims.includes(claim)) claims.push(claim);

@@ -332,6 +332,7 @@ export class SchedulingQueue {
 
   #recordEvent(event: ClusterEvent): void {
     this.#events.push(event);
+    // Trim the buffer only once every 1,000 events.
     if (this.#events.length % 1_000 !== 0) return;
     let oldest = this.#eventsStart + this.#events.length;
     for (const { from } of this.#inFlight.values()) if (from >= 0) oldest = Math.min(oldest, from);

@@ -90,6 +90,7 @@ export const perl: Program = (task, args) => {
   const digits = Number(/(?:print|say) (?:Math::BigFloat->)?bpi\((\d+)\)/.exec(args.join(' '))?.[1]);
   if (!(digits > 1 && digits <= digitsMax))
     throw new ProgramError(`only 'print bpi(DIGITS)' is simulated, up to ${digitsMax} digits`);
+  // Ten extra digits absorb the rounding errors of integer division.
   const guard = 10n ** 10n;
   const arccot = (x: bigint) => {
     let sum = 0n;

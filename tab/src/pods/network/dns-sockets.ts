@@ -29,6 +29,7 @@ export function dnsSockets(network: PodNetwork): NonNullable<DnsConfig['sockets'
       query: async (_server, { questionBytes }) => {
         const message = Buffer.concat([Buffer.alloc(headerBytes), Buffer.from(questionBytes)]);
         message.writeUInt16BE(responseFlags | nxdomain, 2);
+        // Sets the question count (QDCOUNT) to 1.
         message.writeUInt16BE(1, 4);
         return { message, rcode: nxdomain, isTruncated: false, lifetimes: [], ttlSeconds: undefined };
       },

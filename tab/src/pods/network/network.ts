@@ -64,6 +64,7 @@ export class PodNetwork {
     const proxy = this.#runningPlanes(nodeIp ?? from.nodeIp).find((plane) => plane.serves(target));
     if (proxy !== undefined) return proxy.forward(from.ip, target, this.serverAt);
     const policyPlane = this.#dataPlanes.get(nodeIp ?? from.nodeIp ?? '');
+    // Policies and link faults do not apply to connections from the pod itself or from its node.
     if (policyPlane !== undefined && from.ip !== target.host && from.ip !== nodeIp) {
       if (!policyPlane.permits(from.ip, target)) return dropped();
       if (this.#isUp(policyPlane.host)) await policyPlane.pass(from.ip, target);

@@ -96,6 +96,7 @@ const printenv: Program = (task, names) => {
 /** Formats a time in UTC like strftime(3). */
 export function formatTime(format: string, timeMs: number): string {
   const time = new Date(timeMs);
+  // Each variable is named after its strftime conversion.
   const [Y, m, d = '', H, M, S] = time.toISOString().split(/\D/);
   const [a, , b] = time.toUTCString().split(/,? /);
   const [F, T, s, e] = [

@@ -48,6 +48,7 @@ const tr: Program = async (task, args) => {
   let last = '';
   const translated = (character: string) => {
     const at = from.indexOf(character);
+    // With -c, the characters outside of the set are selected.
     const isChosen = at < 0 === options.has('c');
     const result = isChosen ? (to[at] ?? to.at(-1) ?? character) : character;
     if ((isChosen && options.has('d')) || (options.has('s') && result === last && squeezed.has(result)))

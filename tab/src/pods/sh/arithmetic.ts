@@ -121,6 +121,7 @@ class Parser {
 
   #unary(): Expression {
     const operator = this.#take(['-', '+', '!']);
+    // Evaluates `-x` as `0 - x`, and `!x` as `0 == x`.
     if (operator !== undefined) return combine(operator === '!' ? '==' : operator, () => 0n, this.#unary());
     if (this.#take(['(']) !== undefined) {
       const inner = this.#assignment();

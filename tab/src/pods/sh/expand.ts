@@ -163,6 +163,7 @@ async function expandFallback(
   const { name } = part;
   const value = shell.get(name);
   const isPresent = value !== undefined && (value !== '' || !operator.startsWith(':'));
+  // `+` uses its word if the variable is present. The other operators use their word if it is absent.
   if (isPresent !== operator.endsWith('+')) return toPieces(part, value ?? '');
   if (word.some((inner) => inner.kind === 'variable' && /[@*]/.test(inner.name))) {
     throw new UnsupportedError('$@ and $* inside ${NAME:-...}');

@@ -10,6 +10,7 @@ export function expandTilde(word: Word, home: string, { inValue = false } = {}):
     const valueTilde = index === 0 ? /(?<=^\w+=|:)(~[^/:]*)/ : /(?<=:)(~[^/:]*)/;
     const segments = text.split(isValue ? valueTilde : /^(~[^/:]*)/);
     return segments.flatMap((segment, position) => {
+      // split() puts the captured tilde prefixes at odd positions.
       if (position % 2 === 0) return segment === '' ? [] : unquotedText(segment);
       const continuesInNextPart =
         index < word.length - 1 && position === segments.length - 2 && segments.at(-1) === '';

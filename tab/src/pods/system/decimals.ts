@@ -23,8 +23,8 @@ function withPoint(integer: bigint, decimals: number): string {
 
 /** Returns the power of ten of the first digit, after rounding to `decimals` further digits. */
 function decimalExponent(value: number, decimals: number): number {
-  // toExponential() is safe here: the exponent only changes when 9.9 rounds to 10.0, and both tie-breaking
-  // rules agree in that case.
+  // toExponential() is safe here: the exponent only changes when a value such as 9.5 rounds up to 10, and
+  // both tie-breaking rules agree in that case.
   return Number(value.toExponential(decimals).split('e')[1]);
 }
 

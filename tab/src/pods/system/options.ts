@@ -29,6 +29,7 @@ export class Options {
           const all = options.map(({ names: [first = ''] }) => dashed(first)).join(' ');
           throw new UnsupportedError(`the option ${dashed(name)} (supported: ${all || 'none'})`);
         }
+        // Splits combined flags: after `-a` in `-ab`, parsing continues with `-b`.
         if (!option.hasValue && attached !== undefined) rest.unshift(`-${attached}`);
         const value = option.hasValue ? (attached ?? rest.shift()) : '';
         if (value === undefined) throw new ProgramError(`${dashed(name)} requires an argument`, 2);

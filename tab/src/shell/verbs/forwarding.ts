@@ -34,8 +34,8 @@ async function requireAccess(
 }
 
 /**
- * Returns the container port for a port name or number. If `service` is given, `wanted` refers to a Service
- * port. An empty string selects the first port.
+ * Returns the container port for a port name or number. If `service` is given, the name or number refers to a
+ * Service port. An empty string selects the first port.
  */
 function resolvePort(pod: Pod, service: Service | undefined, wanted: string): number {
   const servicePort = service?.spec?.ports?.find(({ name, port }) =>

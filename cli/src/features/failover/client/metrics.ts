@@ -61,7 +61,10 @@ export function isHealthy(operations: readonly Operation[], { fromMs, toMs }: Pe
   return false;
 }
 
-/** `faults` are sorted by their start. `endMs` is when the client got SIGTERM, or exited. */
+/**
+ * Computes the metrics from the first fault onwards. `faults` must be sorted by start time. `endMs` is when
+ * the client got SIGTERM, or exited.
+ */
 export function metricsOf(log: ClientLog, faults: readonly Period[], endMs: number): ClientMetrics {
   const startMs = faults[0]?.fromMs ?? endMs;
   const operations = log.operations.filter(({ timeMs }) => timeMs >= startMs);

@@ -7,6 +7,7 @@ import type { Pod } from '@kubelab/api';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 
+/** The component kinds that have a strict setting. */
 const strictKinds = [
   'etcd-raft',
   'apiserver',

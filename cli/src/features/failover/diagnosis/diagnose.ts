@@ -114,6 +114,7 @@ function weigh(row: Row, findings: readonly Finding[]): Finding[] {
           !calls(other, finding),
     );
     const shared = new Set(competing.flatMap((other) => other.explains ?? []));
+    // A finding stays unchanged unless competing findings explain more than 80% of its errors.
     if (explains.filter((symptom) => shared.has(symptom)).length <= 0.8 * explains.length) return [finding];
     return certainty === 'observed' ? [{ ...finding, certainty: 'likely' }] : [];
   });

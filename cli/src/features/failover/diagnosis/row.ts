@@ -44,6 +44,7 @@ export function rowOf(result: CaseResult, lines: readonly string[], evidence: Ev
   const endMs = result.timeline.at(-1)?.toMs ?? result.toMs;
   const attempts = attemptsOf(log, endMs);
   const periods = failedPeriods(result, endMs);
+  // Stalls are not symptoms if the case failed only the no-errors rule.
   const countsStalls =
     result.failures.length > result.violations.filter(({ rule }) => rule === 'no-errors').length;
   const symptoms = attempts

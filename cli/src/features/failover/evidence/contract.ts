@@ -69,6 +69,7 @@ export interface PodRecord {
   readonly changes: readonly PodChange[];
   /** Sampled about every two seconds. Empty if the sockets were not observed. */
   readonly sockets: readonly SocketChange[];
+  /** When the pod's removal from the API was observed. */
   readonly removedMs: number | undefined;
   readonly logs: readonly ContainerLog[];
 }

@@ -39,7 +39,7 @@ export interface RecordedPod {
  */
 export class Recorder {
   readonly namespaces: readonly string[];
-  /** By uid. */
+  /** The recorded pods, keyed by UID. */
   readonly pods = new Map<string | undefined, RecordedPod>();
   readonly endpoints: EndpointChange[] = [];
   readonly nodes: NodeChange[] = [];

@@ -99,6 +99,7 @@ function combine(first: unknown, second: unknown, field: string): unknown {
   if (typeof first === 'number' && typeof second === 'number' && /^seconds$|GracePeriod/.test(field))
     return Math.max(first, second);
   if (!isRecord(first) || !isRecord(second)) return second;
+  // A probe may have only one handler, so a new handler deletes the earlier one.
   const replacesHandler = handlerNames.some((name) => second[name]);
   const replaced = handlerNames.filter((name) => replacesHandler && first[name]).map((name) => [name, null]);
   const fields = Object.entries(second).map(([name, value]) => [name, combine(first[name], value, name)]);

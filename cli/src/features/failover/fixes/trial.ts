@@ -37,6 +37,7 @@ export async function tryFixes(
   let queue = results.filter(({ causes }) => causes?.some(mayBeFixed)).map(({ id }) => id);
   let { patches } = suggestFixes(test, results);
   const reruns: CaseResult[] = [];
+  // The reruns that revealed a problem which an earlier problem had masked.
   const masked: CaseResult[] = [];
   const attempt = async (isLast: boolean): Promise<readonly Patch[] | undefined> => {
     reruns.length = 0;

@@ -29,6 +29,7 @@ export function repositoryOf(name: string): string {
 
 /** Finds the available images whose names differ from `wanted` only by registry, tag or a typo. */
 export function similarImages(wanted: string, available: readonly string[]): string[] {
+  // The last segment of the repository, and every form of that segment with one character removed.
   const variantsOf = (name: string): string[] => {
     const word = repositoryOf(name).replace(/.*\//, '');
     return [word, ...[...word].map((_, index) => word.slice(0, index) + word.slice(index + 1))];

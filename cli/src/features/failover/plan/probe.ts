@@ -45,6 +45,7 @@ function pathOf({ route, usesIngress }: EntryPoint): string {
     /rewrite|strip/.test(key),
   );
   if (route === undefined || (isRewritten && !usesIngress)) return '/';
+  // An Ingress path may be a regular expression, so keep only its literal prefix.
   return route.path.replace(/\.?[(*?[$+].*/, '');
 }
 

@@ -37,7 +37,8 @@ function normalized(text: string): string {
 const parse = (text: string, normalize = false) => new Semver(normalize ? normalized(text) : text);
 
 /**
- * The order of https://semver.org: a prerelease comes before its release, and numeric identifiers come before alphanumeric identifiers.
+ * The order of https://semver.org: a prerelease comes before its release, and numeric identifiers come before
+ * alphanumeric identifiers.
  */
 function compare(a: Semver, b: Semver): number {
   for (const [at, number] of a.numbers.entries()) {

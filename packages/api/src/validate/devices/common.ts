@@ -12,6 +12,10 @@ const identifier = regexFormat(
   "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_'",
   ['my_name', 'MY_NAME', 'MyName'],
 );
+/**
+ * The default size limit for lists and maps in these kinds, such as a claim's requests or a device's
+ * attributes.
+ */
 export const deviceListMax = 32;
 const rawBytesMax = 10 * 1024;
 

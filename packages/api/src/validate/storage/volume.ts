@@ -161,8 +161,8 @@ function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentV
 }
 
 /**
- * Returns `old` with each deprecated label key replaced by its stable key, where `updated` makes that change.
- * An empty key is reported separately.
+ * Returns `old` with each deprecated label key replaced by its stable key, where the new affinity makes that
+ * change. An empty key is reported separately.
  */
 function withStableLabels(
   old: VolumeNodeAffinity,

@@ -95,8 +95,8 @@ export class Expressions {
   }
 
   /**
-   * Like check(), but allows only the `declared` names and their fields. Use this stricter check only for new
-   * expressions, because already stored expressions might not pass.
+   * Like check(), but allows only the variables and fields in `declared`. Use this stricter check only for
+   * new expressions, because already stored expressions might not pass.
    */
   checkNew(text: string, wanted: ResultType, declared: CelDeclarations): void {
     this.#parse(text, new CelEnvironment({ variables: declared, hasPatches: this.#hasPatches }));

@@ -36,9 +36,9 @@ export interface MatchLookups {
 }
 
 /**
- * Matches a request against a webhook's or policy's criteria. Returns the resource version named by the
- * matching rule, which is the version in which the webhook or policy expects the objects. Returns undefined
- * if the request is not selected.
+ * Matches a request against a webhook's or policy's criteria. Returns the API version named by the matching
+ * rule, which is the version in which the webhook or policy expects the objects. Returns undefined if the
+ * request is not selected.
  */
 export async function selectedKind(
   attributes: ReviewedAttributes,

@@ -218,6 +218,7 @@ function evaluateMessage(
     const line = typeof text === 'string' ? text.trim() : '';
     return line === '' || line.includes('\n') || line.length > messageLengthMax ? undefined : line;
   } catch (error) {
+    // Rethrows errors that do not concern this expression alone, such as an exhausted budget.
     asExpressionError(error);
     return undefined;
   }

@@ -7,7 +7,7 @@ const betaClassAnnotation = 'volume.beta.kubernetes.io/storage-class';
 const ingressAnnotation = 'kubernetes.io/ingress.class';
 
 /**
- * Returns the newest class that is annotated as the default. Ties in creationTimestamp are broken
+ * Returns the name of the newest class that is annotated as the default. Ties in creationTimestamp are broken
  * alphabetically by name.
  */
 function defaultOf(classes: readonly KubeObject[], annotations: readonly string[]): string | undefined {

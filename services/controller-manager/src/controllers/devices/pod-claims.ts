@@ -33,6 +33,7 @@ export async function provideClaims(context: ControllerContext, pod: Pod, call: 
   const missing = (pod.spec?.resourceClaims ?? []).filter((entry) => {
     const source = resourceClaimSource(pod, entry);
     if (source === undefined) return true;
+    // Nothing is created for an entry that names its claim directly, or that needs no claim.
     if (source === entry || source.resourceClaimName === undefined) return false;
     const claim = claims.get(`${pod.metadata.namespace}/${source.resourceClaimName}`);
     return claim === undefined || !isOwnedBy(claim, pod);

@@ -70,7 +70,10 @@ function matchRule(rule: PodFailurePolicyRule, pod: Pod, at: number): string | u
   return undefined;
 }
 
-/** Returns the rule of the successPolicy by which an Indexed job has succeeded (KEP-3998), or undefined. */
+/**
+ * Returns a message that names the successPolicy rule by which an Indexed job has succeeded (KEP-3998), or
+ * undefined.
+ */
 export function meetsSuccessPolicy(
   spec: JobSpec | undefined,
   completed: ReadonlySet<number>,

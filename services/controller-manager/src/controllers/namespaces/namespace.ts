@@ -34,6 +34,7 @@ export const namespaceController: Controller = {
   name: 'namespace',
   workers: 10,
   start: (context, queue) => {
+    // Registers the informers from which custom and aggregated kinds are read later.
     context.informer(crdKind);
     context.informer(apiServiceKind);
     context.informer<Namespace>(namespaceKind).handle({
@@ -69,6 +70,7 @@ async function reconcile(
   let deleted = await deleteContent(context, name, others, left, call);
   while (deleted > 0 && isEmpty(left)) deleted = await deleteContent(context, name, others, left, call);
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
+  // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
   const reported = left.kinds.has('pods.')
     ? whilePodsRemain(name, hasOverduePods(context, name, left, waitedMs))
     : left;

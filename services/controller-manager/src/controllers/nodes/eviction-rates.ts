@@ -12,7 +12,10 @@ const largeClusterNodes = 50;
 const unhealthyFraction = 0.55;
 const zoneLabels = ['topology.kubernetes.io/region', 'topology.kubernetes.io/zone'];
 
-/** How disrupted a zone is: `partial` if most of its nodes are unhealthy, and `full` if all are. */
+/**
+ * How disrupted a zone is: `partial` if most of its nodes, and at least three, are unhealthy, and `full` if
+ * all are.
+ */
 export type ZoneState = 'normal' | 'partial' | 'full';
 
 const isHealthy = (node: Node): boolean =>

@@ -43,6 +43,7 @@ export const taintEvictionController: Controller = {
   start: (context, queue) => {
     const pods = context.informer<Pod>(podKind);
     const nodes = context.informer<Node>(nodeKind);
+    // Starts tracking lost pods for incident reports.
     lostPodsOf(context);
     const byNode = pods.index((pod) => [pod.spec?.nodeName ?? '']);
     const noExecute = (node: Node | undefined) =>

@@ -195,6 +195,7 @@ async function scaleOfOwners(
     const top = setOwner?.kind === 'Deployment' ? setOwner : owner;
     const found = await ignoringNotFound(getScale(context, { namespace, ...top }, call));
     if (found?.scale.metadata.uid !== top.uid) return `found no controllers for pod "${pod.metadata.name}"`;
+    // Marks the direct owner as visited. Only the top-level owner contributes its scale.
     counts.set(owner.uid, 0);
     counts.set(top.uid, found.replicas);
   }

@@ -198,6 +198,8 @@ class AttachDetach {
     const { name, resourceVersion } = node.metadata;
     const names = new Set(attached.map(({ metadata }) => metadata.name));
     const reported = node.status?.volumesAttached ?? [];
+    // Keeps non-CSI entries and those that are still attached. Afterwards, `names` holds only the attachments
+    // that the Node does not list yet.
     const retained = reported.filter((volume) => {
       const attachment = attachmentOf(volume.name, name);
       return attachment === undefined || names.delete(attachment);

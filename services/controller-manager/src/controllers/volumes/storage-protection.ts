@@ -5,6 +5,10 @@ import type { Controller } from '../../controller.js';
 import { attributesClassKind, persistentVolumeClaimKind, persistentVolumeKind } from '../../kinds.js';
 import { isOwnedBy } from '../../owners.js';
 
+/**
+ * The kubelet deletes a pod with a grace period of 0 once its containers have stopped. A forced deletion has
+ * the same effect.
+ */
 const isShutDown = ({ metadata }: Pod) => metadata.deletionGracePeriodSeconds === 0;
 
 /**

@@ -26,6 +26,7 @@ export const volumeBinderController: Controller = {
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
     const volumesByClaim = volumes.index((volume) => [claimKeyOf(volume)]);
     const enqueueUnbound = (isAffected: (claim: PersistentVolumeClaim) => boolean) => {
+      // Without this setting, pending PVCs wait for their periodic recheck.
       if (!timingsOf(context.world).bindsClaimsAtOnce) return;
       for (const claim of claims.list())
         if (claim.status?.phase !== 'Bound' && isAffected(claim)) queue.add(`claim ${keyOf(claim)}`);
@@ -60,6 +61,7 @@ export const volumeBinderController: Controller = {
             : classOf(claim) === storageClass.metadata.name,
         ),
     });
+    // Registers the informers from which the binder later reads Nodes and pods.
     context.informer(nodeKind);
     context.informer(podKind);
     return async (key, call) => {

@@ -27,6 +27,7 @@ import {
   withProgress,
 } from './deployment-status.js';
 
+/** Rolls out Deployments by creating and scaling their ReplicaSets. */
 export const deploymentController: Controller = {
   name: 'deployment',
   workers: 4,

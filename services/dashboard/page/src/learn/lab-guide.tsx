@@ -74,6 +74,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
   useStage({ ...run.lab, ...lesson }, String(page));
   if (slide === undefined) return null;
   const isLast = page === slides.length - 1;
+  // The lab pauses at its latest question until the learner continues.
   const isAsking = isLast && slide.kind === 'question' && run.result === undefined;
   const answer = () => {
     void proceed(expected.trim());

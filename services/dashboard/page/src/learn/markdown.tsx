@@ -75,6 +75,7 @@ function CodeBlock({ code: { lang, text } }: { readonly code: Tokens.Code }) {
   );
 }
 
+/** Renders a `<!-- button: NAME -->` directive as a button that controls the in-browser cluster. */
 function ToolButton({ name }: { readonly name: string }) {
   if (tab.value === undefined)
     return <p class="prose-note">This works only with a cluster in a browser tab.</p>;

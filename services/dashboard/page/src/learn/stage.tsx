@@ -37,6 +37,7 @@ export function highlightHandlers(part: string | undefined) {
   return { onMouseEnter: point, onFocus: point, onMouseLeave, onBlur: leave };
 }
 
+/** Wraps a name so that hovering over it or focusing it highlights `part` in the diagram. */
 export function PartName(props: { readonly part: string | undefined; readonly children: ComponentChildren }) {
   if (props.part === undefined || !isAtGuide.value) return <>{props.children}</>;
   return (

@@ -59,7 +59,7 @@ export function stateOf(step: Step): StepState {
 export const openSteps = computed(() => shownSteps.value.filter((step) => stateOf(step) !== 'done'));
 
 function stateAfter(step: Step, run: CommandRun): StepState {
-  // A watch command never exits, so treat it as successful once it has written to stdout.
+  // A watch command runs until it is interrupted, so treat it as successful once it has written to stdout.
   const isWatching = isEndless(run.line) && run.output.some(({ stream }) => stream === 'stdout');
   const result = { code: isWatching ? 0 : run.code, output: outputOf(run) };
   if (hasExpectedResult(splitComment(step.text).comment, result)) return 'done';

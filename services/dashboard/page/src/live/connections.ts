@@ -35,6 +35,7 @@ export function addConnections(reported: readonly Connection[]): void {
   const live = reported.filter(
     (connection) => nowMs - lastSeenMs(connection) < liveMs * Math.max(1, clockSpeed.peek()),
   );
+  // Count each new connection, plus those that the proxy did not report individually.
   for (const connection of live)
     if (!connection.isUpdate) rates.add('', connection.service, 1 + lastHop(connection).skipped, 0, nowMs);
   newConnections.value = live;

@@ -87,6 +87,7 @@ function memberCardStatus(state: ComponentReport, members: readonly MemberMoment
     ({ name, status }) =>
       name !== state.name && status?.role === 'leader' && status.term >= (memberStatus?.term ?? 0),
   );
+  // A deposed leader may not have learned of the newer term yet.
   if (role === 'leader' && otherLeads) return { look: 'unready', words: 'replaced' };
   if (role === 'learner') return { look: 'learner', words: 'learner · no vote' };
   if (role === 'leader' || (memberStatus === undefined ? state.ready : memberStatus.leader !== '')) {

@@ -142,6 +142,7 @@ function detourAround(machines: readonly Machine[], corners: readonly Point[]): 
 function cornersBetween(from: Stop | undefined, to: Stop, chart: Chart): Point[] {
   if (from === undefined || from === to) return [];
   const [start, end] = [middleOf(from.box), middleOf(to.box)];
+  // The gutter is the column to the left of the machines.
   const isInGutter = ({ kind }: Stop) => kind === 'entrance' || kind === 'head';
   if (isInGutter(from) && isInGutter(to)) {
     const isFirst = to.kind === 'entrance' || (from.kind === 'entrance' && to.box === chart.heads[0]);

@@ -18,6 +18,7 @@ export interface ConnectionStep {
 
 export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
   const [first] = hops;
+  // `afterMs` holds absolute times at first. The last line of this function makes them relative.
   const steps: ConnectionStep[] = questions.map(({ timeMs, server, type, name, answer }) => ({
     afterMs: timeMs,
     actor: server,

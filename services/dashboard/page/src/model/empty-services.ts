@@ -10,6 +10,7 @@ export interface SliceState {
 
 export function sliceState({ metadata, endpoints, ports }: EndpointSlice): SliceState {
   const { namespace, name, labels = {} } = metadata;
+  // A headless Service does not need ports.
   const hasPort = Boolean(ports?.length) || 'service.kubernetes.io/headless' in labels;
   return {
     key: `${namespace}/${name}`,

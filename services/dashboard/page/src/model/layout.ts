@@ -148,7 +148,7 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
   return prefersWide ? shrunk(wideScale) : best;
 }
 
-/** Machines fill the available space. The layout is taller than `room` if its contents need that. */
+/** Machines fill the available space. The layout is taller than `room` if the contents do not fit. */
 function layoutOf(parts: Parts, room: Size): Layout {
   const { width } = room;
   const isWide = parts.sideCards === 0 || width >= wideWidthMin(parts);

@@ -2,10 +2,6 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import type { RecordedFault, RecordedStatus, Recording, RecordingEntry } from '@kubelab/telemetry/recording';
 import { RaftHistory } from './raft-history.js';
 
-/**
- * Indexes a cluster recording, so that the dashboard's player can look up the state at any time. `t` is in
- * milliseconds since the start of the recording.
- */
 export interface PlaybackFlow {
   readonly from: string;
   readonly to: string;
@@ -24,6 +20,10 @@ const alive: ReadonlySet<string> = new Set(['running', 'starting']);
 
 type Timed<T> = { readonly t: number; readonly value: T };
 
+/**
+ * Indexes a cluster recording, so that the dashboard's player can look up the state at any time. `t` is in
+ * milliseconds since the start of the recording.
+ */
 export class Playback {
   readonly recording: Recording;
   readonly lengthMs: number;

@@ -39,6 +39,7 @@ export class PodMoves {
       const count = missingPods.get(pod.owner);
       if (count !== undefined && before.has(pod.uid) && !isLost(pod)) missingPods.set(pod.owner, count - 1);
     }
+    // If the owner still has all its desired pods, the pod was scaled down and gets no replacement.
     for (const [uid, { pod }] of this.#lost)
       if ((missingPods.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
     for (const uid of this.#waiting.keys()) if (!known.has(uid)) this.#waiting.delete(uid);

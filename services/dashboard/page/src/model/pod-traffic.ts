@@ -71,7 +71,8 @@ export function podLinksOf(all: readonly PodFlow[], cuts: readonly PodCut[], cha
       ? chart.pods.get(key)
       : chart.heads.find(({ head }) => head.kind === kind && head.key === key);
   const pairs = new Map<string, { from: Box; to: Box; flows: PodFlow[] }>();
-  // Skip healthy connections to Services. They are already drawn, through its kube-proxy or to its pod.
+  // Skip healthy connections to Services. They are already drawn, either through a kube-proxy or directly to
+  // the pod.
   for (const flow of all.filter(({ server, stalled }) => server.kind === 'pod' || stalled > 0)) {
     const from = boxOf(flow.client);
     const to = boxOf(flow.server);

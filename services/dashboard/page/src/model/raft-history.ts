@@ -109,6 +109,7 @@ export class RaftHistory {
     return this.names.flatMap((name) => {
       const samples = this.#members.get(name) ?? [];
       const sample = latest(samples, atMs);
+      // A member whose first sample is as a learner joined later, so it is absent before that sample.
       const isAbsent = sample === undefined ? samples[0]?.status?.role === 'learner' : sample.isRemoved;
       return isAbsent ? [] : [{ name, status: sample?.status }];
     });

@@ -8,6 +8,7 @@ export interface LinkRate {
   readonly bytesPerSecond: number;
 }
 
+/** The traffic of one link in one second. */
 interface Slot {
   messages: number;
   bytes: number;

@@ -37,6 +37,7 @@ export function ConditionList({ object }: { readonly object: JsonObject }) {
 
 function toneOf(type: string, status: string): string {
   if (status === 'Unknown') return 'badge-warn';
+  // These conditions only report that an optional feature is missing, so they get a neutral badge.
   if (missingFeatureNotes.has(type) && status === 'False') return '';
   const isHealthy = negativeConditions.test(type) ? status === 'False' : status === 'True';
   return isHealthy ? (negativeConditions.test(type) ? '' : 'badge-good') : 'badge-bad';

@@ -21,11 +21,11 @@ export interface TimeState {
 
 export type Phase =
   | { readonly type: 'starting' }
-  /** The inputs of a link, a reload or a rewind are run again. */
+  /** The user's recorded inputs are being replayed, after a reload, a rewind, or opening a shared link. */
   | { readonly type: 'replaying'; readonly doneMs: number; readonly totalMs: number }
   /** `notice` is for the user, for example that a link is from another version. */
   | { readonly type: 'ready'; readonly notice?: string }
-  /** The link is invalid, or the worker has failed. The user can start over. */
+  /** The shared link is invalid, or the worker has failed. The user can start over. */
   | { readonly type: 'failed'; readonly message: string };
 
 /**

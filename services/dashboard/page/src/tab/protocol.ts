@@ -3,7 +3,10 @@ import type { InputMark, Phase, ShellEvent, TabCalls, TimeState } from './contra
 export type * from './contract.js';
 export { Transcript } from './transcript.js';
 
-/* The messages between the dashboard and the Web Worker that runs the in-browser cluster. A "moment" is a string that encodes a run up to a point in time, so that the run can be replayed. */
+/*
+ * The messages between the dashboard and the Web Worker that runs the in-browser cluster. A "moment" is a
+ * string that encodes a run up to a point in time, so that the run can be replayed.
+ */
 
 /** The content of a site, which `kubelab site` writes as JSON. */
 export interface Site {
@@ -30,7 +33,7 @@ export interface PageRequest {
 
 export type InitialState =
   | { readonly seed: number }
-  /** `moment` is the text of a link. */
+  /** `moment` is an encoded run, as in a shared link. */
   | { readonly moment: string; readonly paused: boolean; readonly speed: number };
 
 export interface WorkerCalls extends TabCalls {
@@ -67,7 +70,7 @@ export type Reply =
 export type FromWorker =
   | { readonly type: 'reply'; readonly id: number; readonly reply: Reply }
   | { readonly type: 'phase'; readonly phase: Phase }
-  /** `rate` is the speed that the machine reaches. The page stores `moment` for a reload. */
+  /** `rate` is the simulation speed actually achieved. The dashboard stores `moment` for a reload. */
   | { readonly type: 'time'; readonly time: TimeState; readonly rate: number; readonly moment: string }
   | { readonly type: 'input'; readonly mark: InputMark }
   | { readonly type: 'shell'; readonly event: ShellEvent };

@@ -30,6 +30,7 @@ export function startTab(build: string): Promise<void> {
   const listener = (message: FromWorker) => {
     receive(transport, message);
     if (message.type !== 'time' || phase.peek().type !== 'ready') return;
+    // Keep spare workers paused at likely rewind targets, so that a rewind is fast.
     const timesMs = spareTimes(inputs.peek(), message.time.elapsedMs);
     withSite((loaded) => workers.trail(loaded, message.moment, timesMs));
   };

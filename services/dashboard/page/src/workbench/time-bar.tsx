@@ -23,6 +23,7 @@ export function TimeBar() {
   const speed = useComputed(() => cluster().time.value.speed).value;
   const clock = useComputed(() => {
     const text = stopwatchText(cluster().time.value.elapsedMs);
+    // Show milliseconds only while paused or in slow motion.
     return isPaused.value || cluster().time.value.speed < 1 ? text : text.slice(0, -4);
   });
   const toggle = () => attempt(isPaused.value ? cluster().resume() : cluster().pause());

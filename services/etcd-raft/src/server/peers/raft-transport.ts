@@ -239,6 +239,7 @@ function readUnsignedInt(head: unknown, name: string): number {
   throw new WireError('invalidArgument', `snapshot: ${name} must be a whole number`);
 }
 
+/** Returns the label of a Raft RPC in message traces, such as `AppendEntries` with its term and indexes. */
 export function describe(method: string, message: Message): { kind: string; key: string } {
   if (method === snapshotMethod) return { kind: 'InstallSnapshot', key: '' };
   try {

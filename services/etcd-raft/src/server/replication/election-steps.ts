@@ -16,6 +16,7 @@ import type { RaftMessage, Ready, Role } from '../../raft/types.js';
  * cause.
  */
 const electionAgeMaxMs = 5_000;
+/** For this long after a member starts, the start may be recorded as the cause of its election steps. */
 const startAgeMaxMs = 60_000;
 
 export interface ElectionStepsDependencies {

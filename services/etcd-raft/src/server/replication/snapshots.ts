@@ -47,8 +47,8 @@ const retainedShare = 0.5;
  */
 const growthShare = 0.25;
 /**
- * Size limit of the log, as a fraction of the newest snapshot's size. It is chosen so that each compaction
- * frees `growthShare` of that size.
+ * Size limit of the log, as a fraction of the newest snapshot's size. It is chosen so that a compaction at
+ * this limit frees about `growthShare` of that size.
  */
 const logShare = growthShare / (1 - retainedShare);
 const smallSnapshotBytes = 4 << 20;

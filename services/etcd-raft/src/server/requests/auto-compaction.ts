@@ -6,7 +6,7 @@ import { forwardInternal, type ServerDependencies } from './dependencies.js';
 /** Like etcd's --auto-compaction-mode and --auto-compaction-retention. */
 export type AutoCompaction =
   | { readonly mode: 'off' }
-  /** Keeps the history of this duration. */
+  /** Retains the revisions of the last `retentionMs`. */
   | { readonly mode: 'periodic'; readonly retentionMs: number }
   /** Keeps this many revisions. */
   | { readonly mode: 'revision'; readonly retention: number };

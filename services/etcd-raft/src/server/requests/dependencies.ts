@@ -48,7 +48,10 @@ export function readBarrier({ forwarder }: ServerDependencies): Promise<void> {
   return forwarder.readBarrier();
 }
 
-/** How often `submit` proposes an entry that is rejected because users or roles changed concurrently. */
+/**
+ * The maximum number of times that `submit` proposes an entry. It retries if the entry is rejected because
+ * users or roles changed concurrently.
+ */
 const attemptsMax = 4;
 
 /**

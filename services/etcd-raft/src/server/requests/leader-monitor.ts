@@ -7,7 +7,7 @@ const leaderlessTimeoutsMax = 3;
 
 /**
  * Detects that this member has had no leader for three election timeouts, and so may be partitioned. Streams
- * that require a leader, such as watches, are then closed so that clients can fail over.
+ * whose clients require a leader are then closed so that clients can fail over.
  */
 export class LeaderMonitor implements KnownLeader {
   readonly #node: RaftNode;

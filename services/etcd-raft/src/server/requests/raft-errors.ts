@@ -47,8 +47,8 @@ export function unavailable(error: RaftUnavailableError): StoreError {
 }
 
 /**
- * Whether a proposal failed only because this member is not the active leader. The entry was not appended, so
- * a retry is safe.
+ * Whether a request failed only because this member is not the leader, knows no leader, or is transferring
+ * leadership. No entry was appended, so a retry is safe.
  */
 export function isMisdirected(error: unknown): error is RaftUnavailableError {
   if (!(error instanceof RaftUnavailableError) || error.mayHaveCommitted) return false;

@@ -5,7 +5,10 @@ import { forever } from '../model/spans.js';
 import { expiryMs, longestTimeoutMs, recurrenceMs } from '../model/tolerances.js';
 import type { IncidentGraph } from './graph.js';
 
-/* Decides for how long later events can join an incident. An episode is an incident that groups the symptoms of a CPU overload. */
+/*
+ * Decides for how long later events can join an incident. An episode is an incident that groups the symptoms
+ * of a CPU overload.
+ */
 
 /**
  * The kubelab commands that take effect immediately. Other commands, such as `remove`, may first drain a

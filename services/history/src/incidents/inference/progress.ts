@@ -78,8 +78,9 @@ function blockingConditions(graph: IncidentGraph, all: readonly IncidentGraph[])
 }
 
 /**
- * Returns the last routing update shortly after `ready`, or else `ready` itself. A ready pod receives traffic
- * only after the endpoints and the proxies are updated.
+ * Returns the last routing update shortly after `ready`, or else `ready` itself. Returns undefined if a
+ * recurring failure crashes a container again later. A ready pod receives traffic only after the endpoints
+ * and the proxies are updated.
  */
 function withRouting(graph: IncidentGraph, ready: Event | undefined): Event | undefined {
   if (ready === undefined) return undefined;

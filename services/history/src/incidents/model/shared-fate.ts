@@ -4,7 +4,10 @@ import { isOneOf, machineNameOf } from './names.js';
 import { covers } from './spans.js';
 import { timingErrorMs } from './tolerances.js';
 
-/* Links failures to a common cause when components fail together because they share a machine, or because the whole cluster went down. */
+/*
+ * Links failures to a common cause when components fail together because they share a machine, or because the
+ * whole cluster went down.
+ */
 
 function asPartOf(whole: Event, part: Event): Event {
   return { ...part, causes: [...part.causes, guess(whole.kind, whole.subject)] };

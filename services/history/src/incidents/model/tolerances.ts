@@ -1,4 +1,7 @@
-/* All time tolerances of incident analysis. Inference rules must use these constants instead of defining new ones. */
+/*
+ * All time tolerances of incident analysis. Inference rules must use these constants instead of defining new
+ * ones.
+ */
 
 /** The clocks of two processes differ by at most this much. */
 export const clockErrorMs = 20;

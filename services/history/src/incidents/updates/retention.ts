@@ -7,7 +7,10 @@ import { Multimap } from '../model/multimap.js';
 import { covers, forever, mergeSpans, overlap, type Span, widened } from '../model/spans.js';
 import { recurrenceMs, sampleGapMs, simultaneousMs, timingErrorMs } from '../model/tolerances.js';
 
-/* Incident analysis resumes from a checkpoint instead of rereading the whole history. This file selects the old records and samples that a checkpoint must retain. */
+/*
+ * Incident analysis resumes from a checkpoint instead of rereading the whole history. This file selects the
+ * old records and samples that a checkpoint must retain.
+ */
 
 /**
  * The maximum numbers of retained samples in total, and of endpoint changes per Service. The oldest are

@@ -267,7 +267,7 @@ export function resizeStep(container: Container, actuated: Resources): 'none' | 
   return restarts ? 'restart' : 'update';
 }
 
-/** Like resizeStep(), but also considers the pod's limits, which apply to containers that set no limits. */
+/** Like `resizeStep`, but also considers the pod's limits, which apply to containers that set no limits. */
 export function resizeStepInPod(
   pod: Pod,
   container: Container,

@@ -108,7 +108,10 @@ export function linuxContainer(pod: Pod, container: Container, pidTarget?: strin
   };
 }
 
-/** Also reads the AppArmor annotation, which predates the fields and is still common in manifests. */
+/**
+ * Returns the container's AppArmor settings for the runtime. Also reads the AppArmor annotation, which
+ * predates the fields and is still common in manifests.
+ */
 function apparmorOf({ metadata, spec }: Pod, { name, securityContext }: Container) {
   const annotated = metadata.annotations?.[`container.apparmor.security.beta.kubernetes.io/${name}`];
   const { type, localhostProfile = '' } =

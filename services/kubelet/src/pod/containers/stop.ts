@@ -52,7 +52,10 @@ export class PodStopper {
     }
   }
 
-  /** The time of the preStop hook counts as part of the grace period. */
+  /**
+   * Runs one container's preStop hook, then stops the container. The time of the preStop hook counts as part
+   * of the grace period.
+   */
   async stop(pod: Pod, run: ContainerStatus, sandbox: PodSandbox, graceMs: number): Promise<void> {
     const { world, runtime, log, event } = this.#dependencies;
     const container = containersOf(pod).find(({ name }) => name === run.name);

@@ -123,8 +123,8 @@ export class StaticPods {
   }
 
   /**
-   * Logs a rejected mirror Pod, for example one whose namespace does not exist. The next check retries it,
-   * and other mirror Pods are still created.
+   * Logs a rejected mirror Pod, for example one whose namespace does not exist. The next sync retries the
+   * creation, and other mirror Pods are still created.
    */
   #mirrorFailed(pod: Pod, error: unknown): void {
     if (!(error instanceof ApiError) || ![400, 403, 404, 422].includes(error.code)) throw error;

@@ -40,7 +40,7 @@ export function memoryVolumeBytes({ spec }: Pod, { emptyDir }: Volume, node: All
 }
 
 /**
- * Mounts a tmpfs of this size on a folder returned by emptyDirOf(). Returns false without mounting if the
+ * Mounts a tmpfs of this size on a folder returned by `emptyDirOf`. Returns false without mounting if the
  * folder is on disk, is already a mount point or is not empty, or if the kubelet lacks the privilege to
  * mount. Rejects with RuntimeError.
  */

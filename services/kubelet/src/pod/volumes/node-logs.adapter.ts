@@ -71,7 +71,7 @@ export class NodeLogs {
   #linked: Map<string, string> | undefined;
   #root: string | undefined;
 
-  /** Calls must not overlap. */
+  /** Creates and removes links to match the current containers. Calls must not overlap. */
   async update(
     pods: readonly Pod[],
     sandboxes: readonly PodSandbox[],
@@ -118,7 +118,10 @@ function linksOf({ namespace, name: pod, uid }: PodSandbox, { id, name, attempt 
   ];
 }
 
-/** Collectors treat the new inode as a log rotation. Returns false if the log has just been removed. */
+/**
+ * Atomically makes `path` a hard link to `file`. Collectors treat the new inode as a log rotation. Returns
+ * false if the log has just been removed.
+ */
 async function replaceLink(file: string, path: string): Promise<boolean> {
   const temporary = `${dirname(path)}/.new`;
   await makeFolder(dirname(path));

@@ -36,7 +36,7 @@ export interface HollowLifecycle {
 export type Annotations = Readonly<Record<string, string>>;
 
 export const hollowDomain = 'hollow.kubelab.dev';
-/** hollowPod() lists the images of the containers with `image-pull-fails` here, separated by spaces. */
+/** hollow-pod.ts lists the images of the containers with `image-pull-fails` here, separated by spaces. */
 export const missingImagesAnnotation = `${hollowDomain}/missing-images`;
 
 export function hollowSetting(annotations: Annotations, key: string, container?: string): string | undefined {

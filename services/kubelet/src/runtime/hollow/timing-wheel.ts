@@ -34,6 +34,7 @@ export class TimingWheel {
     const tick = Math.max(this.#lastTick + 1, Math.ceil(dueMs / tickMs));
     const spoke = this.#spokes.get(tick) ?? new Set();
     this.#spokes.set(tick, spoke);
+    // Wrap the callback, so that the same function can be scheduled twice for one tick.
     const entry = () => run();
     spoke.add(entry);
     this.#timer ??= this.#world.timers.setInterval(() => this.#runDue(), tickMs);

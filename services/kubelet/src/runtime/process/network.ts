@@ -22,6 +22,7 @@ export function nextAddress(cidr: string, used: ReadonlySet<string>, lastIndex: 
   const size = range === undefined ? 0 : sizeOfCidr(range);
   for (let step = 1; step < size; step += 1) {
     const index = (lastIndex + step) % size;
+    // Skip the network address, the node's address and the broadcast address.
     if (index < 2 || index === size - 1) continue;
     const address = addressAt(cidr, index);
     if (address !== undefined && !used.has(address)) return index;

@@ -67,8 +67,8 @@ export async function anonymousBytes(pids: readonly number[]): Promise<number> {
 }
 
 /**
- * Like anonymousBytes(), but shared pages count only once, as in a cgroup. The kernel has to walk every page,
- * so this takes much longer. Falls back to anonymousBytes() on kernels before 5.3.
+ * Like `anonymousBytes`, but shared pages count only once, as in a cgroup. The kernel has to walk every page,
+ * so this takes much longer. Falls back to `anonymousBytes` on kernels before 5.3.
  */
 export async function proportionalAnonymousBytes(pids: readonly number[]): Promise<number> {
   let bytes = 0;

@@ -54,6 +54,7 @@ export interface ProcessRuntimeOptions {
   readonly network: NetworkMode;
   /** The interface that gets the pods' addresses. The default depends on `network`. */
   readonly addressDevice?: string | undefined;
+  /** The default value of PATH in containers. */
   readonly path: string;
   readonly nodePath: string;
   readonly preloadPath: string;

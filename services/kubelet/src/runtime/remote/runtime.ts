@@ -402,7 +402,10 @@ export class RemoteRuntime implements ContainerRuntime {
     return { entrypoint: [], env: {}, workingDir: '' };
   }
 
-  /** Also considers containers of other clients of the runtime, which share its images. */
+  /**
+   * Removes unused images while the disk is full. Also considers containers of other clients of the runtime,
+   * which share its images.
+   */
   async CollectImages(isDiskFull: () => Promise<boolean>): Promise<void> {
     const [{ images }, { containers }] = await Promise.all([
       this.#call(calls.listImages, {}),

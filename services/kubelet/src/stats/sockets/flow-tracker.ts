@@ -95,6 +95,7 @@ function flowOf(
   }: SampleTime & Pick<SocketFlow, 'direction'> & { before: TrackedConnection | undefined },
 ): SocketFlow {
   const baseline = periodMs === 0 ? socket : before?.socket;
+  // On an outgoing connection, the kernel counts the SYN as one acknowledged byte.
   const synBytes = direction === 'out' ? 1 : 0;
   const receivedBytes = socket.receivedBytes - (baseline?.receivedBytes ?? 0);
   const stalled = isStalled(socket, before?.socket);

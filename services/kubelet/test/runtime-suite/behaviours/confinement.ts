@@ -98,6 +98,7 @@ export const confinement: readonly Behaviour[] = [
     refused: { process: /seccomp profile "strict.json" is not supported/ },
     refusedPod: (node, name) => create(node, name, { containers: [script('true', strictProfile)] }),
     run: async (node) => {
+      // Makes mkdir fail with errno 30 (EROFS).
       const rules = { names: ['mkdir', 'mkdirat'], action: 'SCMP_ACT_ERRNO', errnoRet: 30 };
       const profile = { defaultAction: 'SCMP_ACT_ALLOW', syscalls: [rules] };
       await world.disk.makeDirectory(`${node.directory}/node/seccomp`);

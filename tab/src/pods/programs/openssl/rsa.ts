@@ -28,7 +28,10 @@ export function sign({ modulus, privateExponent }: RsaKey, digestInfo: string): 
   return modPow(padded, privateExponent, modulus).toString(16).padStart(digits, '0');
 }
 
-/** Fermat's test is enough for random numbers of this size. */
+/**
+ * Returns a probable prime whose two highest bits are set. Fermat's test is enough for random numbers of this
+ * size.
+ */
 function randomPrime(random: Random, bits: number): bigint {
   const drawn = BigInt(`0x${Buffer.from(random.bytes(bits / 8)).toString('hex')}`);
   for (let candidate = drawn | (3n << BigInt(bits - 2)) | 1n; ; candidate += 2n) {

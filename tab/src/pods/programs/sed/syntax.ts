@@ -12,7 +12,7 @@ export interface Pattern {
 export type Address =
   | { readonly kind: 'line'; readonly number: number }
   | { readonly kind: 'lastLine' }
-  /** Without a pattern (`//`), the one that was used last applies. */
+  /** Without a pattern (`//`), the most recently used pattern applies. */
   | { readonly kind: 'match'; readonly pattern: Pattern | undefined };
 
 /** `+N` ends a range N lines after its start. */

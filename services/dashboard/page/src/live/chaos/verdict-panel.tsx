@@ -95,6 +95,7 @@ function Lines({ report }: { readonly report: VerdictReport }) {
   );
 }
 
+/** Shows the result of one check. `good` is null while the check has no result. */
 function Line({
   good,
   title,

@@ -133,6 +133,7 @@ function Part({ title, part }: { readonly title: string; readonly part: OpenedPa
       ) : (
         <pre>
           {bodyLines(part.body).map((line, at) => {
+            // Match the leading `key:` of the line, which is shown in bold.
             const [name = ''] = /^[- ]*[^\s"(]+:(?= |$)/.exec(line) ?? [];
             return (
               <span key={at}>

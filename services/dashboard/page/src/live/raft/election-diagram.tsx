@@ -108,6 +108,7 @@ function NextMessage({ boxes, fontPixels }: { readonly boxes: Boxes; readonly fo
   const degrees = (Math.atan2(end.y - start.y, end.x - start.x) * 180) / Math.PI;
   const isShort = Math.hypot(end.x - start.x, end.y - start.y) < labelRoom * fontPixels;
   const label = { x: (start.x + end.x) / 2, y: (start.y + end.y) / 2 };
+  // Place the label above a horizontal line, or to the side of a diagonal line.
   if (from.y === to.y) label.y = (isShort ? from.y : label.y) - 1.2 * fontPixels;
   else label.x += Math.sign(from.y < to.y ? to.x - from.x : from.x - to.x) * 5.5 * fontPixels;
   return (

@@ -18,6 +18,7 @@ export function ConnectionsStrip({ select }: { readonly select: (what: string) =
   const shown = failure && lastSeenMs(latest) - lastSeenMs(failure) < failureMs ? failure : latest;
   const rate = [...connectionRates().values()].reduce((sum, count) => sum + count, 0);
   const isBad = hasProblem(shown);
+  // A connection that had a problem but is now open is shown as rerouted.
   const result = isBad && resultOf(shown) === 'open' ? 'rerouted' : resultOf(shown);
   const problemLabel = result === 'rerouted' ? 'Last retry' : 'Last failure';
   return (

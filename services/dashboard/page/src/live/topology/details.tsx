@@ -27,6 +27,7 @@ export function Details(props: {
   readonly members: readonly MemberMoment[];
 }) {
   const { selected, select, links, members } = props;
+  // Selecting the current selection again deselects it.
   const close = () => select(selected);
   if (selected.includes('|')) return <LinkPanel link={selected} close={close} />;
   const [kind, ...rest] = selected.split('/');

@@ -72,6 +72,7 @@ function useLines(): ActivityEntry[] {
 
 function Line(props: { readonly happening: ActivityEntry; readonly incident: IncidentSummary | undefined }) {
   const { atMs, name, text, tone, scheduler, count } = props.happening;
+  // Link to the incident report only if the entry has no link of its own.
   const incident = props.happening.target === undefined ? props.incident : undefined;
   const target = incident === undefined ? props.happening.target : incidentLink(incident);
   const sentence = (

@@ -20,6 +20,7 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
   // Take the same route as the canvas, which draws each link from the end whose name sorts first.
   const route = from.name < to.name ? routeOf(from, to, layout) : routeOf(to, from, layout).toReversed();
   const track = trackOf(route);
+  // Two points near the middle of the route give the position and direction of the arrowhead.
   const [tail, head] = [
     { x: 0, y: 0 },
     { x: 0, y: 0 },

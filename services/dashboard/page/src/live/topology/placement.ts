@@ -112,6 +112,7 @@ function useReadinessReports(nodes: readonly NodeCard[]): void {
   useEffect(() => {
     updateActivity((seen) => {
       for (const { name, ready } of nodes) {
+        // Report only known nodes whose readiness has changed.
         if (before.current.get(name) !== !ready) continue;
         const [text, tone] = ready ? (['is Ready', 'good'] as const) : (['is NotReady', 'bad'] as const);
         seen.add({ atMs: clusterNowMs(), name, text, tone });

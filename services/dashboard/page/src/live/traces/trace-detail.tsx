@@ -45,6 +45,7 @@ function useTrace(traceId: string) {
         try {
           const next = await json<TraceResponse>(`/dashboard/traces/${traceId}`);
           unchangedPolls = next.spans.length === (answer.value?.spans.length ?? 0) ? unchangedPolls + 1 : 0;
+          // Show an empty trace only from the second poll on, because its spans may still be arriving.
           if (unchangedPolls === 0 || (answer.value === undefined && unchangedPolls > 1)) answer.value = next;
           error.value = '';
         } catch (failure) {

@@ -43,6 +43,8 @@ export class LogReader {
     let histogram = await countSince(
       sinceMs ?? (isGuessed ? Math.min(firstMs, untilMs - countedMs) : firstMs),
     );
+    // If the estimated start leaves more than a third of the buckets empty, query again from the first
+    // non-empty bucket.
     const empty = histogram?.counts.findIndex((count) => count > 0) ?? 0;
     if (isGuessed && histogram !== undefined && empty > bucketsWanted / 3)
       histogram = await countSince(histogram.fromMs + empty * histogram.bucketMs);

@@ -45,6 +45,7 @@ export function EventsTab({ object }: { readonly object: JsonObject }) {
   const recorded = useRecordedEvents(String(metadata.uid), metadata.namespace, live.length);
   if (state === undefined || state.kind === 'loading') return <Spinner what="events" />;
   const liveKeys = new Set(live.map(({ key }) => key));
+  // An Event that the API does not list counts as expired only if the list is up to date.
   const isExpired = state.kind === 'live';
   const earlier = recorded.lines.flatMap((line) => (liveKeys.has(line.key) ? [] : [{ ...line, isExpired }]));
   const lines = [...live, ...earlier].sort((a, b) => b.lastMs - a.lastMs);

@@ -46,6 +46,7 @@ export function chartsOf(
       const values = curves[figure];
       return values === undefined ? [] : [{ series, label: labels[series] ?? '', values }];
     });
+    // A chart of the pod count is useless when each series is a single pod.
     const countsSinglePods = figure === 'pods' && scope === 'pods' && by === 'pod';
     return lines.length === 0 || countsSinglePods ? [] : [{ figure, lines }];
   });

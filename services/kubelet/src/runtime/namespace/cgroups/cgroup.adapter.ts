@@ -14,8 +14,8 @@ const mountPoint = '/sys/fs/cgroup';
  */
 export const podPidsMax = 4_096;
 /**
- * How often removing a busy cgroup is tried, 10 s in total. A loaded machine can be slow to reap exited
- * processes.
+ * The number of attempts to remove a busy cgroup, which take 10 s in total. A loaded machine can be slow to
+ * reap exited processes.
  */
 const removeAttempts = 400;
 

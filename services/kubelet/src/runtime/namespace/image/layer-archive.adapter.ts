@@ -41,6 +41,7 @@ export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
   async function* blob(): AsyncGenerator<Buffer> {
     let isFirst = true;
     for await (const chunk of createReadStream(layer.blobPath, { highWaterMark: readBytes })) {
+      // An uncompressed blob is the archive itself, so one check covers both digests.
       if (isFirst && diffId === digest && !isCompressed(chunk)) archiveHash = undefined;
       isFirst = false;
       if (blobHash === undefined) actualChecksum = crc32(chunk, actualChecksum);

@@ -211,7 +211,7 @@ async function* filteredArchive(entries: Entries): AsyncGenerator<Buffer> {
   yield Buffer.concat([...parts, Buffer.alloc(1024)]);
 }
 
-/** `archive` is a stream or a file descriptor. */
+/** Runs `tar` in a chroot at `root`. `archive` is a stream or a file descriptor. */
 async function extract(
   { root, digest, toolsDirectory }: Target,
   archive: AsyncIterable<Buffer> | number,

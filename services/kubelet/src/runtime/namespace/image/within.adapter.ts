@@ -54,7 +54,7 @@ export async function resolvedWithin(root: string, path: string): Promise<string
   return found?.toString().slice(root.length) || path;
 }
 
-/** Like resolvedWithin, but returns undefined if the image has no folder there. */
+/** Like `resolvedWithin`, but returns undefined if the image has no folder there. */
 export async function folderWithin(root: string, path: string): Promise<string | undefined> {
   const resolved = await resolvedWithin(root, path);
   const found = await lstat(`${root}${resolved}`).catch((error) => {

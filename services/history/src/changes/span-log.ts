@@ -51,7 +51,10 @@ export class SpanLog implements LaneSink {
     const isInNotableTrace = ({ span }: Line) => this.#notableIds.has(span.traceId);
     const notable = [...this.#undecided, ...lines].filter(isInNotableTrace);
     const routine = lines.filter((line) => !isInNotableTrace(line));
-    this.#undecided = lastLines([...this.#undecided.filter((line) => !isInNotableTrace(line)), ...routine]);
+    this.#undecided = lastLines([
+      ...this.#undecided.filter((line) => !isInNotableTrace(line)),
+      ...routine.map(copyLine),
+    ]);
     // Store the source's cursor only with the last write, so that the source resends the batch after a crash
     // between the two writes.
     await write(this.notable, notable, routine.length === 0 ? cursor : undefined);
@@ -75,6 +78,11 @@ function isNotable({ name, attributes }: SpanRecord): boolean {
   const method = attributes['http.request.method'];
   if (method === undefined) return !generalSpans.test(name);
   return method !== 'GET' && method !== 'HEAD' && !routinePaths.test(String(attributes['url.path']));
+}
+
+/** In V8, a substring refers to its source, so one retained line would keep its whole batch in memory. */
+function copyLine({ span, text }: Line): Line {
+  return { span, text: Buffer.from(text).toString() };
 }
 
 function lastLines(lines: readonly Line[]): readonly Line[] {

@@ -1,0 +1,59 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { createRealWorld } from '@kubelab/world';
+import t from 'tap';
+import { type SpanHead, SpanLog } from '../src/changes/span-log.js';
+import { TaggedLog } from '../src/changes/tagged-log.js';
+import { Budgets } from '../src/logs/budgets.js';
+import { SegmentLog } from '../src/storage/segment-log.js';
+
+function liveHeapBytes(): number {
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc')();
+  return process.memoryUsage().heapUsed;
+}
+
+/** A GET request is routine, and a POST request makes its trace notable. */
+function spanLine(traceId: string, method: 'GET' | 'POST', paddingBytes = 0): string {
+  const attributes = { 'http.request.method': method, padding: 'x'.repeat(paddingBytes) };
+  return JSON.stringify({
+    traceId,
+    name: method,
+    instance: 'a',
+    startMs: 0,
+    endMs: 0,
+    error: '',
+    attributes,
+  });
+}
+
+t.test('a buffered routine span does not keep the rest of its batch in memory', async (t) => {
+  const world = createRealWorld({ host: 'test' });
+  const directory = t.testdir();
+  const limits = { bytesMax: 2 ** 24, ageMaxMs: 3_600_000 };
+  const notable = await SegmentLog.open<SpanHead>(world, `${directory}/notable`, limits);
+  const routine = await SegmentLog.open<SpanHead>(world, `${directory}/routine`, limits);
+  const spans = new SpanLog({
+    notable: new TaggedLog(world, notable),
+    routine: new TaggedLog(world, routine),
+  });
+  const append = (index: number) =>
+    spans.append(
+      { fromMs: 0, toMs: 0, cursor: { source: 'a', run: 1, last: index } },
+      Buffer.from(`${spanLine(`read-${index}`, 'GET')}\n${spanLine(`write-${index}`, 'POST', 500_000)}`),
+    );
+  const beforeBytes = liveHeapBytes();
+  for (let index = 1; index <= 40; index += 1) await append(index);
+  const growthBytes = liveHeapBytes() - beforeBytes;
+  t.ok(growthBytes < 8e6, `the heap grew by ${growthBytes} bytes after 20 MB of batches`);
+  t.equal(spans.cursor('a')?.last, 40);
+  await Promise.all([notable.close(), routine.close()]);
+});
+
+t.test('log budgets are tracked for the 4,096 pods that logged most recently', async (t) => {
+  const budgets = new Budgets([{ bytesPerSecond: 1, burstBytes: 10 }]);
+  const exceedsBudget = (pod: number, bytes: number) => budgets.charge(`pod-${pod}`, bytes, 0) > 0;
+  for (let pod = 0; pod <= 4_096; pod += 1) exceedsBudget(pod, 10);
+  t.equal(exceedsBudget(1, 1), true);
+  t.equal(exceedsBudget(0, 1), false, 'the evicted pod starts with a full budget');
+});

@@ -86,3 +86,20 @@ await t.test('an append to a full disk fails without losing blocks or moving the
   }
   t.strictSame(await numbers(), range(1, 25));
 });
+
+await t.test('cursors are retained for the 10,000 most recently active sources', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('history-0');
+  const fill = async () => {
+    const log = await SegmentLog.open(world, '/log', limits);
+    const timeMs = world.clock.nowMs();
+    for (let index = 0; index <= 10_000; index += 1) {
+      const cursor = { source: `${index}`, run: 1, last: 1 };
+      await log.append({ fromMs: timeMs, toMs: timeMs, cursor }, Buffer.from('x'));
+    }
+    return log;
+  };
+  const log = await runner(simulation)(fill());
+  t.equal(log.cursor('0'), undefined);
+  t.equal(log.cursor('1')?.last, 1);
+});

@@ -130,6 +130,16 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
   t.strictSame(counts(), {});
 });
 
+t.test('a snapshot caches the counts of the 256 most recently used queries', async (t) => {
+  const snapshot = new Snapshot();
+  const count = (index: number) => snapshot.count({ ...byZone, key: `query-${index}` });
+  const [first, second] = Array.from({ length: 256 }, (_, index) => count(index));
+  t.equal(count(0), first);
+  count(256);
+  t.equal(count(0), first);
+  t.not(count(1), second);
+});
+
 t.test('domain counts are recomputed correctly after the change log overflows', async (t) => {
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();

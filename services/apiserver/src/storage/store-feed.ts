@@ -53,6 +53,11 @@ export class StoreFeed {
     return this.#bytes;
   }
 
+  /** The number of key prefixes that have a listener. */
+  get prefixCount(): number {
+    return this.#listeners.size;
+  }
+
   start(): void {
     void this.#run();
   }

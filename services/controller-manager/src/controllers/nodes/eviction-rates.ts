@@ -57,6 +57,11 @@ export class EvictionRates {
     this.#world = world;
   }
 
+  /** The number of zones whose last eviction is remembered. */
+  get zoneCount(): number {
+    return this.#nextAtMs.size;
+  }
+
   /** Returns whether the node's pods may be evicted now. If so, the zone's next node has to wait. */
   take(node: Node, nodes: readonly Node[]): boolean {
     const zone = zoneOf(node);

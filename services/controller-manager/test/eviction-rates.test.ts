@@ -1,0 +1,23 @@
+import type { Node } from '@kubelab/api';
+import { createSimulation } from '@kubelab/world';
+import t from 'tap';
+import { EvictionRates } from '../src/controllers/nodes/eviction-rates.js';
+
+const nodeInZone = (zone: string): Node => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name: zone, labels: { 'topology.kubernetes.io/zone': zone } },
+  status: { conditions: [{ type: 'Ready', status: 'True' }] },
+});
+
+t.test('a zone is remembered only until its next eviction is allowed', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('a');
+  const rates = new EvictionRates(world);
+  const evictIn = (zone: string) => rates.take(nodeInZone(zone), [nodeInZone(zone)]);
+  for (let index = 0; index < 100; index += 1) evictIn(`zone-${index}`);
+  t.equal(evictIn('zone-0'), false);
+  await Promise.all([world.timers.sleep(10_000), simulation.run({ untilMs: 11_000 })]);
+  t.equal(evictIn('zone-0'), true);
+  t.equal(rates.zoneCount, 1);
+});

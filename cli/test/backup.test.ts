@@ -83,7 +83,11 @@ t.test('corrupted, truncated, non-backup and newer-format files are rejected', a
     [top, entry('volumes/a/etc', 'symlink'), entry('volumes/a/etc/new', 'file')],
     [top, entry('volumes/b', 'directory'), top],
   ])
-    t.match(await readError(await archiveOf(...entries)), /is damaged/, 'invalid entries are rejected despite a valid checksum');
+    t.match(
+      await readError(await archiveOf(...entries)),
+      /is damaged/,
+      'invalid entries are rejected despite a valid checksum',
+    );
 });
 
 t.test('a backup file has mode 0600, and a failed write preserves the previous file', async (t) => {

@@ -35,7 +35,11 @@ t.test('no service depends on a component, so starting a service starts no other
     [],
   );
   t.equal(services['node-3'].network_mode, 'service:machine-3');
-  t.notMatch(needed.join(), 'machine-', 'no explicit dependency on a machine container, which would break the restart order');
+  t.notMatch(
+    needed.join(),
+    'machine-',
+    'no explicit dependency on a machine container, which would break the restart order',
+  );
 });
 
 t.test('compose-file leaves kinds out, and takes the components from a file', async (t) => {

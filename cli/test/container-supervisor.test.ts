@@ -179,7 +179,11 @@ t.test('`kubelab stop` leaves pods running, and --whole-node stops them even aft
   while (!podsStopped()) await world.timers.sleep(10);
   t.strictSame(await control('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
   await supervisor.untilReady();
-  t.match((await client.status()).components, [{ restarts: 1 }, { restarts: 0 }], 'a manual start does not count as a restart');
+  t.match(
+    (await client.status()).components,
+    [{ restarts: 1 }, { restarts: 0 }],
+    'a manual start does not count as a restart',
+  );
 });
 
 t.test('an expired certificate is shown, and `kubelab renew` replaces it', async (t) => {

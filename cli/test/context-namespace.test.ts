@@ -11,7 +11,7 @@ const config = (server: string, namespace?: string) => ({
   clusters: [{ name: server, cluster: { server } }],
 });
 
-t.test('the namespace of kubectl\'s context is used only if that context is for this cluster', async (t) => {
+t.test("the namespace of kubectl's context is used only if that context is for this cluster", async (t) => {
   t.equal(
     selectNamespace([undefined, config('here', 'shop'), config('there', 'prod')], config('here')),
     'shop',

@@ -181,7 +181,7 @@ t.test('the command prefers an installed kubectl, and overwrites no other progra
   t.match(envtest({ KUBELAB_ENVTEST_CONTROLLERS: 'gc' }), { status: 2, stderr: /'gc'.*garbage-collector/ });
 });
 
-t.test("flags are parsed in the same way as by the upstream kube-apiserver", async (t) => {
+t.test('flags are parsed in the same way as by the upstream kube-apiserver', async (t) => {
   const warnings: string[] = [];
   const warn = (message: string) => void warnings.push(message);
   const read = (line: string) => new GoFlags(apiserverFlags, line.split(' '), warn);

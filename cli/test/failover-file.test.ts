@@ -72,7 +72,7 @@ t.test('a mistake is reported with its line and cause', async (t) => {
   });
 });
 
-t.test("Helm output that PowerShell saved as UTF-16 is read, and test hooks are skipped", async (t) => {
+t.test('Helm output that PowerShell saved as UTF-16 is read, and test hooks are skipped', async (t) => {
   const pod = (name: string, hook: string) =>
     `---\r\napiVersion: v1\r\nkind: Pod\r\nmetadata: { name: ${name}, annotations: { helm.sh/hook: "${hook}" } }\r\n`;
   const folder = t.testdir({

@@ -63,7 +63,7 @@ t.test('a node fault must hit the application, but not the test client', async (
   t.match(faultDefect({ text: '', hits: 0 }, pods, application), /hit nothing/);
 });
 
-t.test('a step\'s fault must not be healed immediately, and must not hit the test client', async (t) => {
+t.test("a step's fault must not be healed immediately, and must not hit the test client", async (t) => {
   const record = (fields = {}) => ({
     text: '',
     fault: parseFault({ kind: 'pause', target: 'pod/a', ...fields }),

@@ -88,7 +88,7 @@ t.test('a patch is verified only if all of its cases pass', async (t) => {
   t.match(markdownReport(reportOf(refused)), /\(not tested\).*did not finish: exceeded quota/s);
 });
 
-t.test('a patch that adds a replica also raises the autoscaler\'s minReplicas', async (t) => {
+t.test("a patch that adds a replica also raises the autoscaler's minReplicas", async (t) => {
   const spec = { scaleTargetRef: { kind: 'Deployment', name: 'web' }, maxReplicas: 5 };
   const autoscaler = {
     apiVersion: 'autoscaling/v2',

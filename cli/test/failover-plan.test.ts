@@ -60,7 +60,7 @@ t.test('the plan of a repository lists the entry point first, and ignores unrela
   t.strictSame((await derive(t, { 'a.yaml': shop, 'old/a.yaml': tier('web') })).plan.manifests, ['a.yaml']);
 });
 
-t.test('the probe\'s address and protocol are derived from the manifests and --entry', async (t) => {
+t.test("the probe's address and protocol are derived from the manifests and --entry", async (t) => {
   const webhook = {
     ...manifest('admissionregistration.k8s.io/v1/MutatingWebhookConfiguration/a'),
     webhooks: [{ clientConfig: { service: { name: 'injector' } } }],

@@ -34,7 +34,11 @@ t.test('steps must hit the application, with or without a client', async (t) => 
     t.match(await failures({ hits: 0 }), /hit nothing/);
   }
   const record = { targets: ['default/mailer-0'], nodes: ['node-1'] };
-  t.strictSame((await runCase({ objects: shop(), file: steps, record })).failures, [], 'a fault on a node that also runs the application is valid');
+  t.strictSame(
+    (await runCase({ objects: shop(), file: steps, record })).failures,
+    [],
+    'a fault on a node that also runs the application is valid',
+  );
   const deletion = await runCase({ objects: shop(), file: 'steps: [{ delete: pod/mailer-0 }]' });
   t.match(deletion.failures.join(), /no pod of the application/);
 });
@@ -56,7 +60,7 @@ t.test('continuing errors yield no recovery time, whichever operation is last', 
   }
 });
 
-t.test('a headless Service is chosen as the client\'s Service only if no other one matches', async (t) => {
+t.test("a headless Service is chosen as the client's Service only if no other one matches", async (t) => {
   const chosen = async (...clusterIps: string[]) => {
     const objects = clusterIps.map((clusterIP, index) =>
       object(`Service/s${index}`, { spec: { clusterIP, selector: labels } }),

@@ -22,7 +22,7 @@ t.test('hints repeat the command that the user typed', async (t) => {
     t.equal(invokedCommand(hostOf(entry, env)), command);
 });
 
-t.test('a suggested npx command puts kubelab\'s flags after `--`, so that npx ignores them', async (t) => {
+t.test("a suggested npx command puts kubelab's flags after `--`, so that npx ignores them", async (t) => {
   const host = hostOf('/shop/node_modules/.bin/kubelab', { PATH: '/shop/node_modules/.bin' });
   t.equal(
     adaptQuotedCommands(host, '/shop/.kubelab-a', "see 'kubelab status'"),

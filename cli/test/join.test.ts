@@ -101,7 +101,7 @@ t.test('a new node never sends packets for pod or Service IPs to its default rou
   });
 });
 
-t.test('a starting Compose node never forwards a new node\'s pod traffic out of the cluster', async (t) => {
+t.test("a starting Compose node never forwards a new node's pod traffic out of the cluster", async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
   const { router, first: joined, second: machine, leaving } = await twoMachines(t);
   countIcmpErrors(router);
@@ -115,7 +115,7 @@ t.test('a starting Compose node never forwards a new node\'s pod traffic out of 
   joined.run(
     'ip addr add 10.244.128.5 dev lo; ip route replace 10.244.2.0/24 via 192.0.2.2 src 10.244.128.5',
   );
-  t.equal(leaving('10.244.2.8'), 0, 'no ICMP error addressed to the new node\'s pod leaves the cluster');
+  t.equal(leaving('10.244.2.8'), 0, "no ICMP error addressed to the new node's pod leaves the cluster");
   machine.run(`'${closeScript}'; ip route add 10.244.2.9 via 192.0.2.254`);
   t.equal(leaving('10.244.2.9'), 1, 'a machine that has started forwards the packets');
 });

@@ -69,7 +69,7 @@ t.test('a context can be added to an empty file, empty lists or JSON, but not in
   t.throws(() => addContext('- a', entry), /not a kubeconfig/);
 });
 
-t.test('the kubeconfig is changed under kubectl\'s lock file, and keeps its mode and symlink', async (t) => {
+t.test("the kubeconfig is changed under kubectl's lock file, and keeps its mode and symlink", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-kubeconfig-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const world = createRealWorld({ host: 'test' });

@@ -40,7 +40,7 @@ t.test('the dashboard includes the licences of its packages and its font', async
   t.match(read('services/dashboard/dist/site/index.html'), `href="./${file}"`);
 });
 
-t.test("the web worker of the in-browser cluster includes the licences of its packages", async (t) => {
+t.test('the web worker of the in-browser cluster includes the licences of its packages', async (t) => {
   const licenses = [...read(`tab/dist/worker/${file}`).matchAll(/^=+\n\S+ \S+ \((.+)\)\n=+$/gm)];
   t.ok(licenses.length > 5);
   for (const [title, license = ''] of licenses) t.ok(permissive.includes(license), title);

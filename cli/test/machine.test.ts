@@ -48,7 +48,11 @@ t.test('the first runtime that starts a container is chosen', async (t) => {
     'a test container to start, but crun and runc failed (no space); built-in failed (exit code 1); try this',
   ];
   t.hasStrict(await search({ runtimes }, 'user-namespace'), { missing });
-  t.strictSame(propertiesOf(await search({ runtimes })).missing, missing, 'a failure is reported once, although root tries two placements');
+  t.strictSame(
+    propertiesOf(await search({ runtimes })).missing,
+    missing,
+    'a failure is reported once, although root tries two placements',
+  );
 });
 
 t.test('root gets containers wherever an ordinary user would', async (t) => {

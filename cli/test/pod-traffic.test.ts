@@ -15,7 +15,7 @@ const replication: ObservedFlow = {
   retransmits: 0,
 };
 
-t.test('a pod\'s trace prints flow changes, and does not report unobserved flows as closed', async (t) => {
+t.test("a pod's trace prints flow changes, and does not report unobserved flows as closed", async (t) => {
   const traffic = new PodTraffic('default/db-0');
   const lines = (timeMs: number, flows: ObservedFlow[] | undefined, cuts: PodCut[] = []) => {
     const listening = [{ protocol: 'TCP', address: '::', port: 5432 }] as const;

@@ -52,7 +52,7 @@ t.test('the advice for several killed containers is merged into one line', async
   ]);
 });
 
-t.test('after a node\'s machine container was recreated, one command repairs every container', async (t) => {
+t.test("after a node's machine container was recreated, one command repairs every container", async (t) => {
   const detached = failed('ended', 'node-1', 'kube-proxy-1');
   t.strictSame(commands(detached), [[`${recreate} node-1 kube-proxy-1`]]);
   t.strictSame(commands({ ...detached, ...failed('gone', 'etcd-raft-2', 'node-2', 'kube-proxy-2') }), [

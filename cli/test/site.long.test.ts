@@ -51,6 +51,9 @@ explanation: None.`;
     writeFileSync(join(options.exercises, 'mine.yaml'), interactiveExercise);
     await writeSite(host, join(directory, 'warned'), options);
     t.match(lines.join('\n'), /WARNING .* the solution.*opens an editor/s);
-    t.ok(existsSync(join(directory, 'warned/index.html')), 'an exercise whose solution opens an editor (allowed in 0.12) is still published');
+    t.ok(
+      existsSync(join(directory, 'warned/index.html')),
+      'an exercise whose solution opens an editor (allowed in 0.12) is still published',
+    );
   },
 );

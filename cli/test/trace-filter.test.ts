@@ -112,7 +112,7 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
   t.notOk(isAbout('AppendEntries', 'term 2 idx 7..7'));
 });
 
-t.test("messages of history-0 and reads by the CLI are hidden unless a filter selects them", async (t) => {
+t.test('messages of history-0 and reads by the CLI are hidden unless a filter selects them', async (t) => {
   const routine = new RoutineMessages();
   const sent = (from: string, to: string, kind: string) => ({ ...message(kind, ''), from, to });
   const observations = [
@@ -130,7 +130,10 @@ t.test("messages of history-0 and reads by the CLI are hidden unless a filter se
     t.notOk(routine.hides(entry, { all: false, from: entry.from, to: entry.to }), name);
   }
   t.ok(routine.hides(sent('node-1', 'history-0', 'kubelet.logs'), { all: false, from: 'node-1' }));
-  t.notOk(routine.hides(sent('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }), 'a write by a kubelab command is shown');
+  t.notOk(
+    routine.hides(sent('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }),
+    'a write by a kubelab command is shown',
+  );
   t.notOk(
     routine.hides(sent('client', 'apiserver-0', 'GET /api/v1/pods'), { all: false }),
     "kubectl's reads are shown",

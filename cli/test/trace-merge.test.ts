@@ -63,31 +63,28 @@ t.test('a chain of messages is shown once and in order, whichever component has 
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }));
 });
 
-t.test(
-  "a restarted sender's earlier messages come from the receiver, and the gap is reported",
-  async (t) => {
-    const logs = new Map<string, MessageLog>([
-      ['a-0', { records: [record('send', 2, 6_000)], sinceMs: 5_000, hasDropped: false }],
-      [
-        'a-1',
-        { records: [record('receive', 1, 10), record('receive', 2, 6_001)], sinceMs: 0, hasDropped: false },
-      ],
-    ]);
-    const past = {
-      logs,
-      records: mergeLogs(logs, []),
-      missing: [],
-      stored: { records: [], isTruncated: false },
-    };
-    t.strictSame(keysOf(past.records), [1, 2]);
-    const filter = { all: true, follow: false, output: 'text' } as const;
-    t.match(describeGaps(past, filter, 0).join(), 'before 00:00:05 are missing');
-    t.strictSame(describeGaps(past, filter, 6_000), [], 'the gap is before the shown messages');
-    t.match(describeGaps({ ...past, stored: undefined }, filter, 6_000).join(), 'without history-0');
-  },
-);
+t.test("a restarted sender's earlier messages come from the receiver, and the gap is reported", async (t) => {
+  const logs = new Map<string, MessageLog>([
+    ['a-0', { records: [record('send', 2, 6_000)], sinceMs: 5_000, hasDropped: false }],
+    [
+      'a-1',
+      { records: [record('receive', 1, 10), record('receive', 2, 6_001)], sinceMs: 0, hasDropped: false },
+    ],
+  ]);
+  const past = {
+    logs,
+    records: mergeLogs(logs, []),
+    missing: [],
+    stored: { records: [], isTruncated: false },
+  };
+  t.strictSame(keysOf(past.records), [1, 2]);
+  const filter = { all: true, follow: false, output: 'text' } as const;
+  t.match(describeGaps(past, filter, 0).join(), 'before 00:00:05 are missing');
+  t.strictSame(describeGaps(past, filter, 6_000), [], 'the gap is before the shown messages');
+  t.match(describeGaps({ ...past, stored: undefined }, filter, 6_000).join(), 'without history-0');
+});
 
-t.test('with --follow, a disconnected sender\'s unreported messages are shown exactly once', async (t) => {
+t.test("with --follow, a disconnected sender's unreported messages are shown exactly once", async (t) => {
   const live = new LiveMessages(names);
   t.strictSame(keysOf(live.select('a-0', [record('send', 1, 10)])), [1]);
   t.strictSame(live.select('a-1', [record('receive', 1, 11), record('receive', 2, 30)]), []);

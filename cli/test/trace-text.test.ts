@@ -113,7 +113,7 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
   ]);
 });
 
-t.test('an object\'s history shows the time, author, change and cause of each revision', async (t) => {
+t.test("an object's history shows the time, author, change and cause of each revision", async (t) => {
   const write = (id: number) => `00-${traceId}-${id.toString(16).padStart(16, '0')}-01`;
   const entry = (manager: string) => ({ manager, operation: 'Apply' as const, time: '2026-01-01T00:00:00Z' });
   const states: StoredState[] = [

@@ -39,7 +39,7 @@ t.test('`up` continues if a minority of etcd members cannot start, but fails for
   t.equal(await outcome(first, broken('etcd-raft-1'), third), 'error: etcd-raft-1 cannot start: no disk');
 });
 
-t.test("`up` only warns if a user-supplied component cannot start or a node is still joining", async (t) => {
+t.test('`up` only warns if a user-supplied component cannot start or a node is still joining', async (t) => {
   const api = ready('apiserver-0');
   t.match(
     await outcome(api, { ...broken('scheduler-2'), program: '/mine' }),

@@ -221,7 +221,7 @@ t.test('without Docker, the wrapper says where to get Docker', async (t) => {
   t.match(run(home, ['kubelab', 'status']), { status: 127, stderr: /needs Docker with Compose: https:/ });
 });
 
-t.test("host paths are translated to container paths", async (t) => {
+t.test('host paths are translated to container paths', async (t) => {
   const linux = { shared: '/home/ada/lab', workingDirectory: '/work/examples' };
   const windows = { shared: 'C:/Users/Ada/lab', workingDirectory: '/work' };
   for (const [directory, given, expected] of [

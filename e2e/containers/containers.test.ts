@@ -87,7 +87,11 @@ t.test(
     t.ok(containerLines.length > 0 && containerLines.length <= 40, 'the containers print at most 40 lines', {
       ours: containerLines,
     });
-    t.notMatch(containerLines.join('\n'), /\{"| [WE] |warning/i, 'the container output has no JSON or warnings');
+    t.notMatch(
+      containerLines.join('\n'),
+      /\{"| [WE] |warning/i,
+      'the container output has no JSON or warnings',
+    );
     await takeSteps(t, afterComposeUp, onlyDocker);
     const end = up.output().stdout.split('\n').slice(-30).join('\n');
     const [link = ''] = /http:\S+login\?token=\S+/.exec(end) ?? [];
@@ -105,7 +109,7 @@ t.test("README's tour with Docker works word for word", async (t) => {
 
 let loss: { readonly id: number; readonly traces: Awaited<ReturnType<typeof nodeLossRecords>> } | undefined;
 
-t.test("containers killed in the tour appear as incidents, with pod logs and resource usage", async (t) => {
+t.test('containers killed in the tour appear as incidents, with pod logs and resource usage', async (t) => {
   const incident = await waitForIncident(cluster, 'node-1');
   t.strictSame(mainChainOf(incident), nodeChain);
   // Kills that follow each other within half a second share an incident.
@@ -152,7 +156,7 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
 
 runTests([...wrapperRows, ...failoverRows, ...serviceRows, ...nodeRows, ...contractRows, ...courseRows]);
 
-t.test("the tour in docs/start/tour.md works from the tools container", async (t) => {
+t.test('the tour in docs/start/tour.md works from the tools container', async (t) => {
   await takeSteps(t, tour.map(withDocker), onlyDocker);
   await cluster.kubectl('delete', '-f', `${checkout.path}/examples/web.yaml`);
 });

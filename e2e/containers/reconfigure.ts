@@ -34,7 +34,11 @@ const growsAndShrinks: ClusterTest = {
     await expectChange(t, cluster, 'add member', 'etcd-raft-3 added');
     if (!isBrief) await expectChange(t, cluster, 'add member', 'etcd-raft-4 added');
     await expectChange(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
-    t.match(await kubelab('add', 'node'), 'node-4 added', 'adding a node also works with the CLI on the host');
+    t.match(
+      await kubelab('add', 'node'),
+      'node-4 added',
+      'adding a node also works with the CLI on the host',
+    );
     const node = await kubectl.json('get', 'node', '--selector=topology.kubernetes.io/zone=b');
     t.strictSame(
       node.items().map((item) => [item.at('metadata.name'), item.at('status.capacity.cpu')]),

@@ -107,7 +107,7 @@ t.test('the lines are exported by OTLP', async (t) => {
   t.match(request, /^\/logs open .*k8s\.pod\.name.{4}short/s);
 });
 
-t.test('a static pod\'s log is found by label, and RBAC can allow a single pod\'s log', async (t) => {
+t.test("a static pod's log is found by label, and RBAC can allow a single pod's log", async (t) => {
   const manifests = join(cluster.dataDirectory, 'node-1', 'manifests');
   const spec = { containers: [shell('main', 'echo from a file')], restartPolicy: 'Never' };
   const pod = {

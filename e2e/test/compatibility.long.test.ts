@@ -66,6 +66,6 @@ async function checkNamespaces(t: Test, cluster: TestCluster): Promise<void> {
   const isDeleted = async () => (await exitCode('why service/web')) === 1;
   await t.resolves(
     until('history-0 has the Service', isDeleted, { timeoutMs: 30_000 }),
-    'the context\'s namespace comes first even for a deleted object',
+    "the context's namespace comes first even for a deleted object",
   );
 }

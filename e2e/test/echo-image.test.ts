@@ -34,6 +34,9 @@ t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (
   }
   // On a busy machine, this client can pause for so long that the server correctly exits. A failure after a
   // long pause is therefore allowed.
-  t.ok(failedAfterMs >= quietMs / 2, `no request fails soon after a successful request (${failedAfterMs} ms)`);
+  t.ok(
+    failedAfterMs >= quietMs / 2,
+    `no request fails soon after a successful request (${failedAfterMs} ms)`,
+  );
   t.strictSame(await exited, [0, null]);
 });

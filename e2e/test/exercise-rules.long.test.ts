@@ -84,7 +84,7 @@ t.test('chaos-0 gets no access to Secrets and Roles', options, async (t) => {
     );
 });
 
-t.test("an exercise does not start if the user has already created its namespace", options, async (t) => {
+t.test('an exercise does not start if the user has already created its namespace', options, async (t) => {
   await mustSucceed('kubelab exercise end && kubectl create namespace exercise');
   t.match(await startCustom(), { code: 1, output: /"exercise" already exists/ });
   t.match(await mustSucceed('kubectl get namespace exercise'), /Active/);

@@ -248,7 +248,7 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
 });
 
 t.test(
-  'an Ingress gets the load balancer\'s address, and deleting the last Ingress removes the load balancer',
+  "an Ingress gets the load balancer's address, and deleting the last Ingress removes the load balancer",
   async (t) => {
     const kubectl = cluster.kubectl();
     const ip = '-o=jsonpath={.status.loadBalancer.ingress[0].ip}';

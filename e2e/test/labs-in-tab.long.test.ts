@@ -56,7 +56,7 @@ for (const { name, look, show } of labs)
     }
   });
 
-t.test('the labs\' faults are recorded as resolved incidents', async (t) => {
+t.test("the labs' faults are recorded as resolved incidents", async (t) => {
   await pass(run, 10_000);
   const output = await mustSucceed('kubelab incidents');
   t.match(output, /resolved .* disk of leader: full$/m);
@@ -188,7 +188,7 @@ t.test('an exercise needs permission to create its namespace', options, async (t
   t.match(await runAs('learner', 'exercise.start', { name: 'no-answer' }), 'lacks: create namespaces');
 });
 
-t.test("scenario cleanup keeps the objects and labels that the user created", options, async (t) => {
+t.test('scenario cleanup keeps the objects and labels that the user created', options, async (t) => {
   await mustSucceed('kubectl create namespace kept && kubectl create configmap shared');
   const scenario = await startCommand(
     customScenario(

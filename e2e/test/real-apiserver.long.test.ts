@@ -91,7 +91,7 @@ async function actAsKubelet(client: Client): Promise<void> {
   }
 }
 
-t.test('kubelab\'s scheduler and controllers roll out a Deployment over HTTPS', async (t) => {
+t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", async (t) => {
   const cacheDirectory = join(controlPlane.directory, 'kubectl');
   const kubectl = createKubectl(findKubectls().at(-1) ?? 'kubectl', {
     kubeconfig: controlPlane.kubeconfig('admin'),

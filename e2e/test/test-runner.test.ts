@@ -56,7 +56,11 @@ t.test('a changed file selects the tests that depend on it', async (t) => {
   t.strictSame(select('packages/sums/src/types.ts').near, [], 'a type-only import selects no test');
   t.strictSame(select('packages/sums/src/gone.ts').near, [samples], 'a deleted file');
   t.strictSame(select('packages/sums/test/samples/new.txt').near, [samples], 'a file in a folder of samples');
-  t.strictSame(select('services/shop/table.json').near, [program], 'an unreferenced data file selects its package\'s tests');
+  t.strictSame(
+    select('services/shop/table.json').near,
+    [program],
+    "an unreferenced data file selects its package's tests",
+  );
   t.strictSame(select(up).near, [up], 'a changed cluster test selects itself');
   t.strictSame(select('tsconfig.base.json').near, [up, add, samples, program], 'common settings');
 });

@@ -39,7 +39,11 @@ t.test('an embedded cluster applies Fault objects', async (t) => {
     manifests: [example],
   });
   const read = () => client.for(configMapKind).list({ namespace: 'default' });
-  t.match(await statusOf('api-conflicts'), { phase: 'Injected' }, 'a Fault from `manifests` is injected when startCluster() resolves');
+  t.match(
+    await statusOf('api-conflicts'),
+    { phase: 'Injected' },
+    'a Fault from `manifests` is injected when startCluster() resolves',
+  );
   await cluster.heal();
   await eventually(async () => (await statusOf('api-conflicts')).phase === 'Healed');
 

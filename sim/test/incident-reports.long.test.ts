@@ -58,7 +58,11 @@ function compare(
     .map((ms) => scene.simulation.startMs + ms)
     .filter((ms) => ms >= fromMs);
   const elected = new Set(steps.filter(({ kind }) => kind === 'raft.elected').map(({ timeMs }) => timeMs));
-  t.strictSame([...elected].map(Math.round), elections.map(Math.round), 'each election is reported once, with the correct time');
+  t.strictSame(
+    [...elected].map(Math.round),
+    elections.map(Math.round),
+    'each election is reported once, with the correct time',
+  );
   const early = incidents.flatMap(({ steps: all }) =>
     all.filter(({ number, timeMs, causes }) =>
       causes.some(({ step }) => step >= number || (all[step - 1]?.timeMs ?? 0) > timeMs),
@@ -246,7 +250,11 @@ for (const seed of seeds)
       if (node === undefined || manager === undefined) return;
       t.strictSame(mainChain(node), ['component.silent', ...eviction]);
       t.match(stepOf(node, 'node.lost')?.wait, { setting: '--node-monitor-grace-period-ms', value: '40 s' });
-      t.not(stepOf(node, 'pod.evicted')?.instance, active, 'the new controller-manager leader evicts the pod');
+      t.not(
+        stepOf(node, 'pod.evicted')?.instance,
+        active,
+        'the new controller-manager leader evicts the pod',
+      );
       t.equal(stepOf(node, 'connection.lost')?.instance, 'node-2', "the node's own steps arrive afterwards");
       t.strictSame(mainChain(manager), ['component.ended', 'lease.holderLost', 'lease.acquired']);
     });

@@ -126,7 +126,11 @@ async function testProcessCluster(t: Test) {
   const routes = () => first.run('ip route show type unreachable; ip -6 route show type unreachable');
   for (const starting of [cluster, sameRangesCluster]) await closeRanges(world, starting);
   await releaseRanges(world, sameRangesCluster);
-  t.equal(leaving('10.64.2.7', '10.96.0.10'), 0, 'the ranges stay blocked after another cluster with the same ranges stops');
+  t.equal(
+    leaving('10.64.2.7', '10.96.0.10'),
+    0,
+    'the ranges stay blocked after another cluster with the same ranges stops',
+  );
   t.match(routes(), 'fd6b:7562:6500::/48');
   for (const stopping of [cluster, cluster]) await releaseRanges(world, stopping);
   t.equal(routes(), '');
@@ -141,12 +145,16 @@ async function testProcessCluster(t: Test) {
   const mixed = { ...cluster, hollowNodes: 259 };
   const rules = first.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
   for (const starting of [mixed, mixed]) await closeRanges(world, starting);
-  t.equal(leaving('10.128.0.2'), 1, "host programs can still reach the hollow pod range");
+  t.equal(leaving('10.128.0.2'), 1, 'host programs can still reach the hollow pod range');
   const pod = await namespace(t);
   first.run(`ip link add pod up type veth peer name eth0 netns ${pod.pid}; ip addr add 10.64.1.1/24 dev pod`);
   pod.run(`ip link set eth0 up; ip addr add 10.64.1.2/24 dev eth0; ip route add default via 10.64.1.1
     echo >/dev/tcp/10.64.1.1/9 || :`);
-  t.equal(leavingFrom(pod, ['10.128.0.2', '10.128.255.2', '10.129.2.2']), 0, 'packets from a real pod to hollow pods do not leak');
+  t.equal(
+    leavingFrom(pod, ['10.128.0.2', '10.128.255.2', '10.129.2.2']),
+    0,
+    'packets from a real pod to hollow pods do not leak',
+  );
   t.equal(leavingFrom(pod, ['10.129.3.2']), 1, 'no hollow node has this address');
   await releaseRanges(world, mixed);
   t.equal(first.run('ip rule'), rules);

@@ -29,7 +29,11 @@ for (const [command, losesNode] of [
     for (const host of ['web', podIp]) t.match(await get(host), /timed out/, host);
     if (losesNode) {
       await pass(run, 20_000);
-      t.match(await sh('kubectl get node node-1'), ' Ready', 'the node stays Ready until the heartbeat timeout');
+      t.match(
+        await sh('kubectl get node node-1'),
+        ' Ready',
+        'the node stays Ready until the heartbeat timeout',
+      );
       await pass(run, 25_000);
       t.match(await sh('kubectl get node node-1'), 'NotReady');
     }

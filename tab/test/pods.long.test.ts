@@ -92,7 +92,11 @@ t.test('requests depend on the DNS, kube-proxy, policies and faults', async (t) 
   t.equal(await exitCodesAfter('kubelab chaos inject pod-partition app=client app=web'), '28 28 28 ');
   t.equal(await exitCodesAfter('kubelab chaos heal'), '0 0 0 ');
   await sh('kubectl delete netpol/web deploy/web service/web');
-  t.notMatch(await sh('kubectl delete pod client --timeout=2s'), /timed out/, 'the SIGTERM trap makes the pod exit promptly');
+  t.notMatch(
+    await sh('kubectl delete pod client --timeout=2s'),
+    /timed out/,
+    'the SIGTERM trap makes the pod exit promptly',
+  );
 });
 
 t.test('pods survive a kubelet failure, and PVCs survive a machine failure', async (t) => {

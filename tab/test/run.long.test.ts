@@ -42,7 +42,10 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   t.ok(rewound.isPrefixOf(run.moment()));
   t.notOk(rewound.isPrefixOf({ ...run.moment(), seed: before.seed + 1 }));
   t.notOk(rewound.isPrefixOf(run.momentAt(before.atUs - 1)), 'a run is not a prefix of an earlier moment');
-  t.notOk(run.isPrefixOf({ ...run.moment(), inputs: before.inputs }), 'a run is not a prefix of a moment that lacks one of its inputs');
+  t.notOk(
+    run.isPrefixOf({ ...run.moment(), inputs: before.inputs }),
+    'a run is not a prefix of a moment that lacks one of its inputs',
+  );
   await rewound.replay(run.moment());
   t.strictSame(rewound.moment(), run.moment(), 'a replay without single-stepping reaches the same hash');
 });

@@ -44,7 +44,7 @@ const scripts = [
   'echo a | tr -d a b',
 ];
 
-t.test("scripts give the same output and exit code as the real /bin/sh", async (t) => {
+t.test('scripts give the same output and exit code as the real /bin/sh', async (t) => {
   const cwd = t.testdir();
   for (const script of scripts) {
     const { stdout, status } = spawnSync('/bin/sh', ['-c', script], {
@@ -56,7 +56,7 @@ t.test("scripts give the same output and exit code as the real /bin/sh", async (
   }
 });
 
-t.test("bash extensions, jq and yq work", async (t) => {
+t.test('bash extensions, jq and yq work', async (t) => {
   const cases = [
     [
       'echo a{1..2} {x,y}; for ((i=0; i<2; i++)); do [[ a$i == *1 && -n a ]] && cat <(echo $i) - <<< b; done',

@@ -150,7 +150,7 @@ t.test('`kubelab why` reports faults and failed components', async (t) => {
   t.match(await sh('kubelab why pod/pending'), { code: 1, output: /because Component scheduler-0 is down/ });
 });
 
-t.test("`kubelab why` names the failed node behind a Service, with or without a selector", async (t) => {
+t.test('`kubelab why` names the failed node behind a Service, with or without a selector', async (t) => {
   const field = (path: string) => mustSucceed(`K get pods -l app=web -o jsonpath={.items[0].${path}}`);
   const subsets = [{ addresses: [{ ip: await field('status.podIP') }], ports: [{ port: 8_080 }] }];
   const node = await field('spec.nodeName');

@@ -169,7 +169,11 @@ t.test('every kind has a schema, and is found by each of its names', async (t) =
   t.equal(findResourceByName('deploy.apps'), deploymentKind);
   t.equal(findResourceByName('deploy.batch'), undefined);
   t.equal(objectPath(deploymentKind, 'a b', 'c/d'), '/apis/apps/v1/namespaces/a%20b/deployments/c%2Fd');
-  t.equal(objectPath(nodeKind, 'x', 'n'), '/api/v1/nodes/n', 'the namespace is ignored for a cluster-scoped kind');
+  t.equal(
+    objectPath(nodeKind, 'x', 'n'),
+    '/api/v1/nodes/n',
+    'the namespace is ignored for a cluster-scoped kind',
+  );
 });
 
 t.test('a minimal pod gets the Kubernetes defaults', async (t) => {

@@ -70,7 +70,7 @@ t.test('a response of an unexpected shape causes an ApiError', async (t) => {
   t.strictSame(await respondingWith(scale).client.readScale(deploymentKind, 'shop', 'web'), scale);
 });
 
-t.test('an ApiError carries the response\'s Status, or uses a non-Status body as its message', async (t) => {
+t.test("an ApiError carries the response's Status, or uses a non-Status body as its message", async (t) => {
   const errorOf = (body: unknown, code: number) =>
     respondingWith(body, code)
       .pods.list()

@@ -52,7 +52,7 @@ t.test('a request arrives with its query, body, trace and headers, but without c
   t.strictSame([api.requests[0]?.query, api.requests[0]?.headers], [{ watch: '1' }, headers]);
 });
 
-t.test("the gateway forwards unknown tokens, and rejects requests without a token", async (t) => {
+t.test('the gateway forwards unknown tokens, and rejects requests without a token', async (t) => {
   for (const token of ['owl', 'longer']) {
     const { api, transport } = await connectToGateway(t, { token });
     await transport.request(get);

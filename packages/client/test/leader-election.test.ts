@@ -46,19 +46,16 @@ t.test('a holder whose process has exited is replaced immediately', async (t) =>
   t.ok(elector.isLeader);
 });
 
-t.test(
-  "a stale address annotation does not cause an early takeover from a client-go holder",
-  async (t) => {
-    const { elector, renew, pass } = standby();
+t.test('a stale address annotation does not cause an early takeover from a client-go holder', async (t) => {
+  const { elector, renew, pass } = standby();
+  renew('host_4f2a');
+  elector.start();
+  for (let renewal = 0; renewal < 20; renewal += 1) {
+    await pass(2_000);
     renew('host_4f2a');
-    elector.start();
-    for (let renewal = 0; renewal < 20; renewal += 1) {
-      await pass(2_000);
-      renew('host_4f2a');
-    }
-    await pass(14_000);
-    t.notOk(elector.isLeader);
-    await pass(6_000);
-    t.ok(elector.isLeader);
-  },
-);
+  }
+  await pass(14_000);
+  t.notOk(elector.isLeader);
+  await pass(6_000);
+  t.ok(elector.isLeader);
+});

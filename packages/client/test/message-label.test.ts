@@ -3,7 +3,7 @@ import { eventLabel } from '../src/message-label.js';
 
 const labelOf = (object: object) => eventLabel(Buffer.from(`${JSON.stringify({ type: 'ADDED', object })}\n`));
 
-t.test('a watch event is labelled with its object\'s kind and name, not with nested fields', async (t) => {
+t.test("a watch event is labelled with its object's kind and name, not with nested fields", async (t) => {
   const ownerReferences = [{ kind: 'ReplicaSet', name: 'web' }];
   t.strictSame(labelOf({ metadata: { ownerReferences, name: 'web-1' }, kind: 'Pod' }), {
     kind: 'watch pods ADDED',

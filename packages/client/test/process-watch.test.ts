@@ -22,7 +22,11 @@ t.test('a process watch reports an exit only while nothing listens at its addres
   };
   t.strictSame(await stateLater(), { ends: 1, hasResponded: false, hasEnded: true });
   await listen();
-  t.equal(await finish(watch.confirmExited()), false, 'confirmExited() detects a restarted process before the watch reconnects');
+  t.equal(
+    await finish(watch.confirmExited()),
+    false,
+    'confirmExited() detects a restarted process before the watch reconnects',
+  );
   t.strictSame(await stateLater(), { ends: 1, hasResponded: true, hasEnded: false });
   simulation.pause('server');
   t.strictSame(await stateLater(), { ends: 1, hasResponded: true, hasEnded: false });

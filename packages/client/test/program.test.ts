@@ -18,7 +18,7 @@ import { line, readAll, reply, ScriptedTransport, simulatedHost, streamOf } from
 
 const encode = (value: unknown) => Buffer.from(JSON.stringify(value));
 
-t.test("only an upstream Kubernetes binary gets default flags, and user flags override them", async (t) => {
+t.test('only an upstream Kubernetes binary gets default flags, and user flags override them', async (t) => {
   const argumentsFor = (path: string, args: string[]) =>
     argumentsOf({
       program: { path, args, directory: '/d' },
@@ -100,7 +100,11 @@ t.test('a write continues the trace of the object that it references, for up to 
   const ownerReferences = [{ uid: world.random.uuid() }];
   const echo = { ...object, metadata: { ...object.metadata, ownerReferences } };
   traces.received('/api/v1/pods', encode({ type: 'MODIFIED', object: echo }), other);
-  t.equal(traceId('PUT', 'pods/web/status'), 'a'.repeat(32), 'the watch event for the program\'s own status write is ignored');
+  t.equal(
+    traceId('PUT', 'pods/web/status'),
+    'a'.repeat(32),
+    "the watch event for the program's own status write is ignored",
+  );
   t.equal(
     traceId('PUT', 'services/owner', ownerReferences[0]?.uid),
     'c'.repeat(32),

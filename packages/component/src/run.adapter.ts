@@ -233,8 +233,7 @@ async function run<S extends Readonly<Record<string, FlagSpec>>>(
   telemetry.messages.follow(chunkCollector(() => collectGarbage('minor')));
   const exporter = startSpanExporter(telemetry);
   const links = createLinks();
-  // Logs, spans and messages ignore injected clock skew, so that their timestamps are comparable across
-  // components.
+  // Logs, spans and messages ignore injected clock skew, so that all timestamps are comparable.
   const faulty = faultyWorld(world);
   const componentWorld = { kubernetesVersion, ...readBehaviour(common), ...faulty.world };
   let health: HealthFiles | undefined;

@@ -9,7 +9,7 @@ function gapBytes(): number {
   return old.space_size - old.space_used_size;
 }
 
-t.test('shrinkHeap compacts a fragmented heap without invalidating V8\'s code cache', async (t) => {
+t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cache", async (t) => {
   const tag = cachedDataVersionTag();
   const objects: unknown[] = Array.from({ length: 600_000 }, (_, at) => ({ at }));
   collectGarbage('major');
@@ -22,7 +22,10 @@ t.test('shrinkHeap compacts a fragmented heap without invalidating V8\'s code ca
   const timer = setInterval(() => undefined, 1_000);
   await shrinkHeap().finally(() => clearInterval(timer));
   const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
-  t.ok(young !== undefined && young.physical_space_size < 4 * 2 ** 20, 'the young generation\'s memory is released');
+  t.ok(
+    young !== undefined && young.physical_space_size < 4 * 2 ** 20,
+    "the young generation's memory is released",
+  );
   const after = gapBytes();
   t.ok(after < before / 2, `from ${before} to ${after} bytes, among ${objects.length} objects`);
   t.equal(cachedDataVersionTag(), tag);

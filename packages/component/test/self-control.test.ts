@@ -216,7 +216,7 @@ t.test(
   },
 );
 
-t.test('after expire, clients reject the component\'s certificate until it is renewed', async (t) => {
+t.test("after expire, clients reject the component's certificate until it is renewed", async (t) => {
   await start();
   await t.rejects(sendRequest(port, 'debug.process', { action: 'expire' }), { code: 'failedPrecondition' });
   const name = expiredFile('tiny-0.crt').replace(/\.crt$/, '');

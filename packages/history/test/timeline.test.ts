@@ -24,7 +24,11 @@ t.test('a small incident shows every step, and steps that repeat for many pods a
     rows.map(({ folded }) => folded.length),
     [0, 0, 99, 99, 99, 99, 0],
   );
-  t.equal(rows.filter(({ step }) => step.isMain).length, 6, 'steps on the main causal chain are not collapsed');
+  t.equal(
+    rows.filter(({ step }) => step.isMain).length,
+    6,
+    'steps on the main causal chain are not collapsed',
+  );
   t.equal(timelineRows(incident, { all: true }).length, 403);
   const unmarked = { ...incident, steps: incident.steps.map((step) => ({ ...step, isMain: false })) };
   const shown = timelineRows(unmarked, { all: false }).map(({ step }) => step);
@@ -95,7 +99,7 @@ t.test('the HTML file contains the whole report and loads no external resources'
   for (const [, target] of file.matchAll(/href="([^"]*)"/g)) t.match(file, `id="${target?.slice(1)}"`);
 });
 
-t.test("user-provided text is escaped in the HTML file", async (t) => {
+t.test('user-provided text is escaped in the HTML file', async (t) => {
   const text = `"></title><script>alert('x')</script>&`;
   const wait = { setting: text, value: text, kubernetes: text };
   const step = { atMs: 0, kind: 'container.crashed', instance: text, subject: text, text, wait } as const;

@@ -137,7 +137,7 @@ t.test('the error for an unusable proxy omits its password, and its NO_PROXY adv
   }
 });
 
-t.test("the advice works for a loopback proxy in a node and for a missing proxy password", async (t) => {
+t.test('the advice works for a loopback proxy in a node and for a missing proxy password', async (t) => {
   const { pull, hosts, port } = await behindProxy(t, 'USER:PASSWORD');
   hosts('docker.io', 'skip_verify = true');
   const pullInNode = (HTTPS_PROXY = '') =>

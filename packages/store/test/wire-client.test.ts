@@ -158,7 +158,7 @@ t.test('a client reuses one healthy connection, and clients spread over all memb
   t.strictSame([...homes].sort(), hosts);
 });
 
-t.test('a client dials the reported leader directly if the leader\'s name is its host name', async (t) => {
+t.test("a client dials the reported leader directly if the leader's name is its host name", async (t) => {
   for (const seed of seeds) {
     const cluster = new Cluster(seed);
     await cluster.run(async () => {
@@ -299,28 +299,25 @@ t.test('a member that is unreachable from the start delays a client by less than
   }
 });
 
-t.test(
-  'a client waits out a short election, but fails over if its member stays leaderless',
-  async (t) => {
-    for (const seed of seeds) {
-      const cluster = new Cluster(seed);
-      await cluster.run(async () => {
-        cluster.leader = undefined;
-        const store = cluster.client('client');
-        cluster.simulation.schedule(700, () => {
-          cluster.leader = cluster.dialed[0];
-        });
-        await store.txn(write);
-        t.equal(cluster.dialed.length, 1);
-        cluster.cutOff = cluster.dialed[0];
-        cluster.leader = hosts.find((host) => host !== cluster.cutOff);
-        t.ok((await timed(cluster, () => store.txn(write))) < 2_000);
-        t.equal(cluster.answered.at(-1), cluster.leader);
-        await store.close();
+t.test('a client waits out a short election, but fails over if its member stays leaderless', async (t) => {
+  for (const seed of seeds) {
+    const cluster = new Cluster(seed);
+    await cluster.run(async () => {
+      cluster.leader = undefined;
+      const store = cluster.client('client');
+      cluster.simulation.schedule(700, () => {
+        cluster.leader = cluster.dialed[0];
       });
-    }
-  },
-);
+      await store.txn(write);
+      t.equal(cluster.dialed.length, 1);
+      cluster.cutOff = cluster.dialed[0];
+      cluster.leader = hosts.find((host) => host !== cluster.cutOff);
+      t.ok((await timed(cluster, () => store.txn(write))) < 2_000);
+      t.equal(cluster.answered.at(-1), cluster.leader);
+      await store.close();
+    });
+  }
+});
 
 t.test('with all members down, calls fail at their deadline, and succeed after a restart', async (t) => {
   const cluster = new Cluster(7);

@@ -19,7 +19,7 @@ t.test('listeners are notified only of changed values, also through a derived va
   t.equal(currentOf(length), 0);
 });
 
-t.test('an entry\'s resource is reused until its entry changes or is removed', async (t) => {
+t.test("an entry's resource is reused until its entry changes or is removed", async (t) => {
   const entries = new Changing<Record<string, number>>({ a: 1, b: 2, c: 3 });
   const closed: string[] = [];
   const objects = new PerEntry(entries, (name, value) => ({ name, end: () => closed.push(name + value) }));

@@ -192,7 +192,11 @@ t.test('a blocked link delivers nothing, and the keep-alive closes the connectio
     await t.rejects(client.request('echo', message(1), { deadlineMs: 30_000 }), { code: 'unavailable' });
     t.ok(hosts.simulation.nowMs - began <= limits.silenceMaxMs + 2 * limits.pingIntervalMs);
     b.links.clear();
-    t.equal((await client.request('echo', message(2))).head, 2, 'the client reconnects after the link is healed');
+    t.equal(
+      (await client.request('echo', message(2))).head,
+      2,
+      'the client reconnects after the link is healed',
+    );
   });
 });
 

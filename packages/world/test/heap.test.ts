@@ -18,7 +18,7 @@ function setUp(): Heap<Item> {
   });
 }
 
-t.test('pop() returns the smallest item, and the heap reports each item\'s current position', async () => {
+t.test("pop() returns the smallest item, and the heap reports each item's current position", async () => {
   const steps = fc.array(fc.tuple(fc.constantFrom('push', 'pop', 'remove'), fc.nat(20)));
   fc.assert(
     fc.property(steps, (all) => {

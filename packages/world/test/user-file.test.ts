@@ -26,7 +26,7 @@ t.test('other encodings and huge files are refused with the cause', async (t) =>
   });
 });
 
-t.test('JSON errors name the file and line, and never quote the file\'s content', async (t) => {
+t.test("JSON errors name the file and line, and never quote the file's content", async (t) => {
   const refusal = (json: string) => {
     try {
       return parseUserFile('a.json', Buffer.from(json), parseJsonText);

@@ -188,32 +188,29 @@ t.test('waiting requests start when their priority level becomes exempt', async 
   t.equal(level.executingSeats, 3);
 });
 
-t.test(
-  'a streamed response holds its seats until it is read or the request times out',
-  async (t) => {
-    const simulation = createSimulation({ seed: 1 });
-    const world = simulation.world('apiserver-0');
-    async function* body() {
-      yield { bytes: new Uint8Array(1), trace: undefined };
-      await world.timers.sleep(100_000);
-    }
-    let released = 0;
-    const release = () => {
-      released += 1;
-    };
-    const { signal } = new AbortController();
-    const retained = holdSeatsUntilRead(world, body(), { release, signal, timeoutMs: 60_000 });
-    const reading = (async () => {
-      for await (const _ of retained);
-    })();
-    await simulation.run({ untilMs: 59_000 });
-    t.equal(released, 0);
-    await simulation.run({ untilMs: 61_000 });
-    t.equal(released, 1);
-    await simulation.run({ untilMs: 101_000 });
-    await reading;
-  },
-);
+t.test('a streamed response holds its seats until it is read or the request times out', async (t) => {
+  const simulation = createSimulation({ seed: 1 });
+  const world = simulation.world('apiserver-0');
+  async function* body() {
+    yield { bytes: new Uint8Array(1), trace: undefined };
+    await world.timers.sleep(100_000);
+  }
+  let released = 0;
+  const release = () => {
+    released += 1;
+  };
+  const { signal } = new AbortController();
+  const retained = holdSeatsUntilRead(world, body(), { release, signal, timeoutMs: 60_000 });
+  const reading = (async () => {
+    for await (const _ of retained);
+  })();
+  await simulation.run({ untilMs: 59_000 });
+  t.equal(released, 0);
+  await simulation.run({ untilMs: 61_000 });
+  t.equal(released, 1);
+  await simulation.run({ untilMs: 101_000 });
+  await reading;
+});
 
 t.test('flow control in a running server', async (t) => {
   const server = await readyServer();

@@ -73,7 +73,11 @@ t.test(
       kind: 'partition',
       groups: [['etcd-raft-0'], ['etcd-raft-1'], ['etcd-raft-2', 'apiserver-0']],
     });
-    t.equal(three.length, 2 * (3 + 2), 'both directions of 3 member-to-member links and 2 apiserver-to-member links');
+    t.equal(
+      three.length,
+      2 * (3 + 2),
+      'both directions of 3 member-to-member links and 2 apiserver-to-member links',
+    );
   },
 );
 
@@ -122,25 +126,22 @@ t.test('impossible faults are rejected with a suggested alternative', async (t) 
   t.throws(() => effectsOf(fault, { ...cluster, leader: undefined }), { code: 'unavailable' });
 });
 
-t.test(
-  'several faults of a component are combined, and do not affect another component',
-  async (t) => {
-    const effects = [
-      ...effectsFor({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', delay: '1s' }),
-      ...effectsFor({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', lossRate: 0.5 }),
-      ...effectsFor({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' }),
-      ...effectsFor({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '2s', full: true }),
-      ...effectsFor({ kind: 'clock', target: 'etcd-raft-0', skew: '5s' }),
-      ...effectsFor({ kind: 'clock', target: 'etcd-raft-0', skew: '-2s' }),
-      ...effectsFor({ kind: 'pause', target: 'etcd-raft-0' }),
-      ...effectsFor({ kind: 'stop', target: 'etcd-raft-0' }),
-    ];
-    const desired = desiredFaultsOf('etcd-raft-0', effects);
-    t.match(desired, { process: 'down', disk: { fsyncDelayMs: 2_000, full: true }, skewMs: 3_000 });
-    t.strictSame([...desired.links], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
-    t.match(desiredFaultsOf('etcd-raft-1', effects), { process: 'running', disk: undefined, skewMs: 0 });
-  },
-);
+t.test('several faults of a component are combined, and do not affect another component', async (t) => {
+  const effects = [
+    ...effectsFor({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', delay: '1s' }),
+    ...effectsFor({ kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1', lossRate: 0.5 }),
+    ...effectsFor({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '1s' }),
+    ...effectsFor({ kind: 'disk', target: 'etcd-raft-0', fsyncDelay: '2s', full: true }),
+    ...effectsFor({ kind: 'clock', target: 'etcd-raft-0', skew: '5s' }),
+    ...effectsFor({ kind: 'clock', target: 'etcd-raft-0', skew: '-2s' }),
+    ...effectsFor({ kind: 'pause', target: 'etcd-raft-0' }),
+    ...effectsFor({ kind: 'stop', target: 'etcd-raft-0' }),
+  ];
+  const desired = desiredFaultsOf('etcd-raft-0', effects);
+  t.match(desired, { process: 'down', disk: { fsyncDelayMs: 2_000, full: true }, skewMs: 3_000 });
+  t.strictSame([...desired.links], [['etcd-raft-1', [{ delayMs: 1_000 }, { lossRate: 0.5 }]]]);
+  t.match(desiredFaultsOf('etcd-raft-1', effects), { process: 'running', disk: undefined, skewMs: 0 });
+});
 
 t.test('the planned calls change exactly the faults that differ', async (t) => {
   const fault = { blocked: true, delayMs: 1 };

@@ -181,24 +181,21 @@ t.test('a restarted engine continues active faults, and ends those that expired 
   }
 });
 
-t.test(
-  'after a crash at any point of an injection, the restarted engine can heal everything',
-  async (t) => {
-    for (let afterMs = 0; afterMs <= 60; afterMs += 3) {
-      await inCluster(async (cluster) => {
-        const groups = [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']];
-        cluster.engine.inject({ kind: 'partition', groups }, fromCommand).catch(() => undefined);
-        await cluster.wait(afterMs);
-        cluster.crashEngine();
-        await cluster.startEngine();
-        await cluster.wait(5_000);
-        await cluster.engine.heal();
-        if (!isHealthy(cluster)) t.fail(`killed after ${afterMs} ms: something stays broken`);
-      }, afterMs + 1);
-    }
-    t.pass('nothing stays broken, whenever the engine is killed');
-  },
-);
+t.test('after a crash at any point of an injection, the restarted engine can heal everything', async (t) => {
+  for (let afterMs = 0; afterMs <= 60; afterMs += 3) {
+    await inCluster(async (cluster) => {
+      const groups = [['etcd-raft-0'], ['etcd-raft-1', 'etcd-raft-2']];
+      cluster.engine.inject({ kind: 'partition', groups }, fromCommand).catch(() => undefined);
+      await cluster.wait(afterMs);
+      cluster.crashEngine();
+      await cluster.startEngine();
+      await cluster.wait(5_000);
+      await cluster.engine.heal();
+      if (!isHealthy(cluster)) t.fail(`killed after ${afterMs} ms: something stays broken`);
+    }, afterMs + 1);
+  }
+  t.pass('nothing stays broken, whenever the engine is killed');
+});
 
 t.test('heal() also removes untracked faults, and heal(id) reports an unreachable target', async (t) => {
   await inCluster(async (cluster) => {

@@ -25,7 +25,7 @@ function exerciseWith(changes: Readonly<Record<string, string>>): string {
 const applyStep = (kind: string, metadata: string) =>
   `[{ apply: { apiVersion: v1, kind: ${kind}, metadata: ${metadata} } }]`;
 
-t.test("an exercise lists its namespaces; conditions default to the exercise namespace", async (t) => {
+t.test('an exercise lists its namespaces; conditions default to the exercise namespace', async (t) => {
   t.match(parseExercise(exerciseWith({ steps: applyStep('Secret', '{ name: a, namespace: exercise-b }') })), {
     summary: { symptom: 'It is broken.\n\nHelp!', level: 1, runsInTab: true },
     namespaces: ['exercise', 'exercise-b'],
@@ -73,7 +73,7 @@ t.test('an error is reported with its line', async (t) => {
 });
 
 t.test(
-  "a custom folder adds and overrides exercises, and invalid files are reported separately",
+  'a custom folder adds and overrides exercises, and invalid files are reported separately',
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const { disk } = simulation.world('chaos-0');

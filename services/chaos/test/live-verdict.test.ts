@@ -82,7 +82,7 @@ const faultFrom = (injectedAtMs: number, healedAtMs: number) => ({
   healedAtMs,
 });
 
-t.test('a fault\'s report waits until etcd operations are checked past the end of the fault', async (t) => {
+t.test("a fault's report waits until etcd operations are checked past the end of the fault", async (t) => {
   await withEtcdMember(async (verdict, simulation) => {
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();
@@ -94,7 +94,7 @@ t.test('a fault\'s report waits until etcd operations are checked past the end o
   });
 });
 
-t.test('if etcd does not recover, the outage is measured until the report\'s deadline', async (t) => {
+t.test("if etcd does not recover, the outage is measured until the report's deadline", async (t) => {
   await withEtcdMember(async (verdict, simulation) => {
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();

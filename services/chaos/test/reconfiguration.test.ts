@@ -138,7 +138,7 @@ t.test('the linearizability check continues while all etcd members are replaced'
   }, 120_000);
 });
 
-t.test('learners are ignored when computing the leader\'s majority', async (t) => {
+t.test("learners are ignored when computing the leader's majority", async (t) => {
   const voters = ['a', 'b', 'c'];
   const view = (name: string, role: string) => ({ name, role, term: 1, leader: 'a', voters });
   t.equal(leaderOf([view('a', 'leader'), view('b', 'follower')], 5), 'a');

@@ -28,45 +28,38 @@ function run(cluster: CloudCluster, nodePorts?: IngressNodePorts): void {
   ]);
 }
 
-t.test(
-  'an existing Ingress Service gets the configured NodePorts as soon as they are free',
-  async (t) => {
-    const cluster = await CloudCluster.start(t);
-    await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
-    run(cluster);
-    await cluster.create<Ingress>(ingressKind, {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'Ingress',
-      metadata: { name: 'web', namespace: 'default' },
-      spec: {
-        ingressClassName: 'kubelab',
-        defaultBackend: { service: { name: 'web', port: { number: 80 } } },
-      },
-    });
-    const nodePorts = async () => {
-      const service = await cluster.find<Service>(serviceKind, name);
-      return service?.spec?.ports?.map(({ nodePort = 0 }) => nodePort).join();
-    };
-    await cluster.until('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
-    await cluster.end();
-    await cluster.balancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
-    run(cluster, { http: 31_080, https: 31_443 });
-    await cluster.until('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);
-    await cluster.delete(serviceKind, 'other');
-    await cluster.until('the NodePorts are set', async () => (await nodePorts()) === '31080,31443,0,0');
+t.test('an existing Ingress Service gets the configured NodePorts as soon as they are free', async (t) => {
+  const cluster = await CloudCluster.start(t);
+  await import('../src/ingress/front.js'); // Virtual time does not wait for modules to load.
+  run(cluster);
+  await cluster.create<Ingress>(ingressKind, {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
+    metadata: { name: 'web', namespace: 'default' },
+    spec: {
+      ingressClassName: 'kubelab',
+      defaultBackend: { service: { name: 'web', port: { number: 80 } } },
+    },
+  });
+  const nodePorts = async () => {
+    const service = await cluster.find<Service>(serviceKind, name);
+    return service?.spec?.ports?.map(({ nodePort = 0 }) => nodePort).join();
+  };
+  await cluster.until('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
+  await cluster.end();
+  await cluster.balancer('other', { type: 'NodePort', ports: [{ port: 80, nodePort: 31_443 }] });
+  run(cluster, { http: 31_080, https: 31_443 });
+  await cluster.until('there is an event', async () => (await cluster.events('NodePortTaken')).length > 0);
+  await cluster.delete(serviceKind, 'other');
+  await cluster.until('the NodePorts are set', async () => (await nodePorts()) === '31080,31443,0,0');
 
-    const slices = new Client(cluster.transportOf(user)).for<EndpointSlice>(endpointSliceKind);
-    const stale = { endpoints: [{ addresses: ['10.0.0.9'] }] };
-    await cluster.act(() => slices.patch({ namespace: 'kube-system', name }, 'merge', stale));
-    await cluster.advance(1_000);
-    const slice = await cluster.act(() => slices.get('kube-system', name));
-    t.strictSame(
-      slice.endpoints?.[0]?.addresses,
-      ['127.0.0.1'],
-      'the address of a former leader is replaced',
-    );
-  },
-);
+  const slices = new Client(cluster.transportOf(user)).for<EndpointSlice>(endpointSliceKind);
+  const stale = { endpoints: [{ addresses: ['10.0.0.9'] }] };
+  await cluster.act(() => slices.patch({ namespace: 'kube-system', name }, 'merge', stale));
+  await cluster.advance(1_000);
+  const slice = await cluster.act(() => slices.get('kube-system', name));
+  t.strictSame(slice.endpoints?.[0]?.addresses, ['127.0.0.1'], 'the address of a former leader is replaced');
+});
 
 t.test('while Ingresses are served, an unresponsive leader is replaced within five seconds', async (t) => {
   const cluster = await CloudCluster.start(t);

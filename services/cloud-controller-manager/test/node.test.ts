@@ -58,31 +58,27 @@ t.test(
   },
 );
 
-t.test(
-  'a Node is deleted only if it was removed from the provider\'s list and is not Ready',
-  async (t) => {
-    const cluster = await CloudCluster.start(t);
-    for (const name of ['node-1', 'node-2', 'by-hand']) await cluster.addNode(name);
-    cluster.run(machineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
-    const names = async () =>
-      (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
-    await cluster.until('both have an ID', async () => {
-      const nodes = await cluster.list<Node>(nodeKind);
-      return nodes.filter(({ spec }) => spec?.providerID !== undefined).length === 2;
-    });
-    for (const name of ['node-1', 'by-hand']) await markUnreachable(cluster, name);
-    await cluster.end();
-    cluster.run(machineProvider({ loadBalancers, nodes: ['node-1'] }));
-    await cluster.advance(60_000);
-    t.strictSame(await names(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
-    await markUnreachable(cluster, 'node-2');
-    await cluster.until('node-2 is gone', async () => (await names()).length === 2);
-    t.strictSame(await names(), ['by-hand', 'node-1']);
-    t.strictSame(cluster.errors, []);
-  },
-);
+t.test("a Node is deleted only if it was removed from the provider's list and is not Ready", async (t) => {
+  const cluster = await CloudCluster.start(t);
+  for (const name of ['node-1', 'node-2', 'by-hand']) await cluster.addNode(name);
+  cluster.run(machineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
+  const names = async () => (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
+  await cluster.until('both have an ID', async () => {
+    const nodes = await cluster.list<Node>(nodeKind);
+    return nodes.filter(({ spec }) => spec?.providerID !== undefined).length === 2;
+  });
+  for (const name of ['node-1', 'by-hand']) await markUnreachable(cluster, name);
+  await cluster.end();
+  cluster.run(machineProvider({ loadBalancers, nodes: ['node-1'] }));
+  await cluster.advance(60_000);
+  t.strictSame(await names(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
+  await markUnreachable(cluster, 'node-2');
+  await cluster.until('node-2 is gone', async () => (await names()).length === 2);
+  t.strictSame(await names(), ['by-hand', 'node-1']);
+  t.strictSame(cluster.errors, []);
+});
 
-t.test("changes to the node list apply without a restart, and external nodes are ignored", async (t) => {
+t.test('changes to the node list apply without a restart, and external nodes are ignored', async (t) => {
   const cluster = await CloudCluster.start(t);
   for (const name of ['node-1', 'node-2', 'joined']) await cluster.addNode(name);
   await markUnreachable(cluster, 'joined');

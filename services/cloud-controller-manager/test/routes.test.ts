@@ -80,7 +80,7 @@ t.test(
 );
 
 t.test(
-  'an unmatched path uses the host\'s default backend, or else that of an Ingress without rules',
+  "an unmatched path uses the host's default backend, or else that of an Ingress without rules",
   async (t) => {
     const table = new RouteTable([
       ingress('a', { rules: [rule('a', 'Prefix /x')], defaultBackend: backend('rest of a') }),

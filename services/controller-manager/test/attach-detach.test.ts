@@ -127,7 +127,10 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
   await cluster.delete(podKind, 'a', { gracePeriodSeconds: 0 });
   await cluster.advance(5_000);
   const name = attachmentName({ driver: 'disk.example', volumeHandle: 'x' }, 'node-1');
-  t.notOk(mayDetach(name, await cluster.get(nodeKind, 'node-1'), 3_600_000), 'the volume is not detached even after an hour');
+  t.notOk(
+    mayDetach(name, await cluster.get(nodeKind, 'node-1'), 3_600_000),
+    'the volume is not detached even after an hour',
+  );
   await run('late', 'node-2');
   t.strictSame(await holders(), ['node-1']);
   t.strictSame(
@@ -141,7 +144,7 @@ t.test('a volume that a healthy node uses is never detached', async (t) => {
   t.strictSame(await holders(), ['node-2']);
 });
 
-t.test('a terminating pod\'s volume stays on a lost node until the out-of-service taint', async (t) => {
+t.test("a terminating pod's volume stays on a lost node until the out-of-service taint", async (t) => {
   const { cluster, contend, holders, reported } = await start(t);
   await contend();
   await cluster.patch(nodeKind, 'node-1', notReady, 'status');

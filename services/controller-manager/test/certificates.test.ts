@@ -65,7 +65,10 @@ t.test(
     t.match(certificate.subject, /CN=system:node:n1/);
     const signedMs = Date.parse(certificate.validTo) - 3_600_000;
     const createdMs = Date.parse(metadata.creationTimestamp ?? '');
-    t.ok(createdMs <= signedMs && signedMs <= cluster.world.clock.nowMs(), 'the certificate is valid for the requested hour');
+    t.ok(
+      createdMs <= signedMs && signedMs <= cluster.world.clock.nowMs(),
+      'the certificate is valid for the requested hour',
+    );
     t.equal(signedMs - Date.parse(certificate.validFrom), 300_000, 'backdated by five minutes');
     await cluster.create(
       certificateRequestKind,
@@ -81,10 +84,18 @@ t.test(
     t.equal(await get(cluster, 'node'), undefined);
     const person = await get(cluster, 'person');
     const requestedMs = Date.parse(person?.metadata.creationTimestamp ?? '');
-    t.equal(person === undefined ? 0 : expiresAtMs(person), requestedMs + 24 * 3_600_000, 'a pending request expires after a day');
+    t.equal(
+      person === undefined ? 0 : expiresAtMs(person),
+      requestedMs + 24 * 3_600_000,
+      'a pending request expires after a day',
+    );
     const conditions = [{ type: 'Checked', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' }];
     const checked = { ...request('person', '', 'kube-apiserver-client'), ...person, status: { conditions } };
-    t.equal(expiresAtMs(checked), requestedMs + 24 * 3_600_000, 'an unrelated condition does not change the expiry');
+    t.equal(
+      expiresAtMs(checked),
+      requestedMs + 24 * 3_600_000,
+      'an unrelated condition does not change the expiry',
+    );
     t.strictSame(cluster.errors, []);
   },
 );

@@ -123,7 +123,7 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
     observedGeneration: 1,
   });
   await scene.put({ ...head('Node', 'a'), status: { phase: 'Running' } }).run();
-  t.equal(scene.status, undefined, "a node status change triggers no reconciliation");
+  t.equal(scene.status, undefined, 'a node status change triggers no reconciliation');
 });
 
 t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
@@ -151,7 +151,7 @@ t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the 
   ]);
 });
 
-t.test("default DaemonSet tolerations override only matching template tolerations", async (t) => {
+t.test('default DaemonSet tolerations override only matching template tolerations', async (t) => {
   const forever = { key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' };
   const others = [
     { ...forever, key: 'k' },

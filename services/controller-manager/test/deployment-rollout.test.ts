@@ -82,26 +82,23 @@ t.test('the status of a new Deployment is written exactly once', async (t) => {
   t.strictSame(cluster.errors, []);
 });
 
-t.test(
-  'the first ReplicaSet is created with all replicas, without a separate scaling request',
-  async (t) => {
-    const resized: string[] = [];
-    const cluster = await TestCluster.start(t, {
-      controllers: ['deployment'],
-      refuse: ({ method, path }) => {
-        if (method === 'PATCH' && path.includes('/replicasets/')) resized.push(path);
-        return undefined;
-      },
-    });
-    await cluster.create(deploymentKind, deployment(3));
-    await cluster.advance(10_000);
-    const [set] = await sets(cluster);
-    t.equal(set?.spec?.replicas, 3);
-    t.strictSame(resized, []);
-    t.match(await cluster.events('ScalingReplicaSet'), [/: Scaled up replica set web-\w+ from 0 to 3$/]);
-    t.strictSame(cluster.errors, []);
-  },
-);
+t.test('the first ReplicaSet is created with all replicas, without a separate scaling request', async (t) => {
+  const resized: string[] = [];
+  const cluster = await TestCluster.start(t, {
+    controllers: ['deployment'],
+    refuse: ({ method, path }) => {
+      if (method === 'PATCH' && path.includes('/replicasets/')) resized.push(path);
+      return undefined;
+    },
+  });
+  await cluster.create(deploymentKind, deployment(3));
+  await cluster.advance(10_000);
+  const [set] = await sets(cluster);
+  t.equal(set?.spec?.replicas, 3);
+  t.strictSame(resized, []);
+  t.match(await cluster.events('ScalingReplicaSet'), [/: Scaled up replica set web-\w+ from 0 to 3$/]);
+  t.strictSame(cluster.errors, []);
+});
 
 t.test('a late request of a former leader does not resize a set that its successor resized', async (t) => {
   const requests: unknown[] = [];

@@ -98,7 +98,11 @@ t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the ol
     setOf('old', 1, 2),
     setOf('new', 2, 3, { 'desired-replicas': 3 }),
   ];
-  t.equal(stepsOf(spec, old, full), 'old=0', 'the old ReplicaSet is scaled to zero once the new one is fully available');
+  t.equal(
+    stepsOf(spec, old, full),
+    'old=0',
+    'the old ReplicaSet is scaled to zero once the new one is fully available',
+  );
   t.equal(stepsOf(spec, old, { ...full, status: { replicas: 3 } }), 'new=3 old=2');
 });
 

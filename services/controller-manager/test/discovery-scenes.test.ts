@@ -31,7 +31,7 @@ function sceneOf(controller: Controller, object: KubeObject): Scene {
   return scene;
 }
 
-t.test('namespace deletion waits for an aggregated API, then deletes that API\'s objects', async (t) => {
+t.test("namespace deletion waits for an aggregated API, then deletes that API's objects", async (t) => {
   const scene = sceneOf(namespaceController, {
     ...head('Namespace', 'default', deleting),
     spec: { finalizers: ['kubernetes'] },

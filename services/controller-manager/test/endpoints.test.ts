@@ -38,7 +38,7 @@ const slices = async (cluster: TestCluster) =>
 const sliceEndpoints = async (cluster: TestCluster) =>
   (await slices(cluster)).flatMap(({ endpoints }) => endpoints ?? []);
 
-t.test('ready pods become endpoints; a terminating pod\'s endpoint is serving but not ready', async (t) => {
+t.test("ready pods become endpoints; a terminating pod's endpoint is serving but not ready", async (t) => {
   const cluster = await start(t);
   await cluster.create(serviceKind, service());
   await addPod(cluster, 'a');

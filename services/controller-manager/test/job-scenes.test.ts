@@ -127,7 +127,7 @@ t.test('a terminating pod counts as failed, unless the Job awaits its exit or su
 });
 
 t.test(
-  "the backoff starts when a pod exits, doubles up to ten minutes, and is reset by a success",
+  'the backoff starts when a pod exits, doubles up to ten minutes, and is reset by a success',
   async (t) => {
     const backoffSecondsAfter = (...finished: Pod[]) => {
       const backoff = new Backoff();
@@ -210,7 +210,7 @@ t.test('a job is Failed only after its last pod has terminated', async (t) => {
   }
 });
 
-t.test('a Job is not reconciled while the cache lacks the controller\'s last status update', async (t) => {
+t.test("a Job is not reconciled while the cache lacks the controller's last status update", async (t) => {
   const scene = new Scene(jobController, job(), pod('Succeeded'));
   t.strictSame([await scene.run(), await scene.remove(pod('Succeeded')).run()], [['PATCH pods/x'], []]);
 });
@@ -238,7 +238,7 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
   );
 });
 
-t.test("an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from its template", async (t) => {
+t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from its template', async (t) => {
   const [own, other] = [{ name: 'JOB_COMPLETION_INDEX', value: 'x' }, { name: 'OTHER' }];
   const spec = {
     containers: [{ name: 'a', env: [own, other] }],

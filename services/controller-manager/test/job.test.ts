@@ -111,7 +111,7 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
 });
 
 t.test(
-  'an Indexed Job completes each index, and exposes it in the pod\'s name, hostname, label and env',
+  "an Indexed Job completes each index, and exposes it in the pod's name, hostname, label and env",
   async (t) => {
     const cluster = await start(t, (pod) =>
       exits(index(pod) === 1 && createdPodCount(cluster) <= 3 ? 1 : 0, 1_000),

@@ -10,13 +10,17 @@ import { TestCluster } from './harness.js';
 t.test('the first free /24 overlaps no other range', async (t) => {
   t.equal(findFreePodCidr('10.64.128.0/17', ['10.64.1.0/24', 'fd00::/64']), '10.64.128.0/24');
   t.equal(findFreePodCidr('10.64.128.0/17', ['10.64.128.0/23', '10.64.130.16/28']), '10.64.131.0/24');
-  t.equal(findFreePodCidr('10.0.0.0/23', [], '10.0.0.0/24'), '10.0.1.0/24', 'the search starts after the last assigned CIDR');
+  t.equal(
+    findFreePodCidr('10.0.0.0/23', [], '10.0.0.0/24'),
+    '10.0.1.0/24',
+    'the search starts after the last assigned CIDR',
+  );
   t.equal(findFreePodCidr('10.0.0.0/23', [], '10.0.1.0/24'), '10.0.0.0/24', 'the search wraps around');
   for (const range of ['10.64.128.0/24', '10.0.0.0/25', 'fd00::/16', 'none'])
     t.equal(findFreePodCidr(range, ['10.64.128.0/24']), undefined, range);
 });
 
-t.test('nodes get pod CIDRs once a range is configured, and a deleted node\'s CIDR is reused', async (t) => {
+t.test("nodes get pod CIDRs once a range is configured, and a deleted node's CIDR is reused", async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['node-ipam'], nodes: ['a', 'b'] });
   const cidrs = async () =>
     (await cluster.list<Node>(nodeKind)).map(({ spec }) => spec?.podCIDR ?? '').sort();

@@ -97,7 +97,7 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
   }
 });
 
-t.test("user-defined taints are preserved, and beta labels are synced with stable labels", async (t) => {
+t.test('user-defined taints are preserved, and beta labels are synced with stable labels', async (t) => {
   const taints = [
     taint('other', 'NoSchedule'),
     taint('disk-pressure', 'NoExecute'),

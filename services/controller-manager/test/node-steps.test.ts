@@ -23,7 +23,11 @@ t.test('the incident timeline explains a delayed eviction, unless the node is al
     spec: { nodeName, containers: [], tolerations: [{ operator: 'Exists', tolerationSeconds }] },
   });
   steps.tainted('a', [podOn('a', 9), podOn('a', 5), podOn('b', 1)], 1_000, {});
-  t.match(journal.read('steps', 0, 2 ** 20)?.lines.at(-1), '"untilMs":6000', 'untilMs is the taint time plus the shortest toleration on that node');
+  t.match(
+    journal.read('steps', 0, 2 ** 20)?.lines.at(-1),
+    '"untilMs":6000',
+    'untilMs is the taint time plus the shortest toleration on that node',
+  );
   for (const node of ['a', 'b', 'c']) steps.spared(node, { hasReadyNode: node !== 'c' });
   t.strictSame(
     journal

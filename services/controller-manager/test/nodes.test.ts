@@ -126,7 +126,7 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
   await cluster.until('uncordoned', async () => (await taints(cluster, 'node-1')).length === 1);
 });
 
-t.test('a user\'s NoExecute taint evicts each pod when its toleration expires', async (t) => {
+t.test("a user's NoExecute taint evicts each pod when its toleration expires", async (t) => {
   const cluster = await TestCluster.start(t, {
     controllers: ['taint-eviction'],
     nodes: ['node-1'],

@@ -77,7 +77,7 @@ for (const [kind, controller, availableField] of [
 }
 
 t.test(
-  "scale-down prefers the lowest pod-deletion-cost, then the node with the most pods of the Deployment",
+  'scale-down prefers the lowest pod-deletion-cost, then the node with the most pods of the Deployment',
   async (t) => {
     const setOf = (name: string, owner: string, replicas: number) => ({
       ...head('ReplicaSet', name, ownedBy(head('Deployment', owner))),

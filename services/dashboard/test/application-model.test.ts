@@ -73,7 +73,7 @@ t.test('Services with common pods share a row, and a filter and limits reduce th
   t.match(drawnRows(rowsOf(applicationOf(201, 0), undefined), ''), { isCut: true, rows: { length: 200 } });
 });
 
-t.test('every pod gets a unique position inside its node\'s column and its Service\'s row', async (t) => {
+t.test("every pod gets a unique position inside its node's column and its Service's row", async (t) => {
   for (const objects of [
     applicationOf(1, 3),
     applicationOf(10, 6),
@@ -239,7 +239,7 @@ t.test('a failed connection is unresolved until the client reaches every pod tha
   t.strictSame(unresolvedFailures([rerouted, connectionTo('b'), connectionTo('a')]), []);
 });
 
-t.test('load balancer and API endpoint hops count as messages on the topology\'s links', async (t) => {
+t.test("load balancer and API endpoint hops count as messages on the topology's links", async (t) => {
   const feed = new ConnectionFeed({ monotonicMs: () => 0 });
   const message = {
     timeMs: 0,

@@ -13,7 +13,7 @@ t.test('the activity feed merges repeated changes and pins a recent failure abov
   t.strictSame(namesAt(90_000), ['You', 'node-1']);
 });
 
-t.test('a trace\'s time axis excludes spans after a long pause and has ticks at round times', async (t) => {
+t.test("a trace's time axis excludes spans after a long pause and has ticks at round times", async (t) => {
   const spans = [
     { startMs: 0, endMs: 200 },
     { startMs: 2_000, endMs: 45_000 },

@@ -57,7 +57,7 @@ t.test('messages are grouped by operation', async (t) => {
   for (const [kind, group] of Object.entries(cases)) t.equal(groupOf(kind), group, kind);
 });
 
-t.test('RaftHistory returns each member\'s status at a given time', async (t) => {
+t.test("RaftHistory returns each member's status at a given time", async (t) => {
   const history = new RaftHistory();
   history.add(100, 'etcd-raft-0', member('etcd-raft-0', { role: 'leader' }));
   history.add(110, 'etcd-raft-1', member('etcd-raft-1'));
@@ -154,7 +154,7 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
   t.strictSame(path, ['1', '6', '7', '8'], 'the longest chain');
 });
 
-t.test('a span\'s subject is derived from its URL path or etcd key', async (t) => {
+t.test("a span's subject is derived from its URL path or etcd key", async (t) => {
   const about = (attributes: SpanRecord['attributes']) =>
     spanSubject({ ...span('1', 'a', 'b', 0), attributes });
   t.equal(about({ 'url.path': '/apis/apps/v1/namespaces/default/deployments/web/status' }), 'default/web');
@@ -187,7 +187,7 @@ t.test('faults are shown at the links that they affect', async (t) => {
   );
 });
 
-t.test('the fault form\'s field values are converted to a fault', async (t) => {
+t.test("the fault form's field values are converted to a fault", async (t) => {
   const initial = (kind: string) => {
     const fields = faultChoices.find((choice) => choice.kind === kind)?.fields ?? [];
     return Object.fromEntries(fields.map((field) => [field.name, field.initial]));

@@ -48,7 +48,7 @@ t.test('a report that differs only in its timer adds no step to the time line', 
   t.equal(history.step(1_000, 1), 1_600);
 });
 
-t.test('termAt returns a log entry\'s term only within the reported range', async (t) => {
+t.test("termAt returns a log entry's term only within the reported range", async (t) => {
   const terms = [
     { index: 5, term: 1 },
     { index: 8, term: 3 },

@@ -108,7 +108,7 @@ t.test('an event links to the incident of its component and time', async (t) => 
   t.equal(idOf('etcd-raft-0', 30_000), undefined);
 });
 
-t.test('a card shows its component\'s status, and a stale leader is not shown as leader', async (t) => {
+t.test("a card shows its component's status, and a stale leader is not shown as leader", async (t) => {
   const member = (at: number, role: string, term: number, leader: string) => ({
     name: `etcd-raft-${at}`,
     status: { role, term, leader },

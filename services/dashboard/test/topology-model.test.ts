@@ -46,7 +46,7 @@ function overlap(a: Box, b: Box): boolean {
   return a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
 }
 
-t.test('component cards do not overlap and fit within the frame\'s width', async (t) => {
+t.test("component cards do not overlap and fit within the frame's width", async (t) => {
   for (const names of clusters)
     for (const frame of Object.values(frames)) {
       const { layout, scale } = fitted(names, frame);
@@ -127,7 +127,7 @@ t.test('a link connects its two cards without crossing another card', async (t) 
   }
 });
 
-t.test('each client\'s link attaches to the apiserver card at a different point', async (t) => {
+t.test("each client's link attaches to the apiserver card at a different point", async (t) => {
   const { layout } = fitted(compose, frames.projector);
   const ports = linksOf(layout)
     .filter(([a, b]) => a.name === 'apiserver-0' && b.zone !== 'store')

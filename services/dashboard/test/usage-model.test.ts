@@ -14,7 +14,7 @@ import { chartsOf, isolatedPoints, marksOf, valuesAt, valueText } from '../page/
 
 const address = (query: string) => parseUsageViewState(new URLSearchParams(query));
 
-t.test('URL parameters select the Usage view\'s scope, filters and period', async (t) => {
+t.test("URL parameters select the Usage view's scope, filters and period", async (t) => {
   t.has(queryOf(address('node=node-1')), { scope: 'nodes', name: 'node-1' });
   t.has(queryOf(address('component=etcd-raft-0')), { scope: 'components', name: 'etcd-raft-0' });
   t.has(queryOf(address('namespace=shop&pod=web&node=n')), {
@@ -43,7 +43,7 @@ t.test('a zoomed period is at least one minute long and never extends into the f
   t.has(periodChanges(wider, 1e6), { sinceMs: '800000', untilMs: '1000000' });
 });
 
-t.test('a workload\'s legend link drills down to its pods', async (t) => {
+t.test("a workload's legend link drills down to its pods", async (t) => {
   const query = new URLSearchParams('of=pods&by=workload&last=1h');
   const changes = drillDown(parseUsageViewState(query), {
     name: 'Deployment/web',

@@ -59,7 +59,7 @@ t.test('without elections on disconnect, a killed leader is noticed after the ti
   }
 });
 
-t.test('heartbeats reset a follower\'s reported election timer, and a leader reports no timer', async (t) => {
+t.test("heartbeats reset a follower's reported election timer, and a leader reports no timer", async (t) => {
   await withCluster({}, async (cluster, leader) => {
     t.equal((await statusReader(cluster, leader)()).electionTimer, undefined);
     const read = statusReader(cluster, names.find((name) => name !== leader) ?? '');

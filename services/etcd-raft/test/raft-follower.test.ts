@@ -207,7 +207,11 @@ t.test('an entry that is replaced during its write is written again before it is
   raft.step({ from: 'c', to: 'b', term: 3, ...heartbeat });
   raft.persisted(writing);
   const { messages, committed, entries } = raft.takeReady(false);
-  t.strictSame([messages, entries, committed.length], [[], [], 3], 'replies wait until the new term is on disk');
+  t.strictSame(
+    [messages, entries, committed.length],
+    [[], [], 3],
+    'replies wait until the new term is on disk',
+  );
   t.notOk(raft.hasReady(false));
   t.strictSame(raft.takeReady(true).entries, [entry(4, 3, 'new')]);
 });

@@ -45,7 +45,7 @@ t.test('late replies and empty messages change nothing', async (t) => {
   t.equal(stateOf(progress), 'replicate match=8 next=9 inflight=0');
 });
 
-t.test('a rejected probe is retried at the follower\'s hint, but never before the match index', async (t) => {
+t.test("a rejected probe is retried at the follower's hint, but never before the match index", async (t) => {
   for (const [rejected, hint, expected] of [
     [9, 6, 'next=7 inflight=0'],
     [9, 2, 'next=6 inflight=0'],

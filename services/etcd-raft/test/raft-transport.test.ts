@@ -29,6 +29,10 @@ t.test('a partition after a member has crashed is not reported as another crash'
   await serving;
   simulation.crash('b');
   simulation.network.setFaults('a', 'b', { blocked: true });
-  t.equal(await reportsWithin(4_000), 1, 'a crash is reported once if reconnecting times out, as with a killed container');
+  t.equal(
+    await reportsWithin(4_000),
+    1,
+    'a crash is reported once if reconnecting times out, as with a killed container',
+  );
   t.equal(await reportsWithin(20_000), 0);
 });

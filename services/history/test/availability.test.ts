@@ -117,7 +117,11 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
     'only the kubelet is paused',
   );
   const serving = db({ observations: traffic(-5, 40, { method: 'sockets' }) });
-  t.notMatch(report(pause('node-1'), serving).noticed, 'was down', 'received data proves that the pod was not frozen');
+  t.notMatch(
+    report(pause('node-1'), serving).noticed,
+    'was down',
+    'received data proves that the pod was not frozen',
+  );
 });
 
 t.test('the outage of a primary lasts from the loss of its node until the switchover', async (t) => {

@@ -46,7 +46,11 @@ async function blamed(...records: ChangeRecord[]): Promise<string[]> {
 t.test('an edit is blamed only if no pod was ready since, and no revision is missing', async (t) => {
   const past = [write(1, 'a'), write(2, 'a', 1), write(3, 'b')];
   t.strictSame(await blamed(...past, write(4, 'b', 0)), ['spec.args: "a" -> "b"']);
-  t.strictSame(await blamed(...past, write(4, 'b', 1), write(5, 'b', 0)), [], 'the Deployment was ready after the edit');
+  t.strictSame(
+    await blamed(...past, write(4, 'b', 1), write(5, 'b', 0)),
+    [],
+    'the Deployment was ready after the edit',
+  );
   t.strictSame(await blamed(...past, write(5, 'c')), [], 'the state before the last edit is lost');
   t.strictSame(await blamed(...past, write(5, 'c', 0)), [], 'the last edit is lost');
 });

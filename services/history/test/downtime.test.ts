@@ -68,7 +68,11 @@ for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
     );
     if (end === 'a restart of Docker') {
       const { steps } = await run(queryHistory<Incident>('incident', { id: 1 }));
-      t.match(steps[0]?.text, /is stopped .* or by 'docker compose stop'/, 'a Docker restart cannot be distinguished from docker compose stop');
+      t.match(
+        steps[0]?.text,
+        /is stopped .* or by 'docker compose stop'/,
+        'a Docker restart cannot be distinguished from docker compose stop',
+      );
     }
     const { api } = await run(queryHistory<Availability>('availability'));
     t.strictSame(

@@ -124,12 +124,18 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
   t.ok(isReported(stuck, 3, failing));
   t.notOk(isReported(starting, 8, failing), 'a normal replacement');
   t.ok(isReported(starting, 11, failing));
-  t.ok(isReported(starting, 11, steady), 'earlier traffic is enough, because refused connections may go uncounted');
+  t.ok(
+    isReported(starting, 11, steady),
+    'earlier traffic is enough, because refused connections may go uncounted',
+  );
   t.notOk(
     isReported(starting, 30, () => steady(nowMs)),
     'a terminating pod is still serving',
   );
-  t.notOk(isReported(starting, 30, refused), 'the Service has had no successful connection since the cluster started');
+  t.notOk(
+    isReported(starting, 30, refused),
+    'the Service has had no successful connection since the cluster started',
+  );
   t.notOk(isReported(starting, 30, failing, { followsFault: true }), 'the fault has its own incident');
   t.notOk(
     isReported(stuck, 30, () => ({})),

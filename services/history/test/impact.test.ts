@@ -99,7 +99,7 @@ t.test('a lossy link is named, and its impact is unknown', async (t) => {
   ]);
 });
 
-t.test('a dead kube-proxy cuts off its node\'s pods from DNS and Services if they rely on it', async (t) => {
+t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they rely on it", async (t) => {
   const services = [service('back', [2]), service('front', [1])];
   const kill = outage('kube-proxy-1', 25);
   const expected = {

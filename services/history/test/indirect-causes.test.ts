@@ -87,11 +87,19 @@ t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
   t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: nowMs })), [
     { title: 'Pod shop/web cannot resolve names', sinceMs: changedMs },
   ]);
-  t.strictSame(await podOutages(withoutDns({ createdMs: changedMs, queryMs: nowMs })), [], 'no outage for a pod created together with the policy');
-  t.strictSame(await podOutages(withoutDns({ createdMs: 0, queryMs: changedMs + 100 })), [], 'no outage for a single denied query right after the change');
+  t.strictSame(
+    await podOutages(withoutDns({ createdMs: changedMs, queryMs: nowMs })),
+    [],
+    'no outage for a pod created together with the policy',
+  );
+  t.strictSame(
+    await podOutages(withoutDns({ createdMs: 0, queryMs: changedMs + 100 })),
+    [],
+    'no outage for a single denied query right after the change',
+  );
 });
 
-t.test('denied DNS queries explain a Service\'s lost traffic only if the two coincide', async (t) => {
+t.test("denied DNS queries explain a Service's lost traffic only if the two coincide", async (t) => {
   const diagnoseAfter = (succeededMs: number) =>
     diagnoseLostClients(withoutDns({ createdMs: 0, queryMs: nowMs, succeededMs }), service);
   t.match(await diagnoseAfter(changedMs), { state: 'doubtful', changes: [{ kind: 'NetworkPolicy' }] });
@@ -131,8 +139,16 @@ function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Pro
 t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) => {
   const found = await diagnoseSettings([0, '8080'], [changedMs, '9090'], [nowMs, '8080']);
   t.strictSame(fieldsIn(found), ['data.PORT: "8080" -> "9090"']);
-  t.strictSame(fieldsIn(await diagnoseSettings([0, '8080'], [changedMs, '19090'])), [], 'a value other than the listening port is not blamed');
-  t.strictSame(fieldsIn(await diagnoseSettings([0, '8080'], [nowMs, '9090'])), [], 'an edit after the pod started is not blamed');
+  t.strictSame(
+    fieldsIn(await diagnoseSettings([0, '8080'], [changedMs, '19090'])),
+    [],
+    'a value other than the listening port is not blamed',
+  );
+  t.strictSame(
+    fieldsIn(await diagnoseSettings([0, '8080'], [nowMs, '9090'])),
+    [],
+    'an edit after the pod started is not blamed',
+  );
 });
 
 t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is not', async (t) => {

@@ -123,7 +123,11 @@ t.test('the API is down without its endpoint, but not without one of its apiserv
     noticed(step(0, 'apiserver-0', 'component.stalled', { untilMs: at(4) })),
     /^API writes stalled through apiserver-0 for 4\.0 s\./,
   );
-  t.match(noticed(...stall(0, 20)), /^API writes stalled for 20\.0 s/, 'a long stall is an incident even without a known failure');
+  t.match(
+    noticed(...stall(0, 20)),
+    /^API writes stalled for 20\.0 s/,
+    'a long stall is an incident even without a known failure',
+  );
 });
 
 t.test('an apiserver that recovers later, and a list that hangs, are reported too', async (t) => {
@@ -221,7 +225,7 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
   t.match(noticed(1, true), /, at least 1 connection failed\./);
 });
 
-t.test('a partitioned leader\'s step-down belongs to the partition, not to a later failure', async (t) => {
+t.test("a partitioned leader's step-down belongs to the partition, not to a later failure", async (t) => {
   const incidents = reports([
     step(0, 'etcd-raft-0', 'component.silent'),
     step(1, 'etcd-raft-1', 'component.ended'),

@@ -75,7 +75,11 @@ t.test('the last known objects combine the last list with the changes recorded a
   await run(running.stop());
   await run(history.startHistory());
   const restarted = await list();
-  t.strictSame(versions(restarted), ['edited 13', 'new 14', 'old 4'], 'after a restart, only the recorded changes are known');
+  t.strictSame(
+    versions(restarted),
+    ['edited 13', 'new 14', 'old 4'],
+    'after a restart, only the recorded changes are known',
+  );
   t.equal(restarted.isComplete, false);
   t.ok(Math.abs(killedMs - (restarted.asOfMs ?? 0)) < 3_000);
 });

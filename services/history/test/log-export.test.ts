@@ -45,7 +45,7 @@ t.test('the OTEL_* environment variables configure the log receiver', (t) => {
   t.end();
 });
 
-t.test('a pod log line has the attributes of OpenTelemetry\'s semantic conventions', (t) => {
+t.test("a pod log line has the attributes of OpenTelemetry's semantic conventions", (t) => {
   const owners = ['replicaset/web-1', 'deployment/web'];
   const origin = { node: 'node-1', ...originOf('web-1-a', { owners, labels: { tier: 'front' } }) };
   const texts = ['time=1 level=WARN msg=slow', 'the sea level: high'];

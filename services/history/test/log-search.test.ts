@@ -8,7 +8,7 @@ import { simulatedHistory, tlsOf } from './simulated.js';
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
 const numbered = (count: number, text: string) => Array.from({ length: count }, (_, at) => `${text} ${at}`);
 
-t.test("component logs keep their original timestamps, and only operators can read them", async (t) => {
+t.test('component logs keep their original timestamps, and only operators can read them', async (t) => {
   const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['scheduler-0', 'node-1']);
   const scheduler = await settle(simulation, startSource('scheduler-0'));
   const node = await settle(simulation, startSource('node-1'));
@@ -54,7 +54,7 @@ t.test('each field of a filter selects lines', async (t) => {
   t.match((await queryHistory({ grep: '^b' })).lines, [{ node: 'node-1', stream: 'stdout', ...line }]);
 });
 
-t.test('a search for a pod does not decode other pods\' blocks, even if they mention the pod', async (t) => {
+t.test("a search for a pod does not decode other pods' blocks, even if they mention the pod", async (t) => {
   const { write, store, run } = await simulatedStore();
   for (const pod of ['web-1', 'web', 'db']) await write(originOf(pod), 1, ['calls "web"']);
   const { signal } = new AbortController();
@@ -206,7 +206,10 @@ t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier l
   t.equal((await queryHistory({ grep: 'before the flood' })).lines.length, 1);
   const retained =
     (await queryHistory({ pod: 'flood', limit: 0, buckets: 1, sinceMs: 0 })).histogram?.counts[0] ?? 0;
-  t.ok(retained > 2_000 && retained < 3_000, `the flood fills only the space reserved for floods: ${retained} lines`);
+  t.ok(
+    retained > 2_000 && retained < 3_000,
+    `the flood fills only the space reserved for floods: ${retained} lines`,
+  );
   await write(originOf('flood'), 120_000, ['calm again']);
   t.strictSame(
     store.cursor('uid-flood'),

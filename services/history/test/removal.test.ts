@@ -48,7 +48,7 @@ async function setUp() {
   };
 }
 
-await t.test('a removal leaves no open incident, and the component\'s name can be reused', async (t) => {
+await t.test("a removal leaves no open incident, and the component's name can be reused", async (t) => {
   const fixture = await setUp();
   const { components, pass, queryHistory, incidents } = fixture;
   fixture.announceRemoval();
@@ -93,7 +93,7 @@ await t.test('the incident of a failed component ends when it leaves the cluster
   t.strictSame(await incidents(), ['scheduler-0 went down: resolved']);
 });
 
-await t.test('a failed component\'s incident ends if it is removed while history-0 is down', async (t) => {
+await t.test("a failed component's incident ends if it is removed while history-0 is down", async (t) => {
   const { components, pass, incidents, crashScheduler, stopHistory, startHistory } = await setUp();
   crashScheduler();
   await pass(120);

@@ -47,7 +47,11 @@ t.test('received data counts as a Service success, and a stalled connection as a
     );
   const stall = { stalled: 1, stalledSinceMs: 5_000 };
   t.strictSame(observe({ receivedBytes: 9 }), ['shop/db:sql +1 -0']);
-  t.strictSame(observe({ sentBytes: 9 }), [], 'sent data is not a success, because the kernel acknowledges it even for a frozen pod');
+  t.strictSame(
+    observe({ sentBytes: 9 }),
+    [],
+    'sent data is not a success, because the kernel acknowledges it even for a frozen pod',
+  );
   t.strictSame(
     observe({ receivedBytes: 9, peerAddress: primary }),
     ['shop/peers:sql +1 -0'],

@@ -74,7 +74,7 @@ t.test('nodes that are excluded or created manually get no connections', async (
   t.strictSame(targets, [{ name: 'node-1', host: '10.0.0.1' }]);
 });
 
-t.test("kube-proxy sends load balancer connections to pods on its node, unless they refuse", async (t) => {
+t.test('kube-proxy sends load balancer connections to pods on its node, unless they refuse', async (t) => {
   const [, listener] = desiredListeners({
     services: [service()],
     slices: [podsOn(1, 2)],

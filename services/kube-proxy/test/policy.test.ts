@@ -60,23 +60,20 @@ t.test('policies apply to clients of a Service', async (t) => {
   }
 });
 
-t.test(
-  'on separate machines, a node is exempt from policies only for its local pods',
-  async (t) => {
-    const connection = {
-      client: { address: service, port: 40_000 },
-      service: { address: service, port: 80 },
-      backend: { host: '127.64.8.4', port: 80 },
-      protocol: 'TCP',
-    } as const;
-    t.equal(isPermitted(index, connection, { nodeIps: ['127.32.0.1', 'fd00::1'] }), true);
-    t.equal(isPermitted(index, connection, { nodeIps: ['127.32.0.2', 'fd00::2'] }), false);
-    const nodeBlock = { from: [{ ipBlock: { cidr: '127.32.0.2/32' } }] };
-    const policies = [{ ...onlyWeb, spec: { podSelector: {}, ingress: [nodeBlock] } }];
-    const indexAllowingNode = new PolicyIndex({ policies, pods, namespaces: [] });
-    t.equal(isPermitted(indexAllowingNode, connection, { nodeIps: ['127.32.0.2'] }), true);
-  },
-);
+t.test('on separate machines, a node is exempt from policies only for its local pods', async (t) => {
+  const connection = {
+    client: { address: service, port: 40_000 },
+    service: { address: service, port: 80 },
+    backend: { host: '127.64.8.4', port: 80 },
+    protocol: 'TCP',
+  } as const;
+  t.equal(isPermitted(index, connection, { nodeIps: ['127.32.0.1', 'fd00::1'] }), true);
+  t.equal(isPermitted(index, connection, { nodeIps: ['127.32.0.2', 'fd00::2'] }), false);
+  const nodeBlock = { from: [{ ipBlock: { cidr: '127.32.0.2/32' } }] };
+  const policies = [{ ...onlyWeb, spec: { podSelector: {}, ingress: [nodeBlock] } }];
+  const indexAllowingNode = new PolicyIndex({ policies, pods, namespaces: [] });
+  t.equal(isPermitted(indexAllowingNode, connection, { nodeIps: ['127.32.0.2'] }), true);
+});
 
 const listen = (server: Server, host: string): Promise<number> =>
   new Promise((resolve) => {

@@ -42,7 +42,10 @@ t.test('an unresponsive peer has the same effect with and without the proxy', { 
         title,
       );
       if (outcome !== 'survived')
-        t.ok(Math.abs(afterMs - expected.afterMs) < 4_000, 'the proxied connection fails within 4 s of the direct connection');
+        t.ok(
+          Math.abs(afterMs - expected.afterMs) < 4_000,
+          'the proxied connection fails within 4 s of the direct connection',
+        );
     }
   }
 });

@@ -102,7 +102,11 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   kubelet = await startKubelet(first, api);
   await kubelet.runtime.StopContainer(`uid-${name}_main_0`, 0);
   t.equal(await filesAt(1), 'filled\n');
-  t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 0, 'a kubelet restart alone does not rerun init containers');
+  t.equal(
+    status()?.initContainerStatuses?.[0]?.restartCount,
+    0,
+    'a kubelet restart alone does not rerun init containers',
+  );
   await kubelet.stop();
   await stopAllPods(world, { dataDirectory: `${first}/node` });
   t.notOk(await world.disk.exists(`/dev/shm/kubelab-uid-${name}`), 'the in-memory volume is removed');

@@ -60,12 +60,12 @@ t.test('entries beyond the limits of resolvers are omitted, with a warning', asy
   t.match(warnings, [/^Nameserver limits were exceeded/, /^Search Line limits were exceeded/]);
 });
 
-t.test("host search domains lose their trailing dots, and the root domain is dropped", async (t) => {
+t.test('host search domains lose their trailing dots, and the root domain is dropped', async (t) => {
   t.equal(resolvConf({}, cluster, 'search . lan. lan\n'), clusterConf);
   t.equal(resolvConf({ dnsPolicy: 'Default' }, cluster, 'search .\n'), '');
 });
 
-t.test("loopback nameservers are omitted for a pod with its own network namespace", async (t) => {
+t.test('loopback nameservers are omitted for a pod with its own network namespace', async (t) => {
   const dockerConf = 'nameserver 127.0.0.11\n';
   const isolated = { ...cluster, isolatedPods: true };
   t.equal(resolvConf({ dnsPolicy: 'Default' }, isolated, dockerConf), 'nameserver 10.96.0.10\n');

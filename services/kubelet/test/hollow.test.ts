@@ -102,7 +102,7 @@ const mainStatus = (pod: Pod | undefined) => pod?.status?.containerStatuses?.[0]
 const readyOf = (pod: Pod | undefined) =>
   pod?.status?.conditions?.find(({ type }) => type === 'Ready')?.status;
 
-t.test('durations are parsed, and annotations set a container\'s run time and exit code', async (t) => {
+t.test("durations are parsed, and annotations set a container's run time and exit code", async (t) => {
   const durations = { '250ms': 250, '1m30s': 90_000, '1.5s': 1_500, '0': 0, '1h': 3_600_000 };
   for (const [text, ms] of Object.entries(durations)) t.equal(periodMs(text), ms, text);
   for (const text of ['', '5', 's', '5s x', '-1s']) t.equal(periodMs(text), undefined, text);
@@ -191,7 +191,7 @@ t.test('hollow pods run with any RuntimeClass', async (t) => {
   cluster.stop();
 });
 
-t.test('a pod runs with an IP from its node\'s CIDR after one status write, then is deleted', async (t) => {
+t.test("a pod runs with an IP from its node's CIDR after one status write, then is deleted", async (t) => {
   const cluster = startFleet(3);
   cluster.add('web', { node: 2 });
   await cluster.pass(1_000);
@@ -311,7 +311,11 @@ t.test('rules and annotations change pods that already run', async (t) => {
   await cluster.pass(minute);
   cluster.setRules({ a: '[{ readyDelay: 5s }]' });
   await cluster.pass(2_000);
-  t.equal(cluster.api.count('PATCH pods/status'), 1, 'a readyDelay that has already elapsed causes no status write');
+  t.equal(
+    cluster.api.count('PATCH pods/status'),
+    1,
+    'a readyDelay that has already elapsed causes no status write',
+  );
   cluster.setRules({ b: '[{ ready: false }]', a: '[{ ready: true }]', c: '[{ redy: true }]' });
   await cluster.pass(2_000);
   t.equal(readyOf(cluster.pod('web')), 'False');

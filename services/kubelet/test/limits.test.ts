@@ -14,7 +14,7 @@ const mebi = 2 ** 20;
 const noUse: LocalStorageUsage = { volumes: new Map(), containers: new Map(), total: 0 };
 const withStorageLimit = (amount: string) => ({ resources: { limits: { 'ephemeral-storage': amount } } });
 
-t.test('each exceeded storage limit has Kubernetes\' eviction message', async (t) => {
+t.test("each exceeded storage limit has Kubernetes' eviction message", async (t) => {
   const emptyDir = { volumes: [{ name: 'cache', emptyDir: { sizeLimit: '1Mi' } }] };
   const cases: readonly [string, Pod, Partial<LocalStorageUsage>, string | undefined][] = [
     ['a full volume', shellPod('p', '', emptyDir), { volumes: new Map([['cache', mebi]]) }, undefined],
@@ -162,7 +162,7 @@ t.test('the largest container is OOM-killed when a pod exceeds its pod-level mem
   t.equal(runs.find(({ name }) => name === 'small')?.state, 'CONTAINER_RUNNING');
 });
 
-t.test('a pod runs with a volume whose mountPath is an ancestor of the pod\'s host directory', async (t) => {
+t.test("a pod runs with a volume whose mountPath is an ancestor of the pod's host directory", async (t) => {
   const api = new PodApi();
   const directory = freshDirectory();
   const kubelet = await startKubelet(directory, api);

@@ -3,7 +3,7 @@ import t from 'tap';
 import { parseThresholds } from '../src/node/eviction.js';
 import { measurePressure } from '../src/node/pressure.js';
 
-t.test("memory and PID pressure conditions have the same reasons as in Kubernetes", async (t) => {
+t.test('memory and PID pressure conditions have the same reasons as in Kubernetes', async (t) => {
   const found = await measurePressure(createRealWorld({ host: 'test' }), {
     dataDirectory: t.testdir(),
     use: { availableMemoryBytes: 1, processes: 100, processesMax: 100 },

@@ -191,6 +191,6 @@ t.test('cgroup and network counters are parsed with the right units', async (t) 
   );
 });
 
-t.test("Prometheus label values escape only quotes, backslashes and newlines", async (t) => {
+t.test('Prometheus label values escape only quotes, backslashes and newlines', async (t) => {
   t.equal(family('m', 'gauge', '', [{ labels: { a: '"\\\n\t' }, value: 1 }])[2], 'm{a="\\"\\\\\\n\t"} 1');
 });

@@ -333,11 +333,7 @@ t.test('a decision that an older release stored in a pod annotation is still ret
     '{"scores":[[]]}',
     retained.replace('"attempt":1', '"attempt":"x"'),
   ])
-    t.equal(
-      parseDecisionAnnotation('default/p', text),
-      undefined,
-      'a malformed annotation is ignored',
-    );
+    t.equal(parseDecisionAnnotation('default/p', text), undefined, 'a malformed annotation is ignored');
 });
 
 t.test(

@@ -351,7 +351,7 @@ t.test('a RoleBinding needs valid subjects and a valid roleRef, and cannot chang
   ]);
 });
 
-t.test('validation of a Service\'s ports, type, external name and cluster IPs', async (t) => {
+t.test("validation of a Service's ports, type, external name and cluster IPs", async (t) => {
   const service = (spec: object, old?: object) =>
     errorsOf(serviceKind, { spec }, old && { spec: old }).map((text) => text.replace(dnsText, '$1'));
   t.strictSame(service({ ports: [{ port: 80, targetPort: 'web' }] }), []);
@@ -412,7 +412,11 @@ t.test('ConfigMaps and Secrets need valid keys and at most 1 MiB of data', async
       'data[c]: Invalid value: "c": duplicate of key present in binaryData',
     ],
   );
-  t.strictSame(errorsOf(configMapKind, { data: { a: 'ü'.repeat(2 ** 19) } }), [], 'exactly 1 MiB is accepted');
+  t.strictSame(
+    errorsOf(configMapKind, { data: { a: 'ü'.repeat(2 ** 19) } }),
+    [],
+    'exactly 1 MiB is accepted',
+  );
   t.strictSame(errorsOf(configMapKind, { data: { a: `x${'ü'.repeat(2 ** 19)}` } }), [
     '[]: Too long: may not be more than 1048576 bytes',
   ]);

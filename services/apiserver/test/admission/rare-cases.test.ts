@@ -48,7 +48,7 @@ const pod = (spec: string, metadata = 'name: a') =>
 const tryPod = (spec: string, metadata?: string) => send('POST', `${core}/pods?dry`, pod(spec, metadata));
 const mirror = 'name: static, annotations: {kubernetes.io/config.mirror: a}';
 
-t.test("built-in PriorityClasses and FlowSchemas are protected", async (t) => {
+t.test('built-in PriorityClasses and FlowSchemas are protected', async (t) => {
   t.match(
     await send('DELETE', '/apis/scheduling.k8s.io/v1/priorityclasses/system-node-critical'),
     /^403 .* cannot be deleted/,

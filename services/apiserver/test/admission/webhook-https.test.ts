@@ -75,7 +75,11 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     'a connection that was just closed is replaced',
   );
   await callWebhook(target('//check', { caPem: read(directory, 'hook.crt') }), '{}');
-  t.equal(seen.at(-1)?.path, '/check', 'a double slash is collapsed, and the server certificate works as the CA (envtest needs both)');
+  t.equal(
+    seen.at(-1)?.path,
+    '/check',
+    'a double slash is collapsed, and the server certificate works as the CA (envtest needs both)',
+  );
   const untrusted = {
     message: /^tls: failed to verify certificate: x509: certificate signed by unknown authority/,
   };

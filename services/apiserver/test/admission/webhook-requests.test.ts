@@ -181,7 +181,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   t.equal(failed(refused), '400 admission webhook "sees.example.com" denied the request: no');
 });
 
-t.test('webhooks receive the client\'s create, update and delete options', async (t) => {
+t.test("webhooks receive the client's create, update and delete options", async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   const maps = '/api/v1/namespaces/default/configmaps';

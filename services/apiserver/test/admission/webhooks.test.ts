@@ -81,7 +81,7 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
   t.equal((await create()).at('reason'), 'Own');
 });
 
-t.test('a webhook\'s selector sees earlier mutations, and v1beta1 reviews are supported', async (t) => {
+t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are supported", async (t) => {
   const { server, hooks } = await withHooks();
   const later = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
   await configure(server, mutating, [hook('a'), hook('b', later)]);
@@ -251,7 +251,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
   t.equal(invalidPatch.code, 500, failed(invalidPatch));
 });
 
-t.test('a webhook is called at the ClusterIP, with the Service\'s DNS name in the URL', async (t) => {
+t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the URL", async (t) => {
   const { server, hooks } = await withHooks();
   const { call } = server;
   const spec = { ports: [{ port: 443 }], selector: { app: 'hook' } };
@@ -303,7 +303,11 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
     201,
   );
   const runtime = '/apis/node.k8s.io/v1/runtimeclasses/process';
-  t.equal((await call('DELETE', runtime)).code, 200, 'a built-in RuntimeClass is deleted, so the next apiserver must recreate it');
+  t.equal(
+    (await call('DELETE', runtime)).code,
+    200,
+    'a built-in RuntimeClass is deleted, so the next apiserver must recreate it',
+  );
   await configure(server, validating, [hook('down', { rules: rules(['runtimeclasses', 'tabs']) })]);
   hooks.answers.set('/down', () => new Error('connect ECONNREFUSED'));
   t.equal((await call('DELETE', `${tabs}/a`)).code, 500);

@@ -188,7 +188,11 @@ t.test('authorization', async (t) => {
     await eventually('bound', async () => (await write('all')).code !== 403);
     t.equal((await call('GET', `${rbac}/clusterroles/all`)).code, 200);
     t.equal((await bind('keeper-views', 'view', keeper)).code, 201);
-    t.equal((await bind('keeper-all', 'all', keeper)).code, 403, 'the bind verb applies only to the roles in resourceNames');
+    t.equal(
+      (await bind('keeper-all', 'all', keeper)).code,
+      403,
+      'the bind verb applies only to the roles in resourceNames',
+    );
   });
 
   t.test('only administrators can write an aggregating role', async (t) => {

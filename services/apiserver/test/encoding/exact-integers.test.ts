@@ -103,7 +103,11 @@ t.test('custom resources keep 64-bit integers', async (t) => {
 
   const other = await readyServer(server.store, 'apiserver-1', server.tokens);
   t.teardown(() => other.stop());
-  t.match((await other.call('GET', `${path}/a`)).text, `"id":${large}`, 'a second apiserver reads the exact value from the store');
+  t.match(
+    (await other.call('GET', `${path}/a`)).text,
+    `"id":${large}`,
+    'a second apiserver reads the exact value from the store',
+  );
 });
 
 t.test('built-in kinds accept integers above 2^53', async (t) => {

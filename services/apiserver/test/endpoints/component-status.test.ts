@@ -60,7 +60,7 @@ t.test('component statuses and bindings', async (t) => {
     t.equal((await call('GET', statuses, { user: { name: 'reader', groups: [] } })).code, 403);
   });
 
-  t.test('POST to /bindings binds the pod that the Binding\'s metadata names', async (t) => {
+  t.test("POST to /bindings binds the pod that the Binding's metadata names", async (t) => {
     const pods = '/api/v1/namespaces/default/pods';
     const containers = [{ name: 'c', image: 'i:1' }];
     t.equal(

@@ -204,7 +204,7 @@ t.test('objects', async (t) => {
     t.equal(freed.code, 201);
   });
 
-  t.test('a Service\'s type and traffic policy determine which node ports are allocated', async (t) => {
+  t.test("a Service's type and traffic policy determine which node ports are allocated", async (t) => {
     const ports = [
       { name: 'a', port: 53, protocol: 'UDP' },
       { name: 'b', port: 53 },

@@ -31,7 +31,7 @@ t.test('repeated and concurrent writes', async (t) => {
     );
   });
 
-  await t.test('each apply of an empty ingress list increments a NetworkPolicy\'s generation', async (t) => {
+  await t.test("each apply of an empty ingress list increments a NetworkPolicy's generation", async (t) => {
     const apiVersion = 'networking.k8s.io/v1';
     const generations = [];
     for (const spec of [{}, {}, { ingress: [] }, { ingress: [] }]) {

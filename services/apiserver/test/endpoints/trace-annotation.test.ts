@@ -5,7 +5,7 @@ import { traceAnnotation } from '../../src/objects/trace-annotation.js';
 import { readyServer } from '../harness.js';
 import { configMaps } from '../watching.js';
 
-t.test("creating an object with a trace annotation adds a child span to the annotated trace", async (t) => {
+t.test('creating an object with a trace annotation adds a child span to the annotated trace', async (t) => {
   const world = createRealWorld({ host: 'test' });
   const telemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const server = await readyServer(undefined, undefined, undefined, { telemetry });

@@ -147,7 +147,11 @@ t.test('an extension apiserver', async (t) => {
         `the extension server could interpret ${path} differently`,
       );
     const trimmed = { name: 'jane', groups: ['system:masters', ' system:masters'] };
-    t.equal((await call('GET', flunders, { user: trimmed })).code, 403, 'a group with leading whitespace is rejected, because an HTTP header would lose the whitespace');
+    t.equal(
+      (await call('GET', flunders, { user: trimmed })).code,
+      403,
+      'a group with leading whitespace is rejected, because an HTTP header would lose the whitespace',
+    );
     t.equal(extension.seen.length, count);
   });
 
@@ -255,7 +259,7 @@ t.test('an extension apiserver', async (t) => {
     await eventually('the API is removed', async () => (await call('GET', flunders)).code === 404);
   });
 
-  t.test('the extension\'s ServiceAccount can delegate authentication and authorization', async (t) => {
+  t.test("the extension's ServiceAccount can delegate authentication and authorization", async (t) => {
     const account = 'system:serviceaccount:default:wardle';
     const user = { name: account, groups: ['system:serviceaccounts', 'system:authenticated'] };
     const rbac = '/apis/rbac.authorization.k8s.io/v1';

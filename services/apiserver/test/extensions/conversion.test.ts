@@ -440,5 +440,9 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
   await eventually('removed', async () => (await call('GET', `${v1}/a`)).code === 404);
   t.match((await call('GET', `${beta}/a`)).json, { metadata: { generation: 1 }, spec: { hostPort: 'x:1' } });
   for (const path of [`${beta}/forgotten`, beta])
-    t.match(outcome(await call('GET', path)), /^500 .*invalid group\/version/, 'reading an unmigrated object fails instead of returning an empty object');
+    t.match(
+      outcome(await call('GET', path)),
+      /^500 .*invalid group\/version/,
+      'reading an unmigrated object fails instead of returning an empty object',
+    );
 });

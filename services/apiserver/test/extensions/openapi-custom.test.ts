@@ -85,7 +85,11 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
     'schema alternatives are omitted',
   );
   t.strictSame(pick(specProperties, 'port'), { 'x-kubernetes-int-or-string': true });
-  t.strictSame(pick(specProperties, 'maybe'), {}, 'a nullable field has no type, because OpenAPI v2 cannot express null');
+  t.strictSame(
+    pick(specProperties, 'maybe'),
+    {},
+    'a nullable field has no type, because OpenAPI v2 cannot express null',
+  );
   t.strictSame(pick(specProperties, 'free'), { 'x-kubernetes-preserve-unknown-fields': true });
   t.match(await definitionOf(`${schemaName}List`), {
     properties: { items: { items: { $ref: `#/definitions/${schemaName}` } } },

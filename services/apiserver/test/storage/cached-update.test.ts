@@ -54,10 +54,18 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     const metadata = { name: 'shared', resourceVersion };
     return stale.call('PUT', `${path}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
   };
-  t.equal((await put(first)).code, 409, "a PUT conflicts even if its resourceVersion matches the stale cache");
+  t.equal(
+    (await put(first)).code,
+    409,
+    'a PUT conflicts even if its resourceVersion matches the stale cache',
+  );
   t.equal((await put(second)).code, 409);
   const now = (await other.call('GET', `${path}/shared`)).at('metadata.resourceVersion');
-  t.equal((await put(now)).code, 200, 'a PUT with the latest resourceVersion succeeds, although the cache is behind');
+  t.equal(
+    (await put(now)).code,
+    200,
+    'a PUT with the latest resourceVersion succeeds, although the cache is behind',
+  );
   await other.call('DELETE', `${path}/shared`);
   t.equal((await change(stale, { d: '4' })).code, 404);
 });

@@ -12,7 +12,7 @@ import { readyServer } from '../harness.js';
 
 const path = '/api/v1/namespaces/default/configmaps';
 
-t.test('the watch cache loads a kind whose objects exceed the store\'s response size limit', async (t) => {
+t.test("the watch cache loads a kind whose objects exceed the store's response size limit", async (t) => {
   const first = await readyServer();
   t.teardown(() => first.stop());
   const names = ['a', 'b', 'c', 'd', 'e'];

@@ -29,7 +29,7 @@ t.test('flags of the store', async (t) => {
     readStoreFlags(world, { ...defaultFlags, ...flags }, componentTls);
   const a = { host: 'a', port: 1 };
 
-  t.test('the built-in store is used with the apiserver\'s certificate', async (t) => {
+  t.test("the built-in store is used with the apiserver's certificate", async (t) => {
     t.strictSame(await read({}), { type: 'kubelab', servers: [a], tls: componentTls });
   });
 

@@ -21,7 +21,11 @@ t.test('the JSON of a stored value contains the resourceVersion of the object', 
   ];
   for (const [value, json] of cases) {
     const found = jsonOfValue(bytes(`${value}\n`), 7);
-    t.equal(jsonOfValue(bytes(value), 7), undefined, 'a value without the trailing line feed (the old format) needs full decoding');
+    t.equal(
+      jsonOfValue(bytes(value), 7),
+      undefined,
+      'a value without the trailing line feed (the old format) needs full decoding',
+    );
     t.equal(found && Buffer.from(found).toString(), json, value);
   }
 });

@@ -77,7 +77,7 @@ t.test('kubelet errors are reported with their cause, and redirects are not foll
   t.strictSame(urls, Array(2).fill('/containerLogs/default/strict/main?tailLines=3'));
 });
 
-t.test('no request is sent if the node\'s address presents another component\'s certificate', async (t) => {
+t.test("no request is sent if the node's address presents another component's certificate", async (t) => {
   let requests = 0;
   const count: RequestListener = (_request, response) => void response.end(String(++requests));
   await registerNode(t, 'mistaken', count, server.identities.reader);

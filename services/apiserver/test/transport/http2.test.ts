@@ -189,7 +189,11 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
 
   const goaway = once(client, 'goaway');
   const stopped = server.stop();
-  t.strictSame((await goaway).slice(0, 2), [0, 3], 'GOAWAY has no error code, and names stream 3 as the last accepted stream');
+  t.strictSame(
+    (await goaway).slice(0, 2),
+    [0, 3],
+    'GOAWAY has no error code, and names stream 3 as the last accepted stream',
+  );
   await Promise.all(
     [watch, events].map(async (stream) => {
       for await (const _ of stream);

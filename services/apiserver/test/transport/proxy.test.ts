@@ -190,7 +190,7 @@ t.test('proxy and log subresources', async (t) => {
         t.match(JSON.parse(text).headers, { host: `127.0.0.1:${port}`, 'x-forwarded-uri': prefix });
         t.notOk('x-remote-user' in JSON.parse(text).headers, 'x-remote-user is not forwarded');
         t.strictSame(headers['set-cookie'], ['a=1; Expires=Wed, 21 Oct 2026 07:28:00 GMT', 'b=2']);
-        t.notOk(headers['access-control-allow-origin'], 'the pod\'s CORS headers are removed');
+        t.notOk(headers['access-control-allow-origin'], "the pod's CORS headers are removed");
       }
       t.equal((await sendRequest(`${prefix}/moved`)).headers.location, `${prefix}/there`);
       for (const path of ['/page', '/page.gz'])

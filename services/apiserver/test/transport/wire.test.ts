@@ -67,7 +67,11 @@ t.test('wire clients authenticate by certificate or token, and group names may c
   });
   const codeWith = async (authorization: string) =>
     (await transport.request({ method: 'GET', path: accounts, headers: { authorization } })).code;
-  t.strictSame([await codeWith('Bearer wrong'), await codeWith('')], [401, 403], 'an invalid or empty Authorization header does not fall back to the certificate');
+  t.strictSame(
+    [await codeWith('Bearer wrong'), await codeWith('')],
+    [401, 403],
+    'an invalid or empty Authorization header does not fall back to the certificate',
+  );
 });
 
 t.test('the summary of a watch message names its object, even after long annotations', async (t) => {

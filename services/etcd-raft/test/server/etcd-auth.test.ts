@@ -80,7 +80,11 @@ t.test('leases do not bypass permissions', async (t) => {
     const failed = 'etcdserver: authentication failed, invalid user ID or password';
     t.equal(await refused(server.auth.authenticate('alice', '', caller())), failed);
     await server.auth.userChangePassword('alice', 'new', caller(root));
-    t.equal(await refused(server.auth.authenticate('alice', 'new', caller())), failed, 'a certificate-only user cannot be given a password');
+    t.equal(
+      await refused(server.auth.authenticate('alice', 'new', caller())),
+      failed,
+      'a certificate-only user cannot be given a password',
+    );
   });
 });
 

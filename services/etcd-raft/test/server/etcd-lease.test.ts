@@ -21,7 +21,7 @@ async function waitForDeletion(group: EtcdCluster, key: string): Promise<number>
   return group.simulation.nowMs;
 }
 
-t.test('followers serve lease requests; an expired lease\'s keys are deleted in one revision', async (t) => {
+t.test("followers serve lease requests; an expired lease's keys are deleted in one revision", async (t) => {
   const group = await startCluster(1);
   await group.run(async () => {
     const server = group.follower();
@@ -91,24 +91,21 @@ t.test('after a leader change, a lease lasts at least its TTL, and still expires
   }
 });
 
-t.test(
-  'after a leader change, a long lease resumes from its last checkpoint',
-  async (t) => {
-    const group = await startCluster(5, { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 });
-    await group.run(async () => {
-      const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 1_000 }, caller());
-      await group.wait(310_000);
-      const leader = group.leaderName() ?? '';
-      group.crash(leader);
-      await group.until(() => group.leaderName() !== undefined);
-      const { ttl } = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
-      t.ok(ttl <= 704 && ttl > 690, `${ttl} s left`);
-      t.equal((await group.leader().leaseKeepAlive(id, caller())).ttl, 1_000);
-      await group.start(leader, memberNames);
-      group.crash(group.leaderName() ?? '');
-      await group.until(() => group.leaderName() !== undefined);
-      const renewed = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
-      t.ok(renewed.ttl >= 1_000, `${renewed.ttl} s left: the renewal cleared the checkpoint`);
-    }, 1_000_000);
-  },
-);
+t.test('after a leader change, a long lease resumes from its last checkpoint', async (t) => {
+  const group = await startCluster(5, { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 });
+  await group.run(async () => {
+    const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 1_000 }, caller());
+    await group.wait(310_000);
+    const leader = group.leaderName() ?? '';
+    group.crash(leader);
+    await group.until(() => group.leaderName() !== undefined);
+    const { ttl } = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
+    t.ok(ttl <= 704 && ttl > 690, `${ttl} s left`);
+    t.equal((await group.leader().leaseKeepAlive(id, caller())).ttl, 1_000);
+    await group.start(leader, memberNames);
+    group.crash(group.leaderName() ?? '');
+    await group.until(() => group.leaderName() !== undefined);
+    const renewed = await group.leader().leaseTimeToLive({ id, keys: false }, caller());
+    t.ok(renewed.ttl >= 1_000, `${renewed.ttl} s left: the renewal cleared the checkpoint`);
+  }, 1_000_000);
+});

@@ -44,7 +44,7 @@ t.test('members identify each other by name, and all compute the same ids', asyn
   });
 });
 
-t.test('a wildcard listen address is advertised as the member\'s host', async (t) => {
+t.test("a wildcard listen address is advertised as the member's host", async (t) => {
   const initialCluster = { a: { host: 'etcd-a', port: 2380 } };
   const advertisedFor = (host: string) =>
     clientAddress({

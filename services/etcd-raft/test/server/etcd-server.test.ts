@@ -281,57 +281,54 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
   });
 });
 
-t.test(
-  'all members have the same hash, and a snapshot can be restored into a new cluster',
-  async (t) => {
-    const group = await startCluster(9);
-    await group.run(async () => {
-      const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 600 }, caller());
-      await group.leader().txn(txnOf(put('a', '1', id), put('b', '2')), caller());
-      await group.leader().auth.roleAdd('reader', caller());
-      await group.until(hasConverged(group));
-      const hashes = await Promise.all(memberNames.map((name) => group.of(name).hashKv(0, caller())));
-      t.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
-      const { chunks, header } = await group.follower().snapshot(caller());
-      const file: Uint8Array[] = [];
-      for await (const chunk of chunks) file.push(chunk);
-      // The gateway appends a hash for etcdctl.
-      const database = Buffer.concat(file);
-      const saved = Buffer.concat([database, createHash('sha256').update(database).digest()]);
+t.test('all members have the same hash, and a snapshot can be restored into a new cluster', async (t) => {
+  const group = await startCluster(9);
+  await group.run(async () => {
+    const { id } = await group.leader().leaseGrant({ id: 0n, ttl: 600 }, caller());
+    await group.leader().txn(txnOf(put('a', '1', id), put('b', '2')), caller());
+    await group.leader().auth.roleAdd('reader', caller());
+    await group.until(hasConverged(group));
+    const hashes = await Promise.all(memberNames.map((name) => group.of(name).hashKv(0, caller())));
+    t.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
+    const { chunks, header } = await group.follower().snapshot(caller());
+    const file: Uint8Array[] = [];
+    for await (const chunk of chunks) file.push(chunk);
+    // The gateway appends a hash for etcdctl.
+    const database = Buffer.concat(file);
+    const saved = Buffer.concat([database, createHash('sha256').update(database).digest()]);
 
-      const names = ['x', 'y', 'z'];
-      const initialCluster = Object.fromEntries(names.map((host) => [host, { host, port: 2380 }]));
-      const restored = new EtcdCluster(90);
-      await restored.run(async () => {
-        for (const name of names) {
-          const world = restored.simulation.world(name);
-          const { log } = silentTelemetry(world, 'etcd-raft', name);
-          await world.disk.writeFileAtomic('/saved', saved);
-          const options = { snapshotPath: '/saved', dataDirectory: '/data', name, initialCluster, log };
-          const { revision, foreignPasswords } = await restoreSnapshot(world, options);
-          t.equal(revision, header.revision);
-          t.strictSame(foreignPasswords, []);
-          await t.rejects(restoreSnapshot(world, options), /has a member in it already/);
-          await world.disk.writeFileAtomic('/cut', saved.subarray(0, 400));
-          const cut = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };
-          await t.rejects(restoreSnapshot(world, cut), /no whole snapshot/);
-        }
-        await restored.startAll(names);
-        const server = restored.follower();
-        t.equal(await get(server, 'a'), '1');
-        t.strictSame((await server.leaseTimeToLive({ id, keys: true }, caller())).keys.map(text), ['a']);
-        t.strictSame((await server.auth.roleList(caller())).roles, ['reader']);
-        const { members } = await server.memberList({ linearizable: true }, caller());
-        t.strictSame(members.map(({ name }) => name).sort(), names);
-        const after = await server.txn(txnOf(put('c', '3')), caller());
-        t.equal(after.header.revision, header.revision + 1);
-        for (const name of names) restored.crash(name);
-        await restored.startAll(names);
-        t.equal(await get(restored.leader(), 'c'), '3');
-      });
+    const names = ['x', 'y', 'z'];
+    const initialCluster = Object.fromEntries(names.map((host) => [host, { host, port: 2380 }]));
+    const restored = new EtcdCluster(90);
+    await restored.run(async () => {
+      for (const name of names) {
+        const world = restored.simulation.world(name);
+        const { log } = silentTelemetry(world, 'etcd-raft', name);
+        await world.disk.writeFileAtomic('/saved', saved);
+        const options = { snapshotPath: '/saved', dataDirectory: '/data', name, initialCluster, log };
+        const { revision, foreignPasswords } = await restoreSnapshot(world, options);
+        t.equal(revision, header.revision);
+        t.strictSame(foreignPasswords, []);
+        await t.rejects(restoreSnapshot(world, options), /has a member in it already/);
+        await world.disk.writeFileAtomic('/cut', saved.subarray(0, 400));
+        const cut = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };
+        await t.rejects(restoreSnapshot(world, cut), /no whole snapshot/);
+      }
+      await restored.startAll(names);
+      const server = restored.follower();
+      t.equal(await get(server, 'a'), '1');
+      t.strictSame((await server.leaseTimeToLive({ id, keys: true }, caller())).keys.map(text), ['a']);
+      t.strictSame((await server.auth.roleList(caller())).roles, ['reader']);
+      const { members } = await server.memberList({ linearizable: true }, caller());
+      t.strictSame(members.map(({ name }) => name).sort(), names);
+      const after = await server.txn(txnOf(put('c', '3')), caller());
+      t.equal(after.header.revision, header.revision + 1);
+      for (const name of names) restored.crash(name);
+      await restored.startAll(names);
+      t.equal(await get(restored.leader(), 'c'), '3');
     });
-  },
-);
+  });
+});
 
 t.test('old history is compacted automatically, by age or number of revisions', async (t) => {
   for (const autoCompaction of [

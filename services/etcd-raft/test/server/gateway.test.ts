@@ -168,7 +168,7 @@ t.test('watches handle an int64 id and a negative start revision, and ignore unk
   stream.cancel();
 });
 
-t.test('the gateway\'s message size limit follows maxRequestBytes', async (t) => {
+t.test("the gateway's message size limit follows maxRequestBytes", async (t) => {
   const largeLimitMember = await startGrpcMember(t.testdir(), { maxRequestBytes: 4 * 2 ** 20 });
   const large = { key: bytes('large'), value: new Uint8Array(3 * 2 ** 20) };
   const { put: method } = etcdServices.kvMethods;

@@ -6,7 +6,7 @@ import { claimDataDirectory } from '../../src/server/bootstrap/data-directory.js
 
 const modeOf = (path: string) => (statSync(path).mode & 0o777).toString(8);
 
-t.test('an etcd member\'s data files are readable only by their owner', async (t) => {
+t.test("an etcd member's data files are readable only by their owner", async (t) => {
   const directory = `${t.testdir()}/member`;
   const world = createRealWorld({ host: 'private-files-test' });
   await claimDataDirectory(world, directory, { name: 'm', id: '1', clusterId: '2', initialMembers: [] });

@@ -5,7 +5,7 @@ import { backupMethods } from '../../src/backup/contract.js';
 import { snapshotService } from '../../src/backup/snapshot-service.js';
 import { caller, EtcdCluster, put, txnOf } from './etcd-cluster.js';
 
-t.test('snapshot chunks are not overwritten while they wait in the stream\'s send queue', async (t) => {
+t.test("snapshot chunks are not overwritten while they wait in the stream's send queue", async (t) => {
   const cluster = new EtcdCluster(1);
   const queued: Uint8Array[] = [];
   await cluster.run(async () => {

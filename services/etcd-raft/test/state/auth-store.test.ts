@@ -161,7 +161,7 @@ t.test('a token identifies its user at any member until it expires or is revoked
   t.equal(tokens.verify(root, 1_000), undefined);
 });
 
-t.test('each use extends a token\'s lifetime, even while many other tokens are issued', async (t) => {
+t.test("each use extends a token's lifetime, even while many other tokens are issued", async (t) => {
   const { auth } = stores();
   addRoot(auth);
   auth.apply({ type: 'enable', tokenKey });

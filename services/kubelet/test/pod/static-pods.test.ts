@@ -84,7 +84,11 @@ t.test(
     });
     const mirrorUid = api.pod(name)?.metadata.uid ?? '';
     t.not(mirrorUid, pod?.metadata.uid);
-    t.equal(statics.runtimeUid(mirrorUid), pod?.metadata.uid, 'the mirror pod UID resolves to the static pod');
+    t.equal(
+      statics.runtimeUid(mirrorUid),
+      pod?.metadata.uid,
+      'the mirror pod UID resolves to the static pod',
+    );
     t.equal(statics.runtimeUid('other'), 'other');
     statics.stop();
     pods.stop();

@@ -276,28 +276,31 @@ t.test('a condition keeps its transition time while its status stays the same', 
   });
 });
 
-t.test('a status patch keeps the conditions of other clients and removes stale kubelet entries', async (t) => {
-  const gate = { type: 'example.com/gate', status: 'True' };
-  const before = [
-    { type: 'Ready', status: 'False', reason: 'ContainersNotReady', message: 'c' },
-    { type: 'PodResizeInProgress', status: 'True' },
-    gate,
-  ];
-  const known = {
-    status: { conditions: before, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
-  };
-  const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
-  const patched = strategicMergePatch(podKind.schema, known, { status: statusPatch(result) });
-  const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
-  t.strictSame(podIPs, result.podIPs);
-  t.strictSame(hostIPs, result.hostIPs);
-  const others = conditions?.filter(({ type }) => type === gate.type);
-  t.strictSame(others, [gate]);
-  t.strictSame(
-    conditions?.filter((condition) => condition.type !== gate.type),
-    result.conditions,
-  );
-});
+t.test(
+  'a status patch keeps the conditions of other clients and removes stale kubelet entries',
+  async (t) => {
+    const gate = { type: 'example.com/gate', status: 'True' };
+    const before = [
+      { type: 'Ready', status: 'False', reason: 'ContainersNotReady', message: 'c' },
+      { type: 'PodResizeInProgress', status: 'True' },
+      gate,
+    ];
+    const known = {
+      status: { conditions: before, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
+    };
+    const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
+    const patched = strategicMergePatch(podKind.schema, known, { status: statusPatch(result) });
+    const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
+    t.strictSame(podIPs, result.podIPs);
+    t.strictSame(hostIPs, result.hostIPs);
+    const others = conditions?.filter(({ type }) => type === gate.type);
+    t.strictSame(others, [gate]);
+    t.strictSame(
+      conditions?.filter((condition) => condition.type !== gate.type),
+      result.conditions,
+    );
+  },
+);
 
 t.test('durations are written in Go format', async (t) => {
   const table = { 10: '10s', 80: '1m20s', 160: '2m40s', 300: '5m0s', 3601: '1h0m1s' };

@@ -346,7 +346,11 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
   t.equal(await folderOf('pvc-moved'), '/new/pvc-moved');
   t.equal(await folderOf('pvc-copied'), '/new/pvc-copied');
   t.equal(await folderOf('pvc-unused', { 'kubelab.dev/in-local-volume-dir': 'true' }), '/new/pvc-unused');
-  t.equal(await folderOf('pvc-of-class'), '/old/pvc-of-class', 'a path set by a StorageClass is not remapped');
+  t.equal(
+    await folderOf('pvc-of-class'),
+    '/old/pvc-of-class',
+    'a path set by a StorageClass is not remapped',
+  );
 });
 
 t.test(

@@ -155,7 +155,11 @@ test('stored blobs are verified, also those of earlier releases, which have no c
   );
   t.strictSame(inspectRootfs((await run(downgrade)).root), ['one', 70, false]);
   build([gzipSync(baseLayer)]);
-  await t.rejects(run(), /does not match the image configuration/, 'the digest of gzip data is not a valid diff ID');
+  await t.rejects(
+    run(),
+    /does not match the image configuration/,
+    'the digest of gzip data is not a valid diff ID',
+  );
 });
 
 test('a container cannot write to the cache or to its hard links, even through a hostPath volume', async (t) => {

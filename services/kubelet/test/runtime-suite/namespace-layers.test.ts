@@ -133,7 +133,11 @@ testWithNamespaces(
     ]);
     t.strictSame(readdirSync(root).sort(), ['again', 'marked', 'pipe', 'server']);
     t.ok(lstatSync(join(root, 'pipe')).isFIFO());
-    t.strictSame([text('server'), text('again')], ['newer', 'program'], 'the hard link keeps the old content');
+    t.strictSame(
+      [text('server'), text('again')],
+      ['newer', 'program'],
+      'the hard link keeps the old content',
+    );
     t.equal(lstatSync(join(root, 'again')).mode & 0o7777, 0o4755);
     // Node.js cannot read extended attributes, so archive the files with tar and search the archive for
     // attribute names.

@@ -308,7 +308,11 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
         await world.timers.sleep(25);
       await node.restart();
       t.equal((await exitingPod.terminated()).exitCode, 3);
-      t.strictSame(await node.kubelet.runtime.ListContainers('uid-lives'), before, 'the container was not restarted');
+      t.strictSame(
+        await node.kubelet.runtime.ListContainers('uid-lives'),
+        before,
+        'the container was not restarted',
+      );
       t.equal(runningPod.status()?.restartCount, 0);
       t.equal(runningPod.status()?.state?.running?.startedAt, startedAt);
       t.equal(await runningPod.exec('echo', 'reachable'), 'reachable\n');

@@ -111,7 +111,11 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
   );
 
   await setFaults({ id: 'f3', fault: { kind: 'podPartition', ...between, oneWay: true } });
-  t.strictSame(await request(b, [a], { isKept: true }), [true], 'a one-way partition allows the reverse direction');
+  t.strictSame(
+    await request(b, [a], { isKept: true }),
+    [true],
+    'a one-way partition allows the reverse direction',
+  );
   t.strictSame(await request(a, [b, c], { isKept: true, waitMs: blockedTimeoutMs }), [false, false]);
 
   await setFaults();

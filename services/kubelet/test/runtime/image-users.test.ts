@@ -22,7 +22,7 @@ t.test('a truncated usage record is rewritten', async (t) => {
   t.equal(readFileSync(`${folder}/users/${name}`, 'utf8'), directory);
 });
 
-t.test("garbage collection keeps an image that a container on another node uses", async (t) => {
+t.test('garbage collection keeps an image that a container on another node uses', async (t) => {
   const store = new ImageStore(world, `${directory}/shared`);
   const imagesOf = (separateNode: string) =>
     new UnpackedImages(world, { store, toolsDirectory: directory, separateNode });

@@ -62,7 +62,11 @@ t.test('references select a manifest of an OCI layout', async (t) => {
   const digestOf = (manifests: ReturnType<typeof manifest>[], reference: string) =>
     chooseManifest({ manifests }, reference, 'amd64')?.digest;
   t.equal(digestOf([manifest('a', '1'), manifest('b', '2')], 'tool:2'), 'b');
-  t.equal(digestOf([manifest('a', 'docker.io/library/tool:2')], 'tool:2'), 'a', 'the annotation can be a fully qualified name');
+  t.equal(
+    digestOf([manifest('a', 'docker.io/library/tool:2')], 'tool:2'),
+    'a',
+    'the annotation can be a fully qualified name',
+  );
   t.equal(digestOf([manifest('a', '1')], 'tool:2'), undefined);
   t.equal(digestOf([manifest('a')], 'tool:2'), 'a', 'a layout of one image without a name');
   t.equal(digestOf([manifest('a', '1'), manifest('sha256:b', '2')], 'tool@sha256:b'), 'sha256:b');

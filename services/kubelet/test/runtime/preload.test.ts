@@ -15,34 +15,31 @@ const { connect } = require('node:net');
 for (const [host, port, localAddress] of process.argv.slice(1).map((one) => one.split(':')))
   connect({ host, port: Number(port), localAddress }).on('data', (data) => console.log(host, String(data)));`;
 
-t.test(
-  'connections to pods and Services use the pod IP as their source address',
-  async (t) => {
-    const server = createServer((socket) => socket.end(socket.remoteAddress ?? ''));
-    server.listen(0, '0.0.0.0');
-    await once(server, 'listening');
-    t.teardown(() => server.close());
-    const address = server.address();
-    const port = typeof address === 'object' && address !== null ? address.port : 0;
-    const targets = [
-      `127.96.9.9:${port}`,
-      `127.64.9.3:${port}`,
-      `127.0.0.1:${port}`,
-      `127.96.9.8:${port}:127.9.9.9`,
-    ];
-    const child = spawn(process.execPath, ['--require', preload, '-e', client, '--', ...targets], {
-      env: { POD_IP: '127.64.9.2', KUBERNETES_SERVICE_HOST: '127.96.0.1' },
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
-    const seen = (await text(child.stdout)).trim().split('\n').sort();
-    t.strictSame(seen, [
-      '127.0.0.1 127.0.0.1',
-      '127.64.9.3 127.64.9.2',
-      '127.96.9.8 127.9.9.9',
-      '127.96.9.9 127.64.9.2',
-    ]);
-  },
-);
+t.test('connections to pods and Services use the pod IP as their source address', async (t) => {
+  const server = createServer((socket) => socket.end(socket.remoteAddress ?? ''));
+  server.listen(0, '0.0.0.0');
+  await once(server, 'listening');
+  t.teardown(() => server.close());
+  const address = server.address();
+  const port = typeof address === 'object' && address !== null ? address.port : 0;
+  const targets = [
+    `127.96.9.9:${port}`,
+    `127.64.9.3:${port}`,
+    `127.0.0.1:${port}`,
+    `127.96.9.8:${port}:127.9.9.9`,
+  ];
+  const child = spawn(process.execPath, ['--require', preload, '-e', client, '--', ...targets], {
+    env: { POD_IP: '127.64.9.2', KUBERNETES_SERVICE_HOST: '127.96.0.1' },
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const seen = (await text(child.stdout)).trim().split('\n').sort();
+  t.strictSame(seen, [
+    '127.0.0.1 127.0.0.1',
+    '127.64.9.3 127.64.9.2',
+    '127.96.9.8 127.9.9.9',
+    '127.96.9.9 127.64.9.2',
+  ]);
+});
 
 t.test('servers that listen on all addresses are bound to the pod IP', async (t) => {
   const server = `

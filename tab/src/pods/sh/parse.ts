@@ -37,7 +37,7 @@ const argumentRefusals: readonly Refusal[] = [
 
 /**
  * Parses a script for the simulated shell. Throws ProgramError for a syntax error, and UnsupportedError for
- * valid bash that is not implemented.
+ * valid bash that this interpreter lacks.
  */
 export function parseScript(text: string): Command {
   return new Parser(new Source(text)).script();

@@ -10,7 +10,7 @@ const endOfStatement = /(?=$|[;}\n])/y;
 
 /**
  * Parses a program for the simulated shell's awk. Throws ProgramError for a syntax error, and
- * UnsupportedError for valid awk that is not implemented.
+ * UnsupportedError for valid awk that this interpreter lacks.
  */
 export function parseAwk(text: string): AwkProgram {
   if (text.length > lengthMax)

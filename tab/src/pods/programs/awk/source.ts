@@ -11,7 +11,7 @@ const unsupportedNames: readonly (readonly [names: RegExp, kind: string])[] = [
   [/^(RS|RT|RSTART|RLENGTH|CONVFMT|OFMT|ENVIRON|ARG[CV]|IGNORECASE|FPAT|FIELDWIDTHS|PROCINFO)$/, 'variable'],
 ];
 
-/** Throws UnsupportedError if the name is an awk built-in that is not implemented. */
+/** Throws UnsupportedError if the name is an awk built-in that this interpreter lacks. */
 export function checkName(name: string): void {
   const refusal = unsupportedNames.find(([names]) => names.test(name));
   if (refusal !== undefined) throw new UnsupportedError(`the ${refusal[1]} ${name}`);

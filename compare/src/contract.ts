@@ -72,7 +72,7 @@ export interface Session {
 
 export interface SnapshotOptions {
   /**
-   * What to omit because it differs even between two runs of Kubernetes: a field (`Pod.spec.nodeName`; a path
+   * Data to omit because it differs even between two runs of Kubernetes: a field (`Pod.spec.nodeName`; a path
    * passes through lists), the Events of a reason (`Event:Scheduled`) or a kind (`EndpointSlice`).
    */
   readonly random?: readonly string[];

@@ -5,7 +5,7 @@ import type { StateInterval, Timeline } from '@kubelab/history/availability';
 /** What an independent client saw. Times are milliseconds since the epoch. */
 export interface ClientRecord {
   /**
-   * What the client requests, named as in `Timeline.target`: `api` or `service/NAMESPACE/NAME`. A Service is
+   * The requested target, named as in `Timeline.target`: `api` or `service/NAMESPACE/NAME`. A Service is
    * reached through the load balancer.
    */
   readonly target: string;

@@ -9,7 +9,7 @@ export interface System {
   /** The installation prefix of Node.js: the folder that contains `bin/node`. */
   readonly nodePrefix: string;
   /**
-   * Who runs kubelab: root, or an unprivileged user with or without subordinate IDs (/etc/subuid and
+   * The account: root, or an unprivileged user with or without subordinate IDs (/etc/subuid and
    * `newuidmap`).
    */
   readonly user: 'root' | 'with ids' | 'without ids';

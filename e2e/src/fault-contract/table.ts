@@ -16,7 +16,7 @@ const outcomeTexts = {
 
 export type Outcome = keyof typeof outcomeTexts;
 
-/** What a client observes on its connections to the affected server. */
+/** The effect that a client observes on its connections to the affected server. */
 export interface PeerView {
   /** A connection that is opened during the fault. */
   readonly fresh: Outcome;

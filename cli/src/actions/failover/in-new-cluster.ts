@@ -24,7 +24,7 @@ import {
 /** These flags override the fields of the same names in the scenario file's `cluster` section. */
 const clusterFlags = ['timings', 'proxyMode', 'kubernetesVersion', 'port'] as const;
 /**
- * Where temporary clusters are created. /tmp is often a tmpfs, so images and volumes there would use up
+ * The parent of temporary clusters. /tmp is often a tmpfs, so images and volumes there would use up
  * memory.
  */
 const defaultDirectory = '/var/tmp';

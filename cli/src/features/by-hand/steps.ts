@@ -8,7 +8,7 @@ export interface Step {
   readonly title: string;
   /** Returns the next command to run, or undefined if the step is done. */
   readonly due: (facts: Facts) => string | undefined;
-  /** What does not work if the step is skipped. Absent for optional steps. */
+  /** The consequence of skipping the step. Absent for optional steps. */
   readonly without?: string;
 }
 

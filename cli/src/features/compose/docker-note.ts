@@ -13,7 +13,7 @@ export interface PendingDockerWork {
 
 export const noPendingWork: PendingDockerWork = { start: [], remove: [] };
 
-/** Where the host's `.kubelab/compose` directory is mounted in the CLI's container. */
+/** The mount point of the host's `.kubelab/compose` directory in the CLI's container. */
 export const machineCopyInContainer = '/out/compose';
 
 export const pendingWorkPath = (hostFolder: string): string => `${hostFolder}/unfinished.json`;

@@ -5,7 +5,7 @@ import type { Backend } from './topology.js';
 
 export interface Protocol {
   readonly scheme: string;
-  /** What a TCP probe sends (a read-only request), and text that the response must contain. */
+  /** The read-only request of a TCP probe, and text that the response must contain. */
   readonly exchange?: { readonly send?: string; readonly response: string };
 }
 

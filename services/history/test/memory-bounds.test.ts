@@ -4,6 +4,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { type SpanHead, SpanLog } from '../src/changes/span-log.js';
 import { TaggedLog } from '../src/changes/tagged-log.js';
+import { Archive } from '../src/incidents/archive.js';
 import { Budgets } from '../src/logs/budgets.js';
 import { SegmentLog } from '../src/storage/segment-log.js';
 
@@ -57,3 +58,27 @@ t.test('log budgets are tracked for the 4,096 pods that logged most recently', a
   t.equal(exceedsBudget(1, 1), true);
   t.equal(exceedsBudget(0, 1), false, 'the evicted pod starts with a full budget');
 });
+
+for (const state of ['resolved', 'ongoing'] as const) {
+  t.test(`the archive keeps the latest 1,000 ${state} incidents`, async (t) => {
+    const world = createRealWorld({ host: 'test' });
+    const archive = await Archive.open(world, t.testdir(), { bytesMax: 2 ** 30, ageMaxMs: 3_600_000 });
+    const firstMs = world.clock.nowMs() - 60_000;
+    const details = {
+      title: 'node-1 went down',
+      open: [],
+      subjects: [],
+      stepCount: 0,
+      steps: [],
+      omitted: 0,
+    };
+    for (let index = 0; index < 1_005; index += 1) {
+      const startMs = firstMs + index;
+      archive.put({ ...details, id: archive.nextId(), state, startMs, lastMs: startMs }, { marks: [] });
+    }
+    await archive.tidy();
+    t.equal(archive.entries().length, 1_000);
+    t.equal(await archive.read(5), undefined);
+    t.match(await archive.read(6), { id: 6 });
+  });
+}

@@ -1,3 +1,5 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import type { Node, Pod } from '@kubelab/api';
 import { Client, EventRecorder } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -180,6 +182,35 @@ t.test('a hollow node can stop its heartbeats, and resume them', async (t) => {
     conditions.find(({ type }) => type === 'Ready'),
     { status: 'True' },
   );
+  cluster.stop();
+});
+
+function liveHeapBytes(): number {
+  setFlagsFromString('--expose-gc');
+  runInNewContext('gc')();
+  return process.memoryUsage().heapUsed;
+}
+
+t.test('a hollow kubelet remembers only the deletions of its own nodes', async (t) => {
+  const cluster = startFleet(1);
+  await cluster.pass(minute);
+  // Long names make a leak measurable with few nodes. They are allocated before the first measurement, so
+  // that the change log of the fake apiserver does not count as growth.
+  const names = Array.from({ length: 200 }, (_, index) => Buffer.alloc(100_000, `${index}-`).toString());
+  const beforeBytes = liveHeapBytes();
+  for (const name of names) {
+    const metadata = { name, uid: 'other', labels: { type: 'hollow' } };
+    cluster.api.put('nodes', { apiVersion: 'v1', kind: 'Node', metadata });
+    cluster.api.remove('nodes', name);
+    await cluster.pass(1);
+  }
+  const growthBytes = liveHeapBytes() - beforeBytes;
+  t.ok(growthBytes < 8e6, `the heap grew by ${growthBytes} bytes after 20 MB of node names`);
+  cluster.api.remove('nodes', 'hollow-0');
+  await cluster.pass(1_000);
+  const writeCount = cluster.api.writes.length;
+  await cluster.pass(10 * minute);
+  t.equal(cluster.api.writes.length, writeCount, 'a deleted node reports no status');
   cluster.stop();
 });
 

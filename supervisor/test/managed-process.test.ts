@@ -7,7 +7,7 @@ import t from 'tap';
 import { ManagedProcess } from '../src/processes/managed-process.js';
 import { reportedStatus } from '../src/processes/prober.js';
 import { createProgress } from '../src/processes/progress.js';
-import { recordDataLoss } from '../src/processes/restarts.js';
+import { recordDataLoss, restartDelayMs } from '../src/processes/restarts.js';
 
 t.test('an oversized output file is truncated, and still shows why the component exited', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-output-'));
@@ -99,6 +99,43 @@ t.test('a component reports that it is ready, and waiting callers get a response
   const afterExit = progress.next(1);
   await component.stop(10_000);
   t.match(await afterExit, { ready: false, components: [{ state: 'stopped', role: '' }] });
+});
+
+t.test('a crash counts as a restart, and a manual restart does not', async (t) => {
+  const folder = t.testdir({ 'idle.cjs': 'setInterval(() => {}, 1000);' });
+  const world = createRealWorld({ host: 'supervisor' });
+  let exits = 0;
+  const component = new ManagedProcess(
+    {
+      world,
+      log: silentTelemetry(world, 'cli', 'supervisor').log,
+      env: {},
+      changed: () => {
+        exits += 1;
+      },
+      node: process.execPath,
+      root: folder,
+      logDirectory: folder,
+    },
+    {
+      name: 'idle-0',
+      kind: 'endpoint',
+      entry: join(folder, 'idle.cjs'),
+      args: [],
+      listen: { host: '127.0.0.1', port: 1 },
+      ports: [],
+    },
+  );
+  await component.start();
+  await component.stop(10_000);
+  await component.start();
+  while (exits < 1) await world.timers.sleep(10);
+  await world.timers.sleep(2 * restartDelayMs(1));
+  t.strictSame([component.state, component.restarts, component.exitsInARow], ['running', 0, 0]);
+  component.kill({ stayDown: false });
+  while (exits < 2 || component.state !== 'running') await world.timers.sleep(10);
+  t.equal(component.restarts, 1);
+  await component.stop(10_000);
 });
 
 t.test('an exit because of lost data is recorded with its remedy', async (t) => {

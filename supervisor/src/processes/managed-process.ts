@@ -171,12 +171,14 @@ export class ManagedProcess {
     this.readyRole = undefined;
     this.#paused = false;
     this.#errorFileCheck?.cancel();
+    // A manual restart calls start() while the output is being read, which resets `#stayDown`.
+    const wasStopped = this.#stayDown;
     const error = await this.#readError();
     if (error !== undefined) this.lastError = error;
     if (this.spec.kind === 'etcd-raft') recordDataLoss(tracer, name, error);
     this.#host.changed?.();
     log.info({ name, exitCode: exit.exitCode, signal: exit.signal, output: error }, 'component exited');
-    if (this.#stayDown) return;
+    if (wasStopped || this.#stayDown) return;
     const steady = world.clock.monotonicMs() - this.#startedAtMs >= backoffResetMs;
     this.exitsInARow = steady ? 1 : this.exitsInARow + 1;
     const delayMs = restartDelayMs(this.exitsInARow);

@@ -56,7 +56,9 @@ function startFakeKubelet(server: TestServer): Promise<WireServer> {
   const context = { world: server.world, telemetry, links: createLinks() };
   const stream = {
     'kubelet.portForward': async (stream, { head }) => {
-      const socket = connect({ host: '127.0.0.1', port: Number(propertiesOf(head).port) });
+      const port = Number(propertiesOf(head).port);
+      if (port < 1024) throw new Error(`no test server listens on port ${port}`);
+      const socket = connect({ host: '127.0.0.1', port });
       await once(socket, 'connect');
       stream.send({ head: { code: 101 }, payload: noBytes });
       const relayResponse = async () => {
@@ -145,7 +147,7 @@ t.test('proxy and log subresources', async (t) => {
     daemonEndpoints: { kubeletEndpoint: { Port: served.address.port } },
   };
   await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'node-1' }, status } });
-  const containers = [{ name: 'main', image: 'busybox' }];
+  const containers = [{ name: 'main', image: 'busybox', ports: [{ name: 'web', containerPort: app.port }] }];
   await server.call('POST', pods, { body: { metadata: { name: 'box' }, spec: { containers } } });
   await server.call('POST', `${pods}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
   const identity = server.identities.admin;
@@ -217,6 +219,13 @@ t.test('proxy and log subresources', async (t) => {
       response.destroy();
     });
   }
+
+  t.test('the pod proxy rejects an unknown port name', async (t) => {
+    for (const name of ['box', 'box:web']) t.equal((await sendRequest(`${pods}/${name}/proxy/`)).code, 200);
+    const { code, text } = await sendRequest(`${pods}/box:metrics/proxy/`);
+    t.equal(code, 503);
+    t.equal(JSON.parse(text).message, 'error trying to reach service: pod "box" has no port named "metrics"');
+  });
 
   t.test('HEAD leaves no connection to the kubelet behind', async (t) => {
     const countSockets = () =>

@@ -71,9 +71,15 @@ async function podTarget(
   const { apiObjects, namespace } = request;
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
   if (!pod.spec?.nodeName) throw statusErrors.badRequest('address not allowed');
+  if (/^\d+$/.test(port)) return throughKubelet(request, pod, Number(port), context, tls);
   const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
   const named = ports.find((declared) => (port === '' ? true : declared.name === port))?.containerPort;
-  const number = /^\d+$/.test(port) ? Number(port) : (named ?? (scheme === 'https' ? 443 : 80));
+  // Kubernetes passes the name to its dialer, and reports the dial error with this status and prefix.
+  if (port !== '' && named === undefined)
+    throw statusErrors.serviceUnavailable(
+      `error trying to reach service: pod "${name}" has no port named "${port}"`,
+    );
+  const number = named ?? (scheme === 'https' ? 443 : 80);
   return throughKubelet(request, pod, number, context, tls);
 }
 

@@ -316,6 +316,9 @@ process.on('unhandledRejection', (error) => {
 
 async function main(): Promise<boolean> {
   if (values.record !== undefined && values.seed === undefined) fail('--record needs a seed: --seed N');
+  const isSingleRun = values.seed !== undefined || values.explore;
+  if (values.planted === 'all' && isSingleRun && (values.cluster || !values.stories))
+    fail("with --seed or --explore, --planted needs the name of one bug, not 'all'");
   if (values.cluster) return simulateCluster();
   if (values.stories) return simulateIncidents();
   const bugName = values.planted;

@@ -53,3 +53,9 @@ export function formatValue(value: unknown): string {
   const text = value === undefined ? 'missing' : (JSON.stringify(value) ?? String(value));
   return text.length > 160 ? `${text.slice(0, 160)}...` : text;
 }
+
+/**
+ * Matches an address record in the output of nslookup. The `Name:` line is required, because nslookup also
+ * prints an `Address:` line for the DNS server, even if the query fails.
+ */
+export const nslookupAddress = /^Name:.*\nAddress/m;

@@ -9,7 +9,7 @@ import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, formatValue } from '../match.js';
+import { absent, at, expect, formatValue, nslookupAddress } from '../match.js';
 import { createUnscheduledPod, output, startPod, untilRunning } from '../pods.js';
 import { template } from '../samples.js';
 
@@ -227,7 +227,7 @@ export const cli: readonly Behaviour[] = [
         spec: { selector: { app: 'store' }, ports: [{ port: 80 }] },
       });
       const name = `store.${lab.id}.svc.cluster.local`;
-      expect(await output(lab, ['nslookup', name]), /Address/);
+      expect(await output(lab, ['nslookup', name]), nslookupAddress);
     },
     { needs: ['nodes', 'DNS'] },
   ),

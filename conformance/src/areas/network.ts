@@ -4,7 +4,7 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, formatValue, including } from '../match.js';
+import { absent, at, expect, formatValue, including, nslookupAddress } from '../match.js';
 import { output, startPod, untilRunning } from '../pods.js';
 import { sample } from '../samples.js';
 import type { ApiObject } from '../thing.js';
@@ -376,7 +376,7 @@ const withDns = (title: string, run: (lab: Lab) => Promise<void>) =>
 
 const dns: readonly Behaviour[] = [
   withDns("pods resolve the API server's name", (lab) =>
-    untilResolves(lab, 'kubernetes.default.svc.cluster.local', /Address.*\d/),
+    untilResolves(lab, 'kubernetes.default.svc.cluster.local', nslookupAddress),
   ),
   withDns('pods resolve short names of Services', async (lab) => {
     const ip = String(at(await service(lab), 'spec.clusterIP'));

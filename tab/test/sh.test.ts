@@ -136,3 +136,10 @@ t.test('an unsupported feature fails with an error that names the feature', asyn
 t.test('an endless loop does not block simulated time, and can be killed', async (t) => {
   t.hasStrict(await simulated('timeout 2 sh -c "while :; do :; done"'), { status: 143, stderr: '' });
 });
+
+t.test('ping -c 0 runs until it is killed, as in BusyBox', async (t) => {
+  const unlimited = await simulated('timeout 3 ping -c 0 localhost');
+  t.equal(unlimited.status, 143);
+  t.notMatch(unlimited.stdout, /NaN/);
+  t.match((await simulated('ping -c 2 localhost')).stdout, '2 packets transmitted');
+});

@@ -115,7 +115,8 @@ const ping: Program = async (task, args) => {
   const options = new Options(args, 'c= W=');
   const { client, world } = task.system;
   const host = (await addressesOf(task, options.words[0]))[0]?.data ?? '';
-  const count = options.number('c', Number.POSITIVE_INFINITY);
+  // As in BusyBox, a count of 0 means no limit.
+  const count = options.number('c', 0) || Number.POSITIVE_INFINITY;
   task.stdout(`PING ${options.words[0]} (${host}): 56 data bytes\n`);
   let received = 0;
   for (let sent = 0; sent < count; sent += 1) {

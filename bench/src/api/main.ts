@@ -148,8 +148,8 @@ function report(options: ApiBenchOptions, started: StartupTimes, results: readon
   const table = [
     `${about.servers}; HTTPS, one client process`,
     `${about.machine}, commit ${about.commit}, ${options.seconds} s a rate; ${startText(started)}`,
-    '  a + b + c: processor time of apiserver, store and client for each request or event, in microseconds',
-    '  loop: longest delay of the event loop; others: longest answer to /livez meanwhile, the client’s own delay included',
+    '  a + b + c: CPU time of apiserver, store and client for each request or event, in microseconds',
+    '  loop: longest delay of the event loop; others: slowest response to /livez meanwhile, the client’s own delay included',
     ...results.map(formatResult),
   ];
   process.stdout.write(`${table.join('\n')}\n`);

@@ -119,7 +119,7 @@ export const apiRows: readonly ApiRow[] = [
       ),
   },
   {
-    name: 'create pod after those, 1 client',
+    name: 'create pod after warm-up, 1 client',
     measure: (cluster) =>
       load(1, { count: 1_000 }, (n, latencies) =>
         timed(cluster.call('POST', warmPods, pod(`p-${n}`)), latencies, 201),
@@ -217,7 +217,7 @@ export const apiRows: readonly ApiRow[] = [
     measure: (cluster) => fanOut(cluster, 'many', watchersMax, fanOutWrites),
   },
   {
-    name: `write to event after those, ${watchersMax.toLocaleString('en-US')} watchers`,
+    name: `write to event after warm-up, ${watchersMax.toLocaleString('en-US')} watchers`,
     measure: (cluster) => fanOut(cluster, 'later', watchersMax, laterFanOutWrites),
   },
   {

@@ -113,7 +113,7 @@ function searchReport({ lines, found, searches: measured, peakResidentMiB }: Sea
   return [
     `search in ${lines} lines (${found} found): history-0 had at most ${peakResidentMiB.toFixed(0)} MiB resident`,
     ...measured.map(
-      ({ name, ms, cpuMs }) => `  ${name.padEnd(30)} ${column(ms)}, ${column(cpuMs)} of processor`,
+      ({ name, ms, cpuMs }) => `  ${name.padEnd(30)} ${column(ms)}, ${column(cpuMs)} of CPU time`,
     ),
   ];
 }

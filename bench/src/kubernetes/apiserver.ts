@@ -17,7 +17,7 @@ export const apiserverSuite: Suite = async function* (cluster, seconds) {
     const eachMs = (cluster.totalCpuMs() - beforeMs) / count;
     yield { name, value: perSecond, unit: '/s' };
     if (name.includes('webhook'))
-      yield { name: 'processor time of a creation with a webhook', value: eachMs, unit: ' ms' };
+      yield { name: 'CPU time per create with a webhook', value: eachMs, unit: ' ms' };
     if (name.startsWith('create 10,000'))
       yield memoryOf('apiserver: memory with 10,000 pods', cluster.pids.slice(1));
   }

@@ -18,7 +18,7 @@ const waitOptions = { timeoutMs: 900_000, everyMs: 20 };
 export const controlPlaneSuite: Suite = async function* (cluster) {
   const startedMs = performance.now();
   await cluster.startControlPlane();
-  yield elapsedMeasurement(startedMs, 'control plane: start to first answer');
+  yield elapsedMeasurement(startedMs, 'control plane: start to first response');
   await addNodes(cluster, 0, 1);
   await deploy(cluster, 'first', 1, { containers: [{ name: 'c', image: 'app' }] });
   yield elapsedMeasurement(startedMs, 'control plane: start to first bound pod');

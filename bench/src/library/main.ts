@@ -53,12 +53,12 @@ function formatReport(
   const ms = (value: number) => `${value.toFixed(0)} ms`;
   const rows: readonly (readonly [string, string])[] = [
     ["import 'kubelab'", ms(metrics.importMs)],
-    ['startCluster() to the first answer, first in a process (p50 of 10)', ms(metrics.coldMs)],
+    ['startCluster() to the first response, first in a process (p50 of 10)', ms(metrics.coldMs)],
     ['the same, later ones (p50 of 10; longest)', `${ms(metrics.warmMs)}; ${ms(metrics.warmMaxMs)}`],
     ['stop() (p50 of 10)', ms(metrics.stopMs)],
-    ['10 side by side, until all have answered', ms(metrics.sideBySideMs)],
+    ['10 side by side, until all have responded', ms(metrics.sideBySideMs)],
     ['memory a cluster, of 10 (heap and buffers)', `${(metrics.memoryBytes / 2 ** 20).toFixed(1)} MiB`],
-    ['processor of an idle cluster, of 10', `${metrics.idleCpuPercent.toFixed(2)} %`],
+    ['CPU usage of an idle cluster, of 10', `${metrics.idleCpuPercent.toFixed(2)} %`],
   ];
   const width = Math.max(...rows.map(([name]) => name.length));
   const lines = rows.map(([name, value]) => `${name.padEnd(width)}  ${value}`);

@@ -183,7 +183,7 @@ function report({ root, json }: TraceBenchOptions, figures: readonly Measurement
   const lines = figures.map(({ row, variant, perSecond, cpuUs, morePercent }) => {
     const { from, to } = morePercent;
     const rate = `${perSecond.toFixed(0).padStart(6)}/s`;
-    const cpu = `${cpuUs.toFixed(0).padStart(6)} us of processor a call`;
+    const cpu = `${cpuUs.toFixed(0).padStart(6)} us of CPU time per call`;
     const more = `${signed(morePercent.median).padStart(6)} % (95 %: ${signed(from)} to ${signed(to)})`;
     return `${row.padEnd(18)} ${variant.padEnd(20)} ${rate} ${cpu}  ${more}`;
   });

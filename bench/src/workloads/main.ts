@@ -79,7 +79,7 @@ function reportLines(name: string, times: PodTimes | undefined, metrics: Metrics
   const total = used.reduce((sum, [, seconds]) => sum + seconds, 0);
   return [
     `${name}: all ready after ${(allReadyMs / 1000).toFixed(1)} s; of each p50 ${p50Ms} ms, p99 ${p99Ms} ms`,
-    `  processor seconds: ${total.toFixed(1)} (${used.map(([kind, seconds]) => `${kind} ${seconds}`).join(', ')})`,
+    `  CPU seconds: ${total.toFixed(1)} (${used.map(([kind, seconds]) => `${kind} ${seconds}`).join(', ')})`,
   ];
 }
 
@@ -170,7 +170,7 @@ function report(
   const loadedSum = sum(rows.map((row) => row.loaded));
   process.stdout.write(
     [
-      `MiB: resident, with shared pages divided, own | the same after ${loadedPods} pods came and went | processor idle, then`,
+      `MiB: resident, with shared pages divided, own | the same after ${loadedPods} pods came and went | CPU idle, then`,
       ...lines,
       line('all', idleSum, loadedSum, [cpus('idle'), cpus('loaded')]),
       `${about.machine}, commit ${about.commit}`,

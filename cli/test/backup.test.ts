@@ -64,11 +64,11 @@ t.test('corrupted, truncated, non-backup and newer-format files are rejected', a
       (error: Error) => `${error.name}: ${error.message}`,
     );
   const unnoticed: string[] = [];
-  for (let at = 0; at < bytes.length; at += 16) {
+  for (let offset = 0; offset < bytes.length; offset += 16) {
     const changed = Buffer.from(bytes);
-    changed.writeUInt8(changed.readUInt8(at) ^ 1, at);
-    for (const response of [await readError(changed), await readError(bytes.subarray(0, at))])
-      if (!response.startsWith('UsageError: lab.tar ')) unnoticed.push(`${at}: ${response}`);
+    changed.writeUInt8(changed.readUInt8(offset) ^ 1, offset);
+    for (const response of [await readError(changed), await readError(bytes.subarray(0, offset))])
+      if (!response.startsWith('UsageError: lab.tar ')) unnoticed.push(`${offset}: ${response}`);
   }
   t.strictSame(unnoticed, []);
   t.match(await readError(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);
@@ -262,7 +262,7 @@ function keysOf(objects: Record<string, object>) {
     put: (key, value) => void values.set(key, value),
     delete: (key) => void values.delete(key),
   };
-  return { keys, values, at: (keyPath: string) => JSON.parse(values.get(`/registry/${keyPath}`) ?? 'null') };
+  return { keys, values, objectAt: (keyPath: string) => JSON.parse(values.get(`/registry/${keyPath}`) ?? 'null') };
 }
 
 const onNode = (name: string) => ({
@@ -298,49 +298,49 @@ const fromCompose = {
 };
 
 t.test('objects are adapted to another cluster', async (t) => {
-  const { keys, values, at } = keysOf(fromCompose);
+  const { keys, values, objectAt } = keysOf(fromCompose);
   values.set('/kubelab/clusterips/10.96.3.4', 'default/web');
   t.equal(adaptToTarget(keys, targetOf(cluster, 'new')).length, 4);
-  t.strictSame(at('core/services/default/web').spec, {
+  t.strictSame(objectAt('core/services/default/web').spec, {
     clusterIP: '127.103.3.4',
     clusterIPs: ['127.103.3.4'],
   });
-  t.strictSame(at('core/services/default/web').status.loadBalancer.ingress, [{ ip: '127.167.0.1' }]);
+  t.strictSame(objectAt('core/services/default/web').status.loadBalancer.ingress, [{ ip: '127.167.0.1' }]);
   t.strictSame(
     [...values].filter(([key]) => key.startsWith('/kubelab/')),
     [['/kubelab/clusterips/127.103.3.4', 'default/web']],
   );
-  t.equal(at('core/services/default/headless').spec.clusterIP, 'None');
-  t.equal(at('core/nodes/node-1').spec.podCIDR, '127.71.1.0/24');
-  t.strictSame([at('core/nodes/node-2'), at('core/pods/default/daemon')], [null, null]);
-  t.strictSame(at('core/pods/default/stays').status, { phase: 'Pending', conditions: [] });
-  t.strictSame(at('core/pods/default/moves').spec, {});
-  t.equal(at('core/pods/default/done').status.phase, 'Succeeded');
-  t.strictSame(at('core/persistentvolumes/pvc-1').spec, {
+  t.equal(objectAt('core/services/default/headless').spec.clusterIP, 'None');
+  t.equal(objectAt('core/nodes/node-1').spec.podCIDR, '127.71.1.0/24');
+  t.strictSame([objectAt('core/nodes/node-2'), objectAt('core/pods/default/daemon')], [null, null]);
+  t.strictSame(objectAt('core/pods/default/stays').status, { phase: 'Pending', conditions: [] });
+  t.strictSame(objectAt('core/pods/default/moves').spec, {});
+  t.equal(objectAt('core/pods/default/done').status.phase, 'Succeeded');
+  t.strictSame(objectAt('core/persistentvolumes/pvc-1').spec, {
     hostPath: { path: '/new/volumes/pvc-1' },
     nodeAffinity: onNode('node-1'),
   });
-  t.strictSame(at('core/configmaps/default/kube-root-ca.crt').data, { 'ca.crt': 'new' });
-  t.strictSame(at('core/secrets/default/token').data, {});
+  t.strictSame(objectAt('core/configmaps/default/kube-root-ca.crt').data, { 'ca.crt': 'new' });
+  t.strictSame(objectAt('core/secrets/default/token').data, {});
 });
 
 t.test('Nodes keep the labels and taints that the cluster configures for them', async (t) => {
   const saved = {
     metadata: { labels: { old: 'a', mine: 'b' }, annotations: { 'kubelab.dev/given': 'old' } },
   };
-  const { keys, at } = keysOf({ 'core/nodes/node-1': saved, 'core/nodes/node-2': saved });
+  const { keys, objectAt } = keysOf({ 'core/nodes/node-1': saved, 'core/nodes/node-2': saved });
   const own = { 'node-1': { labels: { disk: 'ssd' }, taints: ['gpu=true:NoSchedule'] } };
   adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, own }, ''));
-  t.strictSame(at('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
-  t.strictSame(at('core/nodes/node-1').spec.taints, [{ key: 'gpu', value: 'true', effect: 'NoSchedule' }]);
-  t.strictSame(at('core/nodes/node-2').metadata.labels, saved.metadata.labels);
+  t.strictSame(objectAt('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
+  t.strictSame(objectAt('core/nodes/node-1').spec.taints, [{ key: 'gpu', value: 'true', effect: 'NoSchedule' }]);
+  t.strictSame(objectAt('core/nodes/node-2').metadata.labels, saved.metadata.labels);
 });
 
 t.test('the volumes of a missing node move to a node without taints', async (t) => {
-  const { keys, at } = keysOf(fromCompose);
+  const { keys, objectAt } = keysOf(fromCompose);
   const own = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
   adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
-  t.strictSame(at('core/persistentvolumes/pvc-1').spec.nodeAffinity, onNode('node-1'));
+  t.strictSame(objectAt('core/persistentvolumes/pvc-1').spec.nodeAffinity, onNode('node-1'));
 });
 
 t.test(

@@ -46,7 +46,7 @@ t.test('the steps are the numbered sections of the guide', async (t) => {
   const guide = readFileSync(new URL('../../../docs/start/by-hand.md', import.meta.url), 'utf8');
   t.strictSame(
     guide.match(/(?<=^## )\d+\. .*/gm),
-    steps.map(({ title }, at) => `${at + 1}. ${title}`),
+    steps.map(({ title }, index) => `${index + 1}. ${title}`),
   );
 });
 

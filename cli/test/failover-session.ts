@@ -110,8 +110,8 @@ async function startEngine(server: WireContext, client: WireContext, setup: Setu
       return { head: { id: `f${injections.length}` }, payload: noBytes };
     },
     [chaosMethods.list]: async () => {
-      const faults = injections.map(({ fromTick }, at) => ({
-        id: `f${at + 1}`,
+      const faults = injections.map(({ fromTick }, index) => ({
+        id: `f${index + 1}`,
         injectedAtMs: startMs + fromTick * 100,
       }));
       return { head: { faults }, payload: noBytes };

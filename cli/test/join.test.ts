@@ -48,7 +48,7 @@ t.test('--advertise-address takes an address for other machines, and later start
 t.test('only the API and DNS are served at the advertised address', async (t) => {
   const flagsWithAddress = components({ ...cluster, advertiseAddress: '192.0.2.77' }).flatMap(
     ({ name, args }) =>
-      args.flatMap((value, at) => (value.includes('192.0.2.77') ? [`${name} ${args[at - 1]}`] : [])),
+      args.flatMap((value, index) => (value.includes('192.0.2.77') ? [`${name} ${args[index - 1]}`] : [])),
   );
   t.strictSame(flagsWithAddress.filter((line) => line.endsWith('listen')).sort(), [
     'apiserver-0 --secure-listen',

@@ -97,10 +97,10 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
     await start(filter, options);
     return printed.splice(0);
   };
-  // Records lost lines just before the line with index `at`. The same number is used as the count of lost
+  // Records lost lines just before the line with index `lineIndex`. The same number is used as the count of lost
   // lines.
-  const gap = (at: number) =>
-    history.gaps.push({ source: 'node-1', lane: 'logs', count: at, timeMs: startMs + at });
+  const gap = (lineIndex: number) =>
+    history.gaps.push({ source: 'node-1', lane: 'logs', count: lineIndex, timeMs: startMs + lineIndex });
   return { simulation, world, history, printed, add, gap, start, run };
 }
 

@@ -94,9 +94,9 @@ t.test('a failover names its root cause, and a binding names the custom schedule
     ['apiserver-1', 'POST pods/binding', { ...request, 'kubelab.trace.continued': true }],
     ['apiserver-1', 'store txn', {}],
   ];
-  const spans = chain.map(([instance, name, attributes], at): SpanRecord => {
-    const ids = { traceId, spanId: spanId(at + 1), parentSpanId: at === 0 ? '' : spanId(at) };
-    const times = { startMs: at * 10, endMs: at * 10 + 1 };
+  const spans = chain.map(([instance, name, attributes], index): SpanRecord => {
+    const ids = { traceId, spanId: spanId(index + 1), parentSpanId: index === 0 ? '' : spanId(index) };
+    const times = { startMs: index * 10, endMs: index * 10 + 1 };
     return {
       ...ids,
       ...times,

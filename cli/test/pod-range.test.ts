@@ -19,7 +19,7 @@ const cluster: ClusterOptions = {
  */
 function machineWith(devices: readonly string[]): World {
   const lines = devices.map(
-    (name, at) => `${at + 7}: ${name}    inet 10.64.${at + 1}.1/32 scope global ${name}`,
+    (name, index) => `${index + 7}: ${name}    inet 10.64.${index + 1}.1/32 scope global ${name}`,
   );
   const stdout = new TextEncoder().encode(lines.join('\n'));
   const run: World['processes']['run'] = async () => ({

@@ -56,7 +56,7 @@ t.test('the largest cluster has no duplicate ports, and cannot grow', async (t) 
     cluster = withNumbers(
       cluster,
       kind,
-      Array.from({ length: max }, (_, at) => at + Number(word === 'node')),
+      Array.from({ length: max }, (_, index) => index + Number(word === 'node')),
     );
     t.throws(() => beginChange(cluster, addition(word)), new RegExp(`at most ${max} ${word}s`));
   }

@@ -38,15 +38,15 @@ t.test('a chain of messages is shown once and in order, whichever component has 
     fc.boolean(),
     (chain, dead, isStored) => {
       const all: [string, MessageRecord][] = [];
-      let [at, timeMs] = [0, 1];
+      let [senderIndex, timeMs] = [0, 1];
       for (const [key, { hop, delayMs }] of chain.entries()) {
-        const [from, to] = [`a-${at}`, `a-${(at + hop) % 3}`];
+        const [from, to] = [`a-${senderIndex}`, `a-${(senderIndex + hop) % 3}`];
         all.push([from, record('send', key, timeMs, from, to)]);
         // If the dead component's records are lost, only timestamps can order the messages to and from it, so
         // advance the time.
         timeMs += to === dead && !isStored ? 1 : delayMs;
         all.push([to, record('receive', key, timeMs, from, to)]);
-        at = (at + hop) % 3;
+        senderIndex = (senderIndex + hop) % 3;
       }
       const recordsOf = (name: string) =>
         all.filter(([reporter]) => reporter === name).map(([, message]) => message);

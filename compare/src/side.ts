@@ -126,8 +126,8 @@ export class Side {
   async #purge(matches: (object: KubeObject) => boolean): Promise<void> {
     const removeAll = async () => {
       const remaining = this.#mirror.objects().filter(matches);
-      for (let at = 0; at < remaining.length; at += deletionsMax)
-        await Promise.all(remaining.slice(at, at + deletionsMax).map((object) => this.#remove(object)));
+      for (let offset = 0; offset < remaining.length; offset += deletionsMax)
+        await Promise.all(remaining.slice(offset, offset + deletionsMax).map((object) => this.#remove(object)));
       if (remaining.length > 0) throw new Error(`${remaining.map(titleOf).join(', ')} remain`);
       return true;
     };

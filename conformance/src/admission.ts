@@ -1,7 +1,7 @@
 // Helpers that register admission webhooks for conformance checks.
 
 import type { Lab } from './lab.js';
-import { absent, at } from './match.js';
+import { absent, fieldAt } from './match.js';
 import type { ApiObject } from './thing.js';
 import type { ClientConfig } from './webhook-server.js';
 
@@ -33,7 +33,7 @@ export const add = (path: string, value: unknown): Verdict => ({ patch: [{ op: '
 
 function clientConfig(lab: Lab, name: string, respond: Hook['answer']): ClientConfig {
   return lab.webhooks.serve(lab, name, async (review) => {
-    const request = at(review, 'request') as AdmissionRequest;
+    const request = fieldAt(review, 'request') as AdmissionRequest;
     const verdict = await respond(request);
     const { uid } = request;
     const head = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' };
@@ -104,8 +104,8 @@ export async function untilAdmittedWith(lab: Lab, data: object): Promise<void> {
     count += 1;
     const created = await configMap(lab, `try-${count}`);
     const wrong = Object.entries(data).find(
-      ([key, value]) => at(created.data, key) !== (value === absent ? undefined : value),
+      ([key, value]) => fieldAt(created.data, key) !== (value === absent ? undefined : value),
     );
-    return wrong === undefined ? undefined : `data.${wrong[0]} is ${at(created.data, wrong[0])}`;
+    return wrong === undefined ? undefined : `data.${wrong[0]} is ${fieldAt(created.data, wrong[0])}`;
   }, 'a new ConfigMap');
 }

@@ -45,7 +45,7 @@ export function including(pattern: unknown): (value: unknown) => boolean {
 }
 
 /** Returns the value at a dotted path, for example `spec.containers.0.image`. */
-export function at(value: unknown, path: string): unknown {
+export function fieldAt(value: unknown, path: string): unknown {
   return path.split('.').reduce((inner, key) => propertiesOf(inner)[key], value);
 }
 

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import type { Connection } from '@kubelab/e2e/connection';
 import type { Need } from './contract.js';
-import { at, including } from './match.js';
+import { fieldAt, including } from './match.js';
 
 /** Facts about the cluster that decide which conformance checks can run. */
 export interface ClusterFacts {
@@ -20,13 +20,13 @@ export async function detectClusterFacts(
     throw new Error(
       `${connection.server.href} returned ${version.code} for /version: ${version.text.slice(0, 200)}`,
     );
-  const nodes = at((await connection.call('GET', '/api/v1/nodes')).body, 'items');
+  const nodes = fieldAt((await connection.call('GET', '/api/v1/nodes')).body, 'items');
   const ready = (Array.isArray(nodes) ? nodes : []).filter(
     (node) =>
-      including({ type: 'Ready', status: 'True' })(at(node, 'status.conditions')) &&
-      at(node, 'spec.unschedulable') !== true,
+      including({ type: 'Ready', status: 'True' })(fieldAt(node, 'status.conditions')) &&
+      fieldAt(node, 'spec.unschedulable') !== true,
   );
-  const runtimes = ready.map((node) => String(at(node, 'status.nodeInfo.containerRuntimeVersion')));
+  const runtimes = ready.map((node) => String(fieldAt(node, 'status.nodeInfo.containerRuntimeVersion')));
   const dns = await connection.call('GET', '/api/v1/namespaces/kube-system/services/kube-dns');
   const missing = new Map<Need, string>();
   if (ready.length === 0) missing.set('nodes', 'needs a ready node');
@@ -44,8 +44,8 @@ export async function detectClusterFacts(
   if (spawnSync('kubectl', ['version', '--client']).status !== 0) missing.set('kubectl', 'needs kubectl');
   if (!slow) missing.set('patience', 'takes several minutes; run it with --slow');
   return {
-    version: String(at(version.body, 'gitVersion')),
-    minor: Number.parseInt(String(at(version.body, 'minor')), 10),
+    version: String(fieldAt(version.body, 'gitVersion')),
+    minor: Number.parseInt(String(fieldAt(version.body, 'minor')), 10),
     missing,
   };
 }

@@ -1,6 +1,6 @@
 import WebSocket from 'ws';
 import type { Lab } from './lab.js';
-import { at } from './match.js';
+import { fieldAt } from './match.js';
 import { busybox, idleContainer } from './samples.js';
 import type { ApiObject } from './thing.js';
 
@@ -55,7 +55,7 @@ export async function output(
   const hasFinished = (phase: unknown) => phase === 'Succeeded' || phase === 'Failed';
   const pod = await lab.until('pods', name, { status: { phase: hasFinished } });
   const text = await logOf(lab, name);
-  if (at(pod, 'status.phase') === 'Failed')
+  if (fieldAt(pod, 'status.phase') === 'Failed')
     throw new Error(`${command.join(' ')} failed: ${text.slice(0, 200)}`);
   return text;
 }

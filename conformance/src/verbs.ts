@@ -2,7 +2,7 @@
 
 import { versionPath } from '@kubelab/e2e/connection';
 import type { Lab } from './lab.js';
-import { at, expect, formatValue, including } from './match.js';
+import { fieldAt, expect, formatValue, including } from './match.js';
 import { resourceOf } from './resources.js';
 import type { ApiObject, Manifest } from './thing.js';
 
@@ -44,10 +44,10 @@ async function checkDiscovery(lab: Lab, { plural, status }: Sample): Promise<voi
   const list = await lab.request('GET', versionPath(apiVersion));
   const hasVerbs = (verbs: unknown) =>
     Array.isArray(verbs) && standardVerbs.every((verb) => verbs.includes(verb) || plural === 'namespaces');
-  if (!including({ name })(at(list, 'resources'))) throw new Error(`discovery does not list ${name}`);
-  expect(at(list, 'resources'), including({ name, verbs: hasVerbs }), `discovery of ${name}`);
+  if (!including({ name })(fieldAt(list, 'resources'))) throw new Error(`discovery does not list ${name}`);
+  expect(fieldAt(list, 'resources'), including({ name, verbs: hasVerbs }), `discovery of ${name}`);
   if (status !== undefined)
-    expect(at(list, 'resources'), including({ name: `${name}/status` }), `discovery of ${name}/status`);
+    expect(fieldAt(list, 'resources'), including({ name: `${name}/status` }), `discovery of ${name}/status`);
 }
 
 async function createSample(lab: Lab, { plural, draft, names }: Sample, index: 0 | 1): Promise<ApiObject> {

@@ -37,8 +37,8 @@ async function untilServed(cluster: ComposeCluster, what: string, timeoutMs: num
   );
   const allSucceed = async () => {
     const responses = await Promise.all(ports.map((port) => sendRequest(cluster, port)));
-    const failures = responses.flatMap((response, at) =>
-      response === 200 ? [] : `${ports[at]}: ${response}`,
+    const failures = responses.flatMap((response, index) =>
+      response === 200 ? [] : `${ports[index]}: ${response}`,
     );
     if (failures.length > 0) throw new Error(failures.join(', '));
     return true;

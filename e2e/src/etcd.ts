@@ -17,7 +17,7 @@ export interface Etcdctl {
   result(...args: readonly string[]): Promise<Result>;
   withInput(input: string, ...args: readonly string[]): Promise<string>;
   /** Uses only this endpoint. Needed because etcdctl refuses --endpoints while ETCDCTL_ENDPOINTS is set. */
-  at(endpoint: string): Etcdctl;
+  forEndpoint(endpoint: string): Etcdctl;
 }
 
 /**
@@ -35,7 +35,7 @@ export function createEtcdctl(variables: Readonly<Record<string, string>>): Etcd
     result: (...args: readonly string[]) => run('etcdctl', args, { env: environment }),
     withInput: (input: string, ...args: readonly string[]) =>
       mustRun('etcdctl', args, { env: environment, input }),
-    at: (endpoint: string) => createEtcdctl({ ...environment, ETCDCTL_ENDPOINTS: endpoint }),
+    forEndpoint: (endpoint: string) => createEtcdctl({ ...environment, ETCDCTL_ENDPOINTS: endpoint }),
   });
 }
 

@@ -61,7 +61,7 @@ function outagesOf(
   const lagMs = connections === 'new' ? periodMs / 2 : timeoutMs;
   return times
     .slice(1)
-    .map((timeMs, at) => ({ fromMs: (times[at] ?? timeMs) + periodMs / 2, toMs: timeMs - lagMs }))
+    .map((timeMs, index) => ({ fromMs: (times[index] ?? timeMs) + periodMs / 2, toMs: timeMs - lagMs }))
     .filter(({ fromMs, toMs }) => toMs - fromMs >= outageMsMin);
 }
 

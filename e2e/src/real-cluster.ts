@@ -82,7 +82,7 @@ export async function startRealCluster(
     await writeImages(join(plane.directory, 'images'));
     for (let index = 1; index <= nodeCount; index += 1)
       nodes.push(await startRealNode(`real-${index}`, [programs]));
-    const connected = await Promise.all(nodes.map((node, at) => connect(node, at + 1, plane, kubelet)));
+    const connected = await Promise.all(nodes.map((node, index) => connect(node, index + 1, plane, kubelet)));
     return { kubeconfig: plane.kubeconfig('admin'), plane, nodes: connected, stop };
   } catch (error) {
     await stop();

@@ -24,7 +24,7 @@ export async function verifyTranscripts(options: {
 }): Promise<void> {
   const { transcripts, kubectls } = options;
   const all = findKubectls().filter((path) => kubectlMinor(path) <= newestMinor);
-  const older = all.slice(0, -1).filter((_, at) => at % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
+  const older = all.slice(0, -1).filter((_, index) => index % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
   const chosen = kubectls === 'newest' ? all.slice(-1) : older;
   const wanted = kubectls === 'newest' ? `kubectl 1.${newestMinor} or older` : 'two versions of kubectl';
   skipFileIf(missingKubectl());

@@ -217,7 +217,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     await untilServed(machines);
     t.comment(`the cluster is ready ${secondsSince(bootedMs)} after the boot`);
     t.strictSame(await lostWrites(writers, victim), [], 'no acknowledged write is lost');
-    const pausesMs = [...writers].filter(([at]) => at !== victim).map(([, load]) => longestPauseMs(load));
+    const pausesMs = [...writers].filter(([machine]) => machine !== victim).map(([, load]) => longestPauseMs(load));
     t.comment(`the longest pause between writes on the survivors: ${Math.round(Math.max(...pausesMs))} ms`);
   });
 }

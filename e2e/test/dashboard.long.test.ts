@@ -391,9 +391,9 @@ t.test('a recording can be opened from a file, compressed or not, and played', a
         { name: 'etcd-raft-1', kind: 'etcd-raft' },
       ],
     },
-    ...Array.from({ length: 50 }, (_, at) => ({
-      t: at * 20,
-      message: { ...message, timeMs: startedAtMs + at * 20 },
+    ...Array.from({ length: 50 }, (_, index) => ({
+      t: index * 20,
+      message: { ...message, timeMs: startedAtMs + index * 20 },
     })),
     { t: 1_000, note: 'this is the end' },
   ];

@@ -138,7 +138,7 @@ t.test('pods of a dead node start elsewhere, with a short interruption for clien
   await kubectl('wait', '--for=condition=Ready=Unknown', 'node/node-1', '--timeout=30s');
   const failures = load.failures();
   const afterMs = failures.map(({ endedMs }) => Math.round(endedMs - killedAtMs));
-  const timeline = failures.map(({ what }, at) => `${afterMs[at]} ms: ${what}`).join('\n');
+  const timeline = failures.map(({ what }, index) => `${afterMs[index]} ms: ${what}`).join('\n');
   t.ok(Math.max(0, ...afterMs) < outageMsMax, `failed after the kill:\n${timeline}`);
   const failuresBefore = failures.length;
 

@@ -46,7 +46,7 @@ const leases = new Map<StoreProcess, string[]>();
 async function runCommand(store: StoreProcess, { args, input = '' }: Command): Promise<CommandResult> {
   const leaseIds = leases.get(store) ?? [];
   const resolvedArgs = args.map((arg) =>
-    arg.replace(/LEASE(\d)/, (_, at: string) => leaseIds[Number(at)] ?? 'none'),
+    arg.replace(/LEASE(\d)/, (_, index: string) => leaseIds[Number(index)] ?? 'none'),
   );
   const { code, stdout, stderr } = await run('etcdctl', resolvedArgs, {
     env: store.etcdctl.environment,
@@ -57,8 +57,8 @@ async function runCommand(store: StoreProcess, { args, input = '' }: Command): P
   const normalize = (output: string) =>
     (leases.get(store) ?? [])
       .reduce(
-        (text, id, at) =>
-          text.replaceAll(id, `LEASE${at}`).replaceAll(String(BigInt(`0x${id}`)), `LEASE${at}`),
+        (text, id, index) =>
+          text.replaceAll(id, `LEASE${index}`).replaceAll(String(BigInt(`0x${id}`)), `LEASE${index}`),
         output,
       )
       .replaceAll(/"(cluster_id|member_id|raft_term)":\d+/g, '"$1":0')
@@ -158,7 +158,7 @@ t.test('keys', async (t) => {
 
 t.test('transactions', async (t) => {
   const txn = (input: string): Command => ({ args: ['txn'], input });
-  const many = (count: number) => Array.from({ length: count }, (_, at) => `put t/${at} v`).join('\n');
+  const many = (count: number) => Array.from({ length: count }, (_, index) => `put t/${index} v`).join('\n');
   await assertSameResults(t, [
     commandLine('put t x'),
     txn('value("t") = "x"\n\nput t y\nget t\n\nget t\n\n'),

@@ -90,7 +90,7 @@ async function writeTestData(store: StoreProcess): Promise<TestData> {
   await etcdctl('put', 'leased', 'on a lease', `--lease=${lease}`);
   await etcdctl.withInput('x'.repeat(1_200_000), 'put', 'large');
   const puts = (from: number) =>
-    Array.from({ length: 100 }, (_, at) => `put many/${from + at} ${'v'.repeat(40)}`);
+    Array.from({ length: 100 }, (_, index) => `put many/${from + index} ${'v'.repeat(40)}`);
   for (let from = 0; from < 1_000; from += 100)
     await etcdctl.withInput(`\n${puts(from).join('\n')}\n\n\n`, 'txn');
   await etcdctl('put', 'gone', 'after');
@@ -247,9 +247,9 @@ t.test('a full quota raises an alarm, until there is room and the alarm is disar
   const options = { ...(await memberOptions('small')), flags: ['--quota-backend-bytes=4000000'] };
   const { etcdctl } = await stopAtTeardown(startMember(options));
   let refused = '';
-  for (let at = 0; at < 20 && refused === ''; at += 1)
+  for (let index = 0; index < 20 && refused === ''; index += 1)
     refused = (
-      await run('etcdctl', ['put', `k${at}`], { env: etcdctl.environment, input: 'x'.repeat(500_000) })
+      await run('etcdctl', ['put', `k${index}`], { env: etcdctl.environment, input: 'x'.repeat(500_000) })
     ).stderr;
   t.match(refused, /etcdserver: mvcc: database space exceeded/);
   t.match(await etcdctl('alarm', 'list'), /^memberID:\d+ alarm:NOSPACE \n$/);

@@ -8,7 +8,7 @@ import { judge } from '../src/incident-judge.js';
  * The times of the client's successful requests: one every 200 ms, except during an outage from second 5 to
  * second 15.
  */
-const successesMs = Array.from({ length: 100 }, (_, at) => at * 200).filter(
+const successesMs = Array.from({ length: 100 }, (_, index) => index * 200).filter(
   (timeMs) => timeMs <= 5_000 || timeMs >= 15_000,
 );
 

@@ -55,7 +55,7 @@ t.test('kubelab logs prints all lines of a deleted pod in order', async (t) => {
   const lines = linesOf(await cluster.kubelab('logs', 'pod/many', '-o', 'raw'));
   t.equal(lines.length, manyLines + 1);
   t.equal(
-    lines.findIndex((line, at) => line !== String(at + 1)),
+    lines.findIndex((line, index) => line !== String(index + 1)),
     manyLines,
   );
   t.match(await cluster.kubelab('logs', '--trace=0af76519'), /^[\d:.]{12} default\/many many <b>last.*\n$/);
@@ -74,7 +74,7 @@ t.test('--follow loses and repeats nothing when history-0 is killed', async (t) 
   await follower.interrupt();
   t.strictSame(
     printed(),
-    printed().map((_line, at) => String(at + 1)),
+    printed().map((_line, index) => String(index + 1)),
   );
   t.match(follower.output().stderr, /^(-- .*history-0.*\n)*$/);
 });

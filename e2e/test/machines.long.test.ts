@@ -94,7 +94,7 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
   const group = nodeNames(data).cgroup;
   const isGone = async () =>
     (await kubelab('down')).code === 0 &&
-    ['', '/memory'].every((at) => !existsSync(`/sys/fs/cgroup${at}/${group}`));
+    ['', '/memory'].every((controllerPath) => !existsSync(`/sys/fs/cgroup${controllerPath}/${group}`));
   t.ok(await until('down removes the control group of the killed cluster', isGone, { timeoutMs }));
 });
 

@@ -81,7 +81,7 @@ t.test("upstream components join as standbys, and take over when kubelab's compo
     ['apply', '-f', '-'],
     ['Deployment', 'StatefulSet', 'DaemonSet'].map(keptWorkload).join('---\n'),
   );
-  await Promise.all(kinds.map((kind, at) => cluster.kubelab('add', kind, '--program', programs[at] ?? '')));
+  await Promise.all(kinds.map((kind, index) => cluster.kubelab('add', kind, '--program', programs[index] ?? '')));
   for (const kind of kinds) await untilRole(`${kind}-2`, 'standby');
   await until('four pods exist', async () => (await keptPodUids()).split(' ').length === 4, waitOptions);
   podsBefore = await keptPodUids();

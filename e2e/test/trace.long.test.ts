@@ -72,8 +72,8 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     if (isAwaited && span.endMs > parent.endMs + clockSlackMs) t.fail(`${what} outlasts its caller`);
   }
   const ancestors: SpanRecord[] = [];
-  for (let at = spans.find(({ name }) => name === 'first proxied byte'); at !== undefined; )
-    at = byId.get(ancestors[ancestors.push(at) - 1]?.parentSpanId ?? '');
+  for (let ancestor = spans.find(({ name }) => name === 'first proxied byte'); ancestor !== undefined; )
+    ancestor = byId.get(ancestors[ancestors.push(ancestor) - 1]?.parentSpanId ?? '');
   const steps = ancestors.map(({ name }) => name).reverse();
   t.match(steps[0], /^kubelab trace apply/, 'the trace begins with the apply');
   const wanted = [
@@ -87,9 +87,9 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
   ];
   let from = 0;
   for (const pattern of wanted) {
-    const at = steps.findIndex((name, index) => index >= from && pattern.test(name));
-    t.ok(at >= from, `${pattern} is on the way from the request to the first byte`);
-    from = at + 1;
+    const stepIndex = steps.findIndex((name, index) => index >= from && pattern.test(name));
+    t.ok(stepIndex >= from, `${pattern} is on the way from the request to the first byte`);
+    from = stepIndex + 1;
   }
   const components = new Set(spans.map(({ component }) => component));
   const all = ['apiserver', 'controller-manager', 'etcd-raft', 'kube-proxy', 'kubelet', 'scheduler'];

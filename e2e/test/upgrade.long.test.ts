@@ -20,8 +20,8 @@ await cluster.up(...flags);
 
 const read = (target: string, path: string) => kubectl('get', target, `-o=jsonpath={${path}}`);
 const auditLines = () =>
-  [0, 1].flatMap((at) =>
-    readFileSync(join(cluster.dataDirectory, `apiserver-${at}/audit.log`), 'utf8').split('\n'),
+  [0, 1].flatMap((index) =>
+    readFileSync(join(cluster.dataDirectory, `apiserver-${index}/audit.log`), 'utf8').split('\n'),
   );
 
 t.test('fields keep their managers, and components use the field manager names of Kubernetes', async (t) => {

@@ -60,7 +60,7 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   const file = join(cluster.dataDirectory, `volumes/disks/pvc-${uid}/log`);
   const writers = () => {
     const lines = existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : [];
-    return lines.filter((line, at) => line !== lines[at - 1]);
+    return lines.filter((line, index) => line !== lines[index - 1]);
   };
   await until('the first pod writes', async () => writers().length === 1, waitOptions);
   await create(writer('node-1'));

@@ -72,7 +72,7 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
       sample; sleep 3; sample
       kubectl delete pod ${names.join(' ')} >/dev/null`);
     const samples = output.split('\n');
-    return names.map((_, at) => Number(samples[at + names.length]) - Number(samples[at]));
+    return names.map((_, index) => Number(samples[index + names.length]) - Number(samples[index]));
   };
   const [capped = 0] = await cpuMsInThreeSeconds('capped');
   t.ok(capped > 150 && capped < 450, `a limit of 100m gives ${capped} ms in 3 s`);

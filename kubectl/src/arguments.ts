@@ -114,9 +114,9 @@ export class Arguments {
 
 /** Splits `KEY=VALUE` at its first `=`. `what` names the text in the error. */
 export function splitKeyValue(text: string, what: string): [key: string, value: string] {
-  const at = text.indexOf('=');
-  if (at < 1) throw new KubectlError(`invalid ${what} ${text}, expected key=value`);
-  return [text.slice(0, at), text.slice(at + 1)];
+  const equalsIndex = text.indexOf('=');
+  if (equalsIndex < 1) throw new KubectlError(`invalid ${what} ${text}, expected key=value`);
+  return [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
 }
 
 /** Parses `a=1,b=2`. */

@@ -42,7 +42,7 @@ async function run(context: ContextWithVerbs, raw: readonly string[], errors: Ku
   const wantsHelp = words[0] === 'help';
   if (wantsHelp) words.shift();
   const verb = verbs.findLast(({ name }) =>
-    name.split(' ').every((spellings, at) => spellings.split('|').includes(words[at] ?? '')),
+    name.split(' ').every((spellings, index) => spellings.split('|').includes(words[index] ?? '')),
   );
   // Reports `create pod` as an unknown command instead of treating `pod` as an argument.
   const isUnknown = words.length > 1 && verbs.some(({ name }) => name.startsWith(`${verb?.name} `));

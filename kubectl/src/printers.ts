@@ -34,7 +34,7 @@ export function createTableFormatter(args: Arguments): (titles: string[], rows: 
   return (titles, rows) => {
     const all = widest.length > 0 || args.has('no-headers') ? rows : [titles, ...rows];
     // kubectl's columns have room for at least three characters.
-    for (const row of all) widest = row.map((cell, at) => cell.padEnd(widest[at]?.length ?? 3));
+    for (const row of all) widest = row.map((cell, index) => cell.padEnd(widest[index]?.length ?? 3));
     return columns([widest, ...all]).slice(1);
   };
 }

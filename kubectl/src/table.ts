@@ -37,12 +37,12 @@ export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean)
   return (table) => {
     if (table.columnDefinitions?.length) definitions = table.columnDefinitions;
     if (table.rows.length === 0) return [];
-    const isShown = (_: unknown, at: number) => args.text('output') === 'wide' || !definitions[at]?.priority;
+    const isShown = (_: unknown, index: number) => args.text('output') === 'wide' || !definitions[index]?.priority;
     const rows = table.rows.map(({ cells, object: { metadata } }) => {
       const { namespace = '', labels = {} } = metadata;
       const texts = cells.map(
-        (cell, at) =>
-          `${showsKind && definitions[at]?.format === 'name' ? `${typeName(kind)}/` : ''}${cellText(cell)}`,
+        (cell, index) =>
+          `${showsKind && definitions[index]?.format === 'name' ? `${typeName(kind)}/` : ''}${cellText(cell)}`,
       );
       const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
       return line(

@@ -231,7 +231,7 @@ export function splitObjectsAndChanges(
   change = /^[^=].*(=|-$)/s,
 ): [objects: string[], changes: string[]] {
   const objects = words.filter((word) => !change.test(word));
-  const misplaced = objects.find((word, at) => word !== words[at]);
+  const misplaced = objects.find((word, index) => word !== words[index]);
   if (misplaced !== undefined)
     throw new KubectlError(`all resources must be specified before ${what} changes: ${misplaced}`);
   return [objects, words.slice(objects.length)];

@@ -14,7 +14,7 @@ const nonStringPatterns = [
 const looksLikeSyntax = /^(---|\.\.\.|[ #,[\]{}&*!|>'"%@`]|[?-]( |$))|:( |$)| #| $/;
 const needsEscape = new RegExp(`${unprintable.source}|[\\n"\\\\]`, 'gu');
 const escapes = new Map(
-  [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\xa0\u2028\u2029'].map((from, at) => [from, '0abtnvfre"\\N_LP'[at]]),
+  [...'\0\x07\b\t\n\v\f\r\x1b"\\\x85\xa0\u2028\u2029'].map((from, index) => [from, '0abtnvfre"\\N_LP'[index]]),
 );
 
 /** Formats a value as YAML, without a trailing line break. */
@@ -46,14 +46,14 @@ function renderValue(value: unknown, indent: string, column: number): string {
  * characters.
  */
 function compareNaturally(a: string, b: string): number {
-  let at = 0;
-  while (at < a.length && a[at] === b[at]) at += 1;
-  if (at === a.length || at === b.length) return a.length - b.length;
-  const isLetter = (key: string) => Number(/\p{L}/u.test(key.charAt(at)));
+  let index = 0;
+  while (index < a.length && a[index] === b[index]) index += 1;
+  if (index === a.length || index === b.length) return a.length - b.length;
+  const isLetter = (key: string) => Number(/\p{L}/u.test(key.charAt(index)));
   const byCode = a < b ? -1 : 1;
   if (isLetter(a) || isLetter(b)) return isLetter(a) - isLetter(b) || byCode;
   const [left = '', right = ''] = [a, b].map(
-    (key) => `${/\d*$/.exec(key.slice(0, at))}${/^\d*/.exec(key.slice(at))}`,
+    (key) => `${/\d*$/.exec(key.slice(0, index))}${/^\d*/.exec(key.slice(index))}`,
   );
   return Number(left) - Number(right) || left.length - right.length || byCode;
 }

@@ -98,7 +98,7 @@ export class SimulatedStore {
       readonly recorder?: SimulationRecorder | undefined;
     },
   ) {
-    this.#initialNames = Array.from({ length: options.members ?? initialMembers }, (_, at) => nameOf(at));
+    this.#initialNames = Array.from({ length: options.members ?? initialMembers }, (_, index) => nameOf(index));
     this.#timing = options.timing ?? { electionTimeoutMs: 300, heartbeatIntervalMs: 50 };
     this.#simulation = simulation;
     this.#startEtcdRaft = options.startEtcdRaft ?? startEtcdRaft;
@@ -202,10 +202,10 @@ export class SimulatedStore {
    * Flips a bit in the member's log. Returns a description for the timeline; undefined if the log is too
    * short for the damage to be noticed.
    */
-  rot(name: string, at: number): string | undefined {
+  rot(name: string, position: number): string | undefined {
     const member = this.#members.get(name);
     if (member === undefined) return undefined;
-    const flipped = this.#simulation.rot(name, `${directoryOf(member)}/wal`, at);
+    const flipped = this.#simulation.rot(name, `${directoryOf(member)}/wal`, position);
     member.rotten = flipped !== undefined;
     return flipped && `a bit of ${flipped.path} at byte ${flipped.position} of ${name} flipped`;
   }
@@ -217,7 +217,7 @@ export class SimulatedStore {
     const world = this.#simulation.world(name);
     const telemetry = silentTelemetry(world, 'client', name);
     this.#recorder?.follow(telemetry);
-    const hosts = Array.from({ length: membersMax }, (_, at) => nameOf(at));
+    const hosts = Array.from({ length: membersMax }, (_, index) => nameOf(index));
     const addresses = hosts.filter((host) => only === undefined || host === only).map(addressOf);
     return {
       world,

@@ -186,8 +186,8 @@ function keyOf({ main, sub }: Version): string {
 }
 
 function encodeRecord(version: Version): Buffer {
-  const { slab, at, bodyLength } = version;
+  const { slab, offset, bodyLength } = version;
   const record = Buffer.alloc(recordBytes(version));
-  if (slab !== undefined) writeRecord(record, 0, version, slab.bytes.subarray(at, at + bodyLength));
+  if (slab !== undefined) writeRecord(record, 0, version, slab.bytes.subarray(offset, offset + bodyLength));
   return record;
 }

@@ -43,7 +43,7 @@ export class EtcdAdmin {
 
   grow(): void {
     this.#startChange(async () => {
-      const names = Array.from({ length: membersMax }, (_, at) => nameOf(at));
+      const names = Array.from({ length: membersMax }, (_, index) => nameOf(index));
       const name = names.find((candidate) => !this.#store.members().includes(candidate));
       if (name !== undefined) await this.#add(name);
     });

@@ -17,19 +17,19 @@ const samples = fc.sample(fc.tuple(fc.string({ unit: 'binary' }), fc.uint8Array(
 
 t.test('Buffer gives the same results as in Node.js', async (t) => {
   const resultsOf = (Class: typeof Buffer) =>
-    samples.map(([text, bytes, at]) => {
+    samples.map(([text, bytes, offset]) => {
       const buffer = Class.from(bytes);
       const room = Class.alloc(16);
       const target = new Uint8Array(12);
       return [
         Class.byteLength(text),
         Class.from(`\ufeff${text}`).toString(),
-        buffer.toString('utf8', at >> 1, at),
+        buffer.toString('utf8', offset >> 1, offset),
         buffer.toString('base64url'),
         Class.from(buffer.toString('base64url'), 'base64url').equals(bytes),
-        buffer.indexOf(bytes.subarray(at, at + 2)) > 0,
-        [room.write(text, at), room.toString('hex')],
-        [buffer.copy(target, at), target.join()],
+        buffer.indexOf(bytes.subarray(offset, offset + 2)) > 0,
+        [room.write(text, offset), room.toString('hex')],
+        [buffer.copy(target, offset), target.join()],
       ];
     });
   t.strictSame(resultsOf(Substitute as typeof Substitute & typeof Buffer), resultsOf(Buffer));

@@ -77,8 +77,8 @@ export const bundles: readonly Bundle[] = [
 /** The objects of a bundle, CRDs first. A different `group` gives another copy of the bundle. */
 export function bundleObjects(bundle: Bundle, group: string): object[] {
   const [first, second] = group.split('.');
-  const others = Array.from({ length: bundle.others }, (_, at) =>
-    generateNonCrdObject(`${first}-${second}-${at}`, at, bundle.configMapBytes),
+  const others = Array.from({ length: bundle.others }, (_, index) =>
+    generateNonCrdObject(`${first}-${second}-${index}`, index, bundle.configMapBytes),
   );
   return [...bundle.definitions.map((size) => generateCrd(size, group)), ...others];
 }
@@ -94,10 +94,10 @@ function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
       group,
       scope: 'Namespaced',
       names: { kind: `${name[0]?.toUpperCase()}${name.slice(1)}`, plural, singular: name },
-      versions: versions.map((version, at) => ({
+      versions: versions.map((version, index) => ({
         name: version,
         served: true,
-        storage: at === 0,
+        storage: index === 0,
         subresources: { status: {} },
         additionalPrinterColumns: [{ name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' }],
         schema: {
@@ -125,16 +125,16 @@ function generateCrd(size: CrdSize, group: string): CustomResourceDefinition {
 function objectSchema(nodes: number): Schema {
   const properties: Record<string, Schema> = {};
   let remainingNodes = nodes;
-  for (let at = 0; remainingNodes > 0; at += 1) {
-    const part = fieldTemplates[at % fieldTemplates.length];
+  for (let index = 0; remainingNodes > 0; index += 1) {
+    const part = fieldTemplates[index % fieldTemplates.length];
     if (part === undefined) break;
-    properties[`${part.name}${at}`] = part.schema;
+    properties[`${part.name}${index}`] = part.schema;
     remainingNodes -= part.nodes;
     // After each full set of fields, nests a third of the remaining nodes, unless fewer than 60 remain.
-    if (at % fieldTemplates.length !== fieldTemplates.length - 1 || remainingNodes < 60) continue;
+    if (index % fieldTemplates.length !== fieldTemplates.length - 1 || remainingNodes < 60) continue;
     const nestedNodes = Math.ceil(remainingNodes / 3);
-    properties[`section${at}`] =
-      at % 2 === 0
+    properties[`section${index}`] =
+      index % 2 === 0
         ? objectSchema(nestedNodes)
         : { type: 'array', maxItems: 16, items: objectSchema(nestedNodes) };
     remainingNodes -= nestedNodes;
@@ -245,11 +245,11 @@ function withoutDescriptions(schema: Schema): Schema {
   return JSON.parse(JSON.stringify(schema, (key, value) => (key === 'description' ? undefined : value)));
 }
 
-function generateNonCrdObject(name: string, at: number, configMapBytes: number): object {
+function generateNonCrdObject(name: string, index: number, configMapBytes: number): object {
   const metadata = { name, namespace: 'default' };
   const labels = { app: name };
   const container = { name: 'main', image: 'example.com/bundle:v1', ports: [{ containerPort: 8_080 }] };
-  switch (at % 4) {
+  switch (index % 4) {
     case 0: {
       const panel = '{"title": "requests", "expr": "sum(rate(requests_total[5m])) by (code)"},\n';
       const data = { 'dashboard.json': panel.repeat(Math.ceil(configMapBytes / panel.length)) };

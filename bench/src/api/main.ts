@@ -59,9 +59,9 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
     const isWanted = ({ name }: ApiRow) => options.only === undefined || name.includes(options.only);
     // The first two rows create namespaces and pods, which the other rows read.
     const needsPods = apiRows.some((row) => isWanted(row) && row.name.includes('pod'));
-    for (const [at, row] of apiRows.entries()) {
+    for (const [index, row] of apiRows.entries()) {
       const wanted = isWanted(row);
-      const isSetUp = at === 0 || (at === 1 && needsPods);
+      const isSetUp = index === 0 || (index === 1 && needsPods);
       if (!wanted && !isSetUp) continue;
       const result = await measureRow(row, cluster, options.seconds);
       if (wanted) results.push(result);

@@ -60,13 +60,13 @@ async function timed(work: Promise<HttpResult>, latencies: number[], expected = 
 
 function summarizeLatencies(latencies: readonly number[], elapsedMs: number, note?: string): ApiMeasurement {
   const sorted = [...latencies].sort((a, b) => a - b);
-  const at = (share: number) => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
+  const quantile = (share: number) => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
   const perSecond = (latencies.length * 1000) / elapsedMs;
   return {
     count: latencies.length,
     perSecond,
-    p50Ms: at(0.5),
-    p99Ms: at(0.99),
+    p50Ms: quantile(0.5),
+    p99Ms: quantile(0.99),
     ...(note === undefined ? {} : { note }),
   };
 }

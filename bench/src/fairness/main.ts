@@ -59,10 +59,10 @@ async function prepare(cluster: ApiCluster): Promise<void> {
     roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: 'cluster-admin' },
   });
   const data = { text: 'x'.repeat(1_000) };
-  for (let at = 0; at < objectCount; at += 50)
+  for (let batchStart = 0; batchStart < objectCount; batchStart += 50)
     await Promise.all(
       Array.from({ length: 50 }, (_, index) =>
-        createObject(cluster, configMapsPath, { metadata: { name: `map-${at + index}` }, data }),
+        createObject(cluster, configMapsPath, { metadata: { name: `map-${batchStart + index}` }, data }),
       ),
     );
 }

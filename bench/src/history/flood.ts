@@ -67,9 +67,9 @@ export async function measureFlood(
   const before = pids.map(([, pid]) => processMetrics(pid).cpuSeconds);
   const delaysMs = await quietDelaysMs(history, seconds);
   const cpuPercent = Object.fromEntries(
-    pids.map(([name, pid], at) => [
+    pids.map(([name, pid], index) => [
       name,
-      (100 * (processMetrics(pid).cpuSeconds - (before[at] ?? 0))) / seconds,
+      (100 * (processMetrics(pid).cpuSeconds - (before[index] ?? 0))) / seconds,
     ]),
   );
   const quietDelayMs = { median: median(delaysMs), max: Math.max(...delaysMs) };

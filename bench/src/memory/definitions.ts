@@ -19,7 +19,7 @@ function generateCrd(index: number, bytes: number): CustomResourceDefinition {
   const sectionBytes = JSON.stringify(section(index, 0)).length;
   const sections = Math.max(1, Math.round(bytes / sectionBytes));
   const properties = Object.fromEntries(
-    Array.from({ length: sections }, (_, at) => [`section${at}`, section(index, at)]),
+    Array.from({ length: sections }, (_, sectionIndex) => [`section${sectionIndex}`, section(index, sectionIndex)]),
   );
   return {
     apiVersion: 'apiextensions.k8s.io/v1',

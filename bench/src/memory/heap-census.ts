@@ -100,9 +100,9 @@ class HeapGraph {
   forEachEdge(node: number, visit: (type: string, name: string, target: number) => void): void {
     const { edges, strings, snapshot } = this.#data;
     const end = this.#firstEdges[node + 1] ?? 0;
-    for (let at = this.#firstEdges[node] ?? end; at < end; at += this.#edgeWidth) {
-      const type = snapshot.meta.edge_types[0][edges[at] ?? 0] ?? '';
-      visit(type, strings[edges[at + 1] ?? 0] ?? '', (edges[at + 2] ?? 0) / this.#nodeFields.length);
+    for (let edgeOffset = this.#firstEdges[node] ?? end; edgeOffset < end; edgeOffset += this.#edgeWidth) {
+      const type = snapshot.meta.edge_types[0][edges[edgeOffset] ?? 0] ?? '';
+      visit(type, strings[edges[edgeOffset + 1] ?? 0] ?? '', (edges[edgeOffset + 2] ?? 0) / this.#nodeFields.length);
     }
   }
 

@@ -97,7 +97,7 @@ function writePodLogs({ pods, episodeFromMs }: Recording, directory: string, pas
   const timeOf = (order: number) => episodeFromMs - pastMs + Math.floor((order * pastMs) / count);
   for (let first = 0; first < count; first += blocksPerSegment) {
     const length = Math.min(blocksPerSegment, count - first);
-    const blocks = Array.from({ length }, (_, at) => logBlock(first + at, timeOf(first + at), pods));
+    const blocks = Array.from({ length }, (_, index) => logBlock(first + index, timeOf(first + index), pods));
     const number = String(first / blocksPerSegment + 1).padStart(10, '0');
     const name = `${number}-${timeOf(first)}-${timeOf(first + length - 1)}.segment`;
     writeFileSync(`${directory}/${name}`, Buffer.concat(blocks.flat()));

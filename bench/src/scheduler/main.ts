@@ -43,7 +43,7 @@ async function measure(workload: Workload, options: SchedulerBenchOptions): Prom
   const world = createRealWorld({ host: 'bench' });
   const api = new MemoryApi();
   const { log } = silentTelemetry(world, 'scheduler', 'bench');
-  for (let at = 0; at < options.nodes; at += 1) api.put('nodes', hollowNode(at));
+  for (let index = 0; index < options.nodes; index += 1) api.put('nodes', hollowNode(index));
   for (const { resource, object } of workload.objects) api.put(resource, object);
   for (const pod of workload.before(options.nodes, options.pods)) api.put('pods', pod);
   const scheduler = new Scheduler({

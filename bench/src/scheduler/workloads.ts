@@ -70,8 +70,8 @@ function pod(name: string, labels: Record<string, string>, spec: Spec = {}, cpu 
 }
 
 const generatePods = (count: number, make: (index: number) => Pod) =>
-  Array.from({ length: count }, (_, at) => make(at));
-const plainPods = (count: number) => generatePods(count, (at) => pod(`pod-${at}`, { app: 'bench' }));
+  Array.from({ length: count }, (_, index) => make(index));
+const plainPods = (count: number) => generatePods(count, (index) => pod(`pod-${index}`, { app: 'bench' }));
 const replicaSet = {
   resource: 'replicasets',
   object: {
@@ -95,10 +95,10 @@ export const workloads: readonly Workload[] = [
     before: () => [],
     // Ten groups; all pods of a group must be in the same zone.
     pods: (count) =>
-      generatePods(count, (at) => {
-        const group = `g${at % 10}`;
+      generatePods(count, (index) => {
+        const group = `g${index % 10}`;
         const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(zone, group)] };
-        return pod(`pod-${at}`, { group }, { affinity: { podAffinity } });
+        return pod(`pod-${index}`, { group }, { affinity: { podAffinity } });
       }),
     objects: [],
   },
@@ -107,12 +107,12 @@ export const workloads: readonly Workload[] = [
     before: () => [],
     // Four groups; a node can have only one pod of each group.
     pods: (count) =>
-      generatePods(count, (at) => {
-        const group = `g${at % 4}`;
+      generatePods(count, (index) => {
+        const group = `g${index % 4}`;
         const podAntiAffinity = {
           requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(host, group)],
         };
-        return pod(`pod-${at}`, { group }, { affinity: { podAntiAffinity } });
+        return pod(`pod-${index}`, { group }, { affinity: { podAntiAffinity } });
       }),
     objects: [],
   },
@@ -120,9 +120,9 @@ export const workloads: readonly Workload[] = [
     name: 'spreading',
     before: () => [],
     pods: (count) =>
-      generatePods(count, (at) =>
+      generatePods(count, (index) =>
         pod(
-          `pod-${at}`,
+          `pod-${index}`,
           { app: 'bench' },
           {
             topologySpreadConstraints: [
@@ -148,17 +148,17 @@ export const workloads: readonly Workload[] = [
     name: 'preemption',
     // All nodes are full of pods with low priority, so each new pod has to preempt one.
     before: (nodes) =>
-      generatePods(nodes * 4, (at) => {
+      generatePods(nodes * 4, (index) => {
         const victim = pod(
-          `low-${at}`,
+          `low-${index}`,
           { app: 'low' },
-          { nodeName: `hollow-${at % nodes}`, priority: -10 },
+          { nodeName: `hollow-${index % nodes}`, priority: -10 },
           '900m',
         );
         return { ...victim, status: { phase: 'Running', startTime: '2026-01-01T00:00:00Z' } };
       }),
     pods: (count) =>
-      generatePods(count, (at) => pod(`pod-${at}`, { app: 'high' }, { priority: 100 }, '900m')),
+      generatePods(count, (index) => pod(`pod-${index}`, { app: 'high' }, { priority: 100 }, '900m')),
     objects: [],
   },
 ];

@@ -26,8 +26,8 @@ export function drawChart(
       `<line x1="${x(tick)}" x2="${x(tick)}" y1="${top - 6}" y2="${height - 28}" class="${tick === 1 ? 'one' : 'grid'}"/>` +
       `<text x="${x(tick)}" y="${height - 12}" text-anchor="middle" class="small">${tick}x</text>`,
   );
-  const bars = results.map((result, at) => {
-    const y = top + at * rowHeight;
+  const bars = results.map((result, index) => {
+    const y = top + index * rowHeight;
     const [from, to] = [Math.min(x(1), x(result.ratio)), Math.max(x(1), x(result.ratio))];
     const fill = result.ratio >= result.goal ? 'good' : result.ratio >= 1 ? 'fair' : 'poor';
     const unit = result.unit === '/s' ? '/s' : ` ${result.unit}`;

@@ -216,8 +216,8 @@ class Driver {
 
 function summary(latenciesMs: number[], seconds: number): DriverReport {
   const sorted = Float64Array.from(latenciesMs).sort();
-  const at = (quantile: number) => sorted[Math.floor(quantile * (sorted.length - 1))] ?? 0;
-  return { operations: sorted.length, seconds, p50Ms: at(0.5), p99Ms: at(0.99) };
+  const latencyAt = (quantile: number) => sorted[Math.floor(quantile * (sorted.length - 1))] ?? 0;
+  return { operations: sorted.length, seconds, p50Ms: latencyAt(0.5), p99Ms: latencyAt(0.99) };
 }
 
 const task: DriverTask = JSON.parse(process.argv[2] ?? '');

@@ -102,8 +102,8 @@ async function measureRow(
       await measureSlice(cluster, { ...samples, cpuUs: [], perSecond: [] }, row);
   for (let round = 0; round < rounds && (round === 0 || !stop.aborted); round += 1) {
     // Rotate the order, because the position in a round affects the result.
-    for (let at = 0; at < allSamples.length; at += 1) {
-      const samples = allSamples[(at + round) % allSamples.length];
+    for (let position = 0; position < allSamples.length; position += 1) {
+      const samples = allSamples[(position + round) % allSamples.length];
       if (samples !== undefined) await measureSlice(cluster, samples, row);
     }
   }

@@ -15,9 +15,9 @@ export function defaultDataDirectory(installation: {
 }): string {
   const { root, home, exists } = installation;
   // The first node_modules in the path is the project's, because pnpm stores packages in nested directories.
-  const at = root.indexOf('/node_modules/');
-  if (at === -1) return join(root, '.kubelab');
-  const project = root.slice(0, at);
+  const modulesIndex = root.indexOf('/node_modules/');
+  if (modulesIndex === -1) return join(root, '.kubelab');
+  const project = root.slice(0, modulesIndex);
   const isCache = dirname(project).endsWith('/_npx');
   return join(exists(join(project, 'package.json')) && !isCache ? project : home, '.kubelab');
 }
@@ -96,18 +96,18 @@ export function withWrapper(line: string, wrapper: string | undefined): string {
 export function clusterOptionsFirst(args: readonly string[]): string[] {
   const first: string[] = [];
   const rest: string[] = [];
-  for (let at = 0; at < args.length; at += 1) {
-    const argument = args[at] ?? '';
+  for (let index = 0; index < args.length; index += 1) {
+    const argument = args[index] ?? '';
     const isKubectl = argument === 'kubectl' && rest.length === 0;
-    if (argument === '--' || isKubectl) return [...first, ...rest, ...args.slice(at)];
-    const name = argument === '--name' ? args[at + 1] : /^--name=(.*)/.exec(argument)?.[1];
+    if (argument === '--' || isKubectl) return [...first, ...rest, ...args.slice(index)];
+    const name = argument === '--name' ? args[index + 1] : /^--name=(.*)/.exec(argument)?.[1];
     const namesImage =
       rest[0] === 'image' && rest[1] === 'load' && name !== undefined && !isClusterName(name);
     if (namesImage || !/^--(data|name)(=|$)/.test(argument)) rest.push(argument);
-    else if (argument.includes('=') || at + 1 >= args.length) first.push(argument);
+    else if (argument.includes('=') || index + 1 >= args.length) first.push(argument);
     else {
-      at += 1;
-      first.push(argument, args[at] ?? '');
+      index += 1;
+      first.push(argument, args[index] ?? '');
     }
   }
   return [...first, ...rest];

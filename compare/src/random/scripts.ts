@@ -34,7 +34,7 @@ export interface ScriptMaker {
 
 export function scenarioOfScript(name: string, maker: ScriptMaker, steps: readonly string[]): Scenario {
   const { before = [], after = [], respond = () => ({}) } = maker;
-  const numbered = steps.flatMap((step, at) => [step, `step ${at + 1}`]);
+  const numbered = steps.flatMap((step, index) => [step, `step ${index + 1}`]);
   return withWebhook(name, respond, lines(['', before, numbered, after].flat()));
 }
 

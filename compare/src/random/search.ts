@@ -43,7 +43,7 @@ function workloadSequence(pick: RandomChoice): Sequence {
     scenario: (name, retained) =>
       scenarioOf(
         name,
-        all.filter((_, at) => retained.includes(at)),
+        all.filter((_, index) => retained.includes(index)),
       ),
   };
 }
@@ -56,7 +56,7 @@ function scriptSequence(maker: ScriptMaker): Sequence {
       scenarioOfScript(
         name,
         maker,
-        texts.filter((_, at) => retained.includes(at)),
+        texts.filter((_, index) => retained.includes(index)),
       ),
   };
 }
@@ -109,7 +109,7 @@ export async function searchSeed(
     const shorter = await attempt([...rest, ...best.kept.slice(-1)]);
     if (shorter.kept.length > 0) best = shorter;
   }
-  return { outcome: best.outcome, steps: texts.filter((_, at) => best.kept.includes(at)) };
+  return { outcome: best.outcome, steps: texts.filter((_, index) => best.kept.includes(index)) };
 }
 
 function scenarioOf(name: string, operations: readonly Operation[]): Scenario {

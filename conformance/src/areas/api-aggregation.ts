@@ -2,7 +2,7 @@
 
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { at, expect, including } from '../match.js';
+import { fieldAt, expect, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
 import { credentialsFor } from '../webhook-server.js';
 
@@ -76,12 +76,12 @@ export const aggregation: readonly Behaviour[] = [
       });
       const available = including({ type: 'Available', status: 'True' });
       await lab.until('apiservices', `v1.${group}`, { status: { conditions: available } });
-      expect(at(await lab.request('GET', '/apis'), 'groups'), including({ name: group }));
+      expect(fieldAt(await lab.request('GET', '/apis'), 'groups'), including({ name: group }));
       const path = `/apis/${group}/v1/namespaces/${lab.id}/flunders`;
       const selfReview = await lab.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', {
         body: {},
       });
-      const user = at(selfReview, 'status.userInfo.username');
+      const user = fieldAt(selfReview, 'status.userInfo.username');
       for (const name of ['one', 'two'])
         expect(await lab.request('POST', path, { body: { metadata: { name } } }), {
           metadata: { name },
@@ -89,9 +89,9 @@ export const aggregation: readonly Behaviour[] = [
         });
       expect(await lab.request('GET', `${path}/one`), { kind: 'Flunder' });
       await lab.request('DELETE', `${path}/one`);
-      expect(at(await lab.request('GET', path), 'items'), [{ metadata: { name: 'two' } }]);
+      expect(fieldAt(await lab.request('GET', path), 'items'), [{ metadata: { name: 'two' } }]);
       await lab.request('DELETE', path);
-      expect(at(await lab.request('GET', path), 'items'), []);
+      expect(fieldAt(await lab.request('GET', path), 'items'), []);
     },
     { needs: ['nodes'] },
   ),

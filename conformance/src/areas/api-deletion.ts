@@ -3,7 +3,7 @@
 
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including } from '../match.js';
+import { absent, fieldAt, expect, including } from '../match.js';
 import { idleContainer, template, workload } from '../samples.js';
 import type { ApiObject } from '../thing.js';
 import { condition } from '../verbs.js';
@@ -129,7 +129,7 @@ export const namespaces: readonly Behaviour[] = [
     const path = lab.path('namespaces', lab.id, options);
     const put = async (change: (finalizers: string[]) => string[]) => {
       const current = await lab.read('namespaces');
-      const finalizers = change((at(current, 'spec.finalizers') ?? []) as string[]);
+      const finalizers = change((fieldAt(current, 'spec.finalizers') ?? []) as string[]);
       expect(await lab.request('PUT', path, { body: { ...current, spec: { finalizers } } }), {
         spec: { finalizers },
       });

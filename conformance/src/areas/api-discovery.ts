@@ -4,7 +4,7 @@
 import { areaOf, type Behaviour } from '../contract.js';
 import { define, groupOf } from '../custom.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including } from '../match.js';
+import { absent, fieldAt, expect, including } from '../match.js';
 import { resourceOf } from '../resources.js';
 import { template } from '../samples.js';
 import type { ThingList } from '../thing.js';
@@ -15,7 +15,7 @@ const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDisco
 async function listGroups(
   lab: Lab,
 ): Promise<{ name: string; versions: unknown[]; preferredVersion: unknown }[]> {
-  const found = at(await lab.request('GET', '/apis'), 'groups');
+  const found = fieldAt(await lab.request('GET', '/apis'), 'groups');
   if (!Array.isArray(found) || found.length === 0) throw new Error('/apis lists no groups');
   return found;
 }
@@ -24,7 +24,7 @@ async function listGroups(
 async function discover(lab: Lab, path: string, accept = aggregated): Promise<unknown> {
   const list = await lab.request('GET', path, { headers: { Accept: accept } });
   expect(list, { kind: 'APIGroupDiscoveryList', apiVersion: 'apidiscovery.k8s.io/v2' });
-  return at(list, 'items');
+  return fieldAt(list, 'items');
 }
 
 function hasResource(group: string | undefined, version: string, resource: string) {
@@ -61,7 +61,7 @@ export const discovery: readonly Behaviour[] = [
     const names = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations'];
     expect(await listGroups(lab), including({ name: 'admissionregistration.k8s.io' }));
     const list = await lab.request('GET', '/apis/admissionregistration.k8s.io/v1');
-    for (const name of names) expect(at(list, 'resources'), including({ name }));
+    for (const name of names) expect(fieldAt(list, 'resources'), including({ name }));
   }),
   check('two requests of a client discover everything', async (lab) => {
     expect(await discover(lab, '/api', clientAccept), hasResource(undefined, 'v1', 'pods'));
@@ -86,11 +86,11 @@ export const discovery: readonly Behaviour[] = [
       versions: including({ version: 'v1' }),
     });
     const list = await lab.request('GET', '/apis/apiextensions.k8s.io/v1');
-    expect(at(list, 'resources'), including({ name: 'customresourcedefinitions' }));
+    expect(fieldAt(list, 'resources'), including({ name: 'customresourcedefinitions' }));
   }),
   check('every group lists resources in its preferred version', async (lab) => {
     for (const { name, preferredVersion } of await listGroups(lab)) {
-      const groupVersion = String(at(preferredVersion, 'groupVersion'));
+      const groupVersion = String(fieldAt(preferredVersion, 'groupVersion'));
       const response = await lab.call('GET', `/apis/${groupVersion}`);
       // Another check's custom resource may have been deleted meanwhile.
       if (response.code === 404 && name.endsWith('.example.com')) continue;
@@ -101,8 +101,8 @@ export const discovery: readonly Behaviour[] = [
     for (const { name } of await listGroups(lab)) {
       const { body, code } = await lab.call('GET', `/apis/${name}`);
       if (code === 404 && name.endsWith('.example.com')) continue;
-      const version = at(body, 'preferredVersion.version');
-      expect(at(body, 'versions'), including({ version }), name);
+      const version = fieldAt(body, 'preferredVersion.version');
+      expect(fieldAt(body, 'versions'), including({ version }), name);
     }
   }),
   check('the version is made of numbers', async (lab) => {
@@ -153,7 +153,7 @@ export const discovery: readonly Behaviour[] = [
         async () => {
           await lab.sleep(10_000);
           const { code, body } = await lab.call('GET', path, { query: { limit: 1, continue: oldToken } });
-          newToken = at(body, 'metadata.continue');
+          newToken = fieldAt(body, 'metadata.continue');
           return code === 410 ? undefined : `still ${code}`;
         },
         'the token',

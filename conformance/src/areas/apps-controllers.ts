@@ -3,7 +3,7 @@
 
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including } from '../match.js';
+import { absent, fieldAt, expect, including } from '../match.js';
 import { idleContainer, template, workload } from '../samples.js';
 import type { ApiObject, Manifest } from '../thing.js';
 import { checkStatus, conditions } from '../verbs.js';
@@ -134,7 +134,7 @@ export const replicas: readonly Behaviour[] = [
 /** Waits until the Deployment's ReplicaSets have these desired replica counts, in ascending order. */
 async function untilReplicaCounts(lab: Lab, wanted: readonly number[]): Promise<void> {
   await lab.untilList('replicasets', 'app=web', (items: unknown) => {
-    const found = (items as ApiObject[]).map((set) => Number(at(set, 'spec.replicas'))).sort((a, b) => a - b);
+    const found = (items as ApiObject[]).map((set) => Number(fieldAt(set, 'spec.replicas'))).sort((a, b) => a - b);
     return found.join() === wanted.join();
   });
 }
@@ -156,7 +156,7 @@ export const deployments: readonly Behaviour[] = [
       await lab.untilList('pods', 'app=web', hasLength(2));
       const old = new Set<string>();
       for (const { type, object } of watch.events) {
-        const isNew = at(object, 'spec.containers.0.env.0.value') === 'two';
+        const isNew = fieldAt(object, 'spec.containers.0.env.0.value') === 'two';
         if (isNew && old.size > 0) throw new Error('a new pod is there before the old ones are gone');
         if (isNew) break;
         if (type === 'DELETED') old.delete(object.metadata.name);
@@ -258,7 +258,7 @@ async function untilOnEveryNode(lab: Lab, more: object = {}): Promise<ApiObject>
   const set = await lab.until('daemonsets', 'web', {
     status: { desiredNumberScheduled: (nodes: number) => nodes > 0, numberUnavailable: absent, ...more },
   });
-  const nodes = Number(at(set, 'status.desiredNumberScheduled'));
+  const nodes = Number(fieldAt(set, 'status.desiredNumberScheduled'));
   return lab.until('daemonsets', 'web', { status: { numberReady: nodes, updatedNumberScheduled: nodes } });
 }
 
@@ -267,9 +267,9 @@ export const daemonSets: readonly Behaviour[] = [
     'a DaemonSet has a pod on each node',
     async (lab) => {
       await createDaemonSet(lab);
-      const nodes = Number(at(await untilOnEveryNode(lab), 'status.desiredNumberScheduled'));
+      const nodes = Number(fieldAt(await untilOnEveryNode(lab), 'status.desiredNumberScheduled'));
       const pods = await lab.untilList('pods', 'app=web', hasLength(nodes));
-      expect(new Set(pods.map((pod) => at(pod, 'spec.nodeName'))).size, nodes, 'nodes with a pod');
+      expect(new Set(pods.map((pod) => fieldAt(pod, 'spec.nodeName'))).size, nodes, 'nodes with a pod');
       const { name, uid } = pods[0]?.metadata ?? { name: '', uid: '' };
       await lab.remove('pods', name);
       const isReplaced = (items: unknown) =>
@@ -340,13 +340,13 @@ export const daemonSets: readonly Behaviour[] = [
       await setTemplate(lab, 'daemonsets', { containers: [idleContainer] });
       await untilOnEveryNode(lab, { observedGeneration: 3 });
       const after = (await lab.list('pods')).items.filter(
-        (pod) => at(pod, 'metadata.deletionTimestamp') === undefined,
+        (pod) => fieldAt(pod, 'metadata.deletionTimestamp') === undefined,
       );
       const retained = after.filter(({ metadata }) =>
         before.some((earlier) => earlier.metadata.uid === metadata.uid),
       );
       expect(retained.length, before.length - 1, 'pods that stayed');
-      for (const pod of retained) expect(at(pod, 'status.containerStatuses.0.restartCount'), 0);
+      for (const pod of retained) expect(fieldAt(pod, 'status.containerStatuses.0.restartCount'), 0);
     },
     { needs: ['two nodes'] },
   ),
@@ -371,5 +371,5 @@ export const daemonSets: readonly Behaviour[] = [
 ];
 
 function hasEnv(pod: unknown, env: readonly object[]): boolean {
-  return JSON.stringify(at(pod, 'spec.containers.0.env')) === JSON.stringify(env);
+  return JSON.stringify(fieldAt(pod, 'spec.containers.0.env')) === JSON.stringify(env);
 }

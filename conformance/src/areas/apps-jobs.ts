@@ -4,7 +4,7 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including } from '../match.js';
+import { absent, fieldAt, expect, including } from '../match.js';
 import { busybox, template } from '../samples.js';
 import type { ApiObject, Manifest } from '../thing.js';
 import { checkStatus, conditions } from '../verbs.js';
@@ -50,7 +50,7 @@ const exitCodePolicy = (action: string, values = [3]) => ({
 async function checkSuccessPolicy(lab: Lab, rule: object, script = exitOnlyIndexZero): Promise<void> {
   await createIndexedJob(lab, script, 2, { successPolicy: { rules: [rule] } });
   const status = await untilJobStatus(lab, finished('Complete', 'SuccessPolicy'));
-  expect(at(status, 'status.conditions'), including({ type: 'SuccessCriteriaMet', reason: 'SuccessPolicy' }));
+  expect(fieldAt(status, 'status.conditions'), including({ type: 'SuccessCriteriaMet', reason: 'SuccessPolicy' }));
   await lab.untilList(
     'pods',
     'app=job',
@@ -102,7 +102,7 @@ export const jobs: readonly Behaviour[] = [
     const key = 'batch.kubernetes.io/job-completion-index';
     for (const pod of (await lab.list('pods')).items) {
       const index = pod.metadata.annotations?.[key];
-      expect(at(pod, 'spec.hostname'), `job-${index}`, 'the host name');
+      expect(fieldAt(pod, 'spec.hostname'), `job-${index}`, 'the host name');
       const { text } = await lab.call('GET', lab.path('pods', pod.metadata.name, { sub: 'log' }));
       expect(text, `index ${index}\n`, 'the variable');
     }
@@ -165,7 +165,7 @@ export const jobs: readonly Behaviour[] = [
     await lab.create('jobs', job('', {}, { ...volumes, containers }));
     await untilJobStatus(lab, { ...finished('Complete'), succeeded: 1 });
     const [pod] = (await lab.list('pods')).items;
-    expect(at(pod, 'status.containerStatuses.0.restartCount'), 1);
+    expect(fieldAt(pod, 'status.containerStatuses.0.restartCount'), 1);
   }),
   check('too many failed indexes end a Job', async (lab) => {
     const script = 'test "$JOB_COMPLETION_INDEX" = 3 && sleep 3600; exit 1';

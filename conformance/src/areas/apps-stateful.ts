@@ -4,7 +4,7 @@
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including } from '../match.js';
+import { absent, fieldAt, expect, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
 import { busybox, workload } from '../samples.js';
 import type { ApiObject } from '../thing.js';
@@ -108,7 +108,7 @@ const sets: readonly Behaviour[] = [
   check('a StatefulSet makes a rejected pod again', async (lab) => {
     const ports = [{ containerPort: 80, hostPort: 54_322 }];
     await startPod(lab, { name: 'first', container: { ports } });
-    const nodeName = at(await untilRunning(lab, 'first'), 'spec.nodeName');
+    const nodeName = fieldAt(await untilRunning(lab, 'first'), 'spec.nodeName');
     const containers = [{ name: 'main', image: busybox, command: ['sleep', '3600'], ports }];
     const watch = await lab.watch('pods', { labelSelector: 'app=web' });
     await createStatefulSet(lab, { replicas: 1 }, { nodeName, containers });
@@ -143,11 +143,11 @@ const sets: readonly Behaviour[] = [
   check('a StatefulSet updates its pods and goes back', async (lab) => {
     await createStatefulSet(lab);
     const { status } = await untilReady(3)(lab);
-    const first = at(status, 'currentRevision');
+    const first = fieldAt(status, 'currentRevision');
     await setStep(lab, 'two');
     await untilSteps(lab, ['two', 'two', 'two']);
     const second = await untilReady(3, { currentRevision: (revision: unknown) => revision !== first })(lab);
-    expect(at(second, 'status.updateRevision'), at(second, 'status.currentRevision'));
+    expect(fieldAt(second, 'status.updateRevision'), fieldAt(second, 'status.currentRevision'));
     await setStep(lab, null);
     await untilSteps(lab, [undefined, undefined, undefined]);
     await untilReady(3, { currentRevision: first, updateRevision: first })(lab);

@@ -5,7 +5,7 @@ import { createPublicKey, type JsonWebKey, verify } from 'node:crypto';
 import { propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, formatValue, including } from '../match.js';
+import { absent, fieldAt, expect, formatValue, including } from '../match.js';
 import { createUnscheduledPod, exec, output, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
 import { condition } from '../verbs.js';
@@ -22,7 +22,7 @@ async function requestToken(lab: Lab, spec: object = {}): Promise<string> {
   const { apiVersion, kind } = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenRequest' };
   await lab.until('serviceaccounts', 'default', {});
   const path = lab.path('serviceaccounts', 'default', { sub: 'token' });
-  return String(at(await lab.request('POST', path, { body: { apiVersion, kind, spec } }), 'status.token'));
+  return String(fieldAt(await lab.request('POST', path, { body: { apiVersion, kind, spec } }), 'status.token'));
 }
 
 function decodeJwtPart(token: string, index: number): unknown {
@@ -79,9 +79,9 @@ export const auth: readonly Behaviour[] = [
     const token = await requestToken(lab);
     const headers = { Authorization: `Bearer ${token}` };
     const configuration = await lab.request('GET', '/.well-known/openid-configuration');
-    expect(configuration, { issuer: at(decodeJwtPart(token, 1), 'iss'), jwks_uri: /^https:/ });
-    const keys = at(
-      await lab.request('GET', new URL(String(at(configuration, 'jwks_uri'))).pathname, { headers }),
+    expect(configuration, { issuer: fieldAt(decodeJwtPart(token, 1), 'iss'), jwks_uri: /^https:/ });
+    const keys = fieldAt(
+      await lab.request('GET', new URL(String(fieldAt(configuration, 'jwks_uri'))).pathname, { headers }),
       'keys',
     );
     const { kid, alg } = decodeJwtPart(token, 0) as { kid: string; alg: string };
@@ -107,7 +107,7 @@ export const auth: readonly Behaviour[] = [
         name,
         spec: { serviceAccountName: name, ...choice(pod) },
       });
-      const hasToken = JSON.stringify(at(created, 'spec.containers.0.volumeMounts') ?? []).includes(
+      const hasToken = JSON.stringify(fieldAt(created, 'spec.containers.0.volumeMounts') ?? []).includes(
         tokenFolder,
       );
       expect(hasToken, isMounted, `account ${account}, pod ${pod}`);
@@ -174,7 +174,7 @@ export const auth: readonly Behaviour[] = [
       const resourceAttributes = { verb: 'list', resource, namespace: lab.id };
       const body = { metadata: { namespace: lab.id }, spec: { user, groups, resourceAttributes } };
       const allowed = { status: { allowed: isAllowed || absent } };
-      const isSame = (value: unknown) => Boolean(at(value, 'status.allowed')) === isAllowed;
+      const isSame = (value: unknown) => Boolean(fieldAt(value, 'status.allowed')) === isAllowed;
       const path = `/apis/authorization.k8s.io/v1/namespaces/${lab.id}/localsubjectaccessreviews`;
       await lab.wait(async () => {
         const clusterWide = await review(lab, 'authorization', 'subjectaccessreviews', { spec: body.spec });

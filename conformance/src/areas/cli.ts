@@ -9,7 +9,7 @@ import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, formatValue, nslookupAddress } from '../match.js';
+import { absent, fieldAt, expect, formatValue, nslookupAddress } from '../match.js';
 import { createUnscheduledPod, output, startPod, untilRunning } from '../pods.js';
 import { template } from '../samples.js';
 
@@ -76,7 +76,7 @@ export const cli: readonly Behaviour[] = [
         spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
       });
       const { name = '' } = pod?.metadata ?? {};
-      const node = String(at(pod, 'spec.nodeName'));
+      const node = String(fieldAt(pod, 'spec.nodeName'));
       await checkDescribe(
         lab,
         ['pod', name],

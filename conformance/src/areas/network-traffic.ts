@@ -3,7 +3,7 @@
 
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including } from '../match.js';
+import { absent, fieldAt, expect, including } from '../match.js';
 import { output, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
 import { respondingNames, service, startServer, untilEndpoints, untilResponds } from './network.js';
@@ -49,14 +49,14 @@ async function readyNodes(lab: Lab): Promise<ApiObject[]> {
   const { items } = await lab.list('nodes');
   return items.filter(
     ({ spec, status }) =>
-      at(spec, 'unschedulable') !== true &&
-      at(spec, 'taints') === undefined &&
-      including({ type: 'Ready', status: 'True' })(at(status, 'conditions')),
+      fieldAt(spec, 'unschedulable') !== true &&
+      fieldAt(spec, 'taints') === undefined &&
+      including({ type: 'Ready', status: 'True' })(fieldAt(status, 'conditions')),
   );
 }
 
 function addressOf(node: ApiObject | undefined): string {
-  const addresses = at(node, 'status.addresses') as { readonly type: string; readonly address: string }[];
+  const addresses = fieldAt(node, 'status.addresses') as { readonly type: string; readonly address: string }[];
   return addresses.find(({ type }) => type === 'InternalIP')?.address ?? '';
 }
 
@@ -67,10 +67,10 @@ async function reachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', client: obje
   const reaches = async ({ metadata }: ApiObject, index: number) => {
     const [name, caller, spec] = [`server-${index}`, `client-${index}`, { nodeName: metadata.name }];
     if (protocol === 'UDP') {
-      const ip = at(await startEcho(lab, name, spec), 'status.podIP');
+      const ip = fieldAt(await startEcho(lab, name, spec), 'status.podIP');
       expect(await datagramResponse(lab, caller, `${ip}:8080`, from), name);
     } else {
-      const ip = at(await startServer(lab, name, { app: name }, spec), 'status.podIP');
+      const ip = fieldAt(await startServer(lab, name, { app: name }, spec), 'status.podIP');
       await untilResponds(lab, `http://${ip}:8080/`, new RegExp(`^${name} `), caller, from);
     }
   };
@@ -120,7 +120,7 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
     },
   });
   await untilRunning(lab, 'both');
-  const to = `${at(created, 'spec.clusterIP')}:80`;
+  const to = `${fieldAt(created, 'spec.clusterIP')}:80`;
   const [datagram] = await Promise.all([
     datagramResponse(lab, 'first-client', to),
     untilResponds(lab, `http://${to}/`, /^both/, 'second-client'),
@@ -138,12 +138,12 @@ async function checkNamedPorts(lab: Lab): Promise<void> {
   const start = (name: string, port: string, containerPort: number) =>
     startServer(lab, name, { side: 'server' }, {}, { name: port, containerPort });
   const pods = await Promise.all([start('first', 'one', 8_080), start('second', 'two', 8_081)]);
-  const [first, second] = pods.map((pod) => at(pod, 'status.podIP'));
+  const [first, second] = pods.map((pod) => fieldAt(pod, 'status.podIP'));
   const subset = (ip: unknown, name: string, port: number) =>
     including({ addresses: [{ ip }], ports: [{ name, port }] });
   await untilEndpoints(lab, subset(first, 'one', 8_080));
   await untilEndpoints(lab, subset(second, 'two', 8_081));
-  const ip = at(created, 'spec.clusterIP');
+  const ip = fieldAt(created, 'spec.clusterIP');
   await Promise.all([
     untilResponds(lab, `http://${ip}:80/`, /^first 8080/, 'first-client'),
     untilResponds(lab, `http://${ip}:81/`, /^second 8081/, 'second-client'),
@@ -162,7 +162,7 @@ async function checkNodePorts(lab: Lab): Promise<void> {
   });
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
   await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
-  const port = at(created, 'spec.ports.0.nodePort');
+  const port = fieldAt(created, 'spec.ports.0.nodePort');
   const nodes = await readyNodes(lab);
   const requested = nodes
     .slice(0, 3)

@@ -4,7 +4,7 @@
 import { propertiesOf } from '@kubelab/world/helpers';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, formatValue, including, nslookupAddress } from '../match.js';
+import { absent, fieldAt, expect, formatValue, including, nslookupAddress } from '../match.js';
 import { output, startPod, untilRunning } from '../pods.js';
 import { sample } from '../samples.js';
 import type { ApiObject } from '../thing.js';
@@ -144,7 +144,7 @@ const endpoints: readonly Behaviour[] = [
   checkOnNodes("a Service's slices list its pods", async (lab) => {
     await service(lab, { selector: { app: 'pod' } });
     const { metadata } = await startPod(lab);
-    const addresses = [at(await untilRunning(lab), 'status.podIP')];
+    const addresses = [fieldAt(await untilRunning(lab), 'status.podIP')];
     const targetRef = { kind: 'Pod', name: 'pod', uid: metadata.uid };
     await lab.untilList('endpointslices', `${sliceLabel}=web`, [{ endpoints: [{ addresses, targetRef }] }]);
     await lab.remove('services', 'web');
@@ -153,7 +153,7 @@ const endpoints: readonly Behaviour[] = [
   checkOnNodes("a Service's Endpoints list its pods", async (lab) => {
     await service(lab, { selector: { app: 'pod' } });
     await startPod(lab);
-    const ip = at(await untilRunning(lab), 'status.podIP');
+    const ip = fieldAt(await untilRunning(lab), 'status.podIP');
     await untilEndpoints(lab, [{ addresses: [{ ip, targetRef: { name: 'pod' } }], ports: [{ port: 80 }] }]);
     await lab.remove('services', 'web');
     await lab.gone('endpoints', 'web');
@@ -187,7 +187,7 @@ const manualSlice = (name: string, ip: unknown, port: number) => ({
 /** Checks that two manually created EndpointSlices route a Service's two ports to these pods. */
 async function checkManualSlices(lab: Lab, names: readonly [string, string]): Promise<void> {
   const servers = await Promise.all([...new Set(names)].map((name) => startServer(lab, name)));
-  const addresses = servers.map((server) => at(server, 'status.podIP'));
+  const addresses = servers.map((server) => fieldAt(server, 'status.podIP'));
   const servicePorts = [
     { name: 'one', port: 80, targetPort: 8_080 },
     { name: 'two', port: 81, targetPort: 8_081 },
@@ -196,7 +196,7 @@ async function checkManualSlices(lab: Lab, names: readonly [string, string]): Pr
   const [first, second = first] = addresses;
   await lab.create('endpointslices', manualSlice('one', first, 8_080));
   await lab.create('endpointslices', manualSlice('two', second, 8_081));
-  const ip = at(created, 'spec.clusterIP');
+  const ip = fieldAt(created, 'spec.clusterIP');
   await Promise.all([
     untilResponds(lab, `http://${ip}:80/`, new RegExp(`^${names[0]} 8080`), 'first-client'),
     untilResponds(lab, `http://${ip}:81/`, new RegExp(`^${names[1]} 8081`), 'second-client'),
@@ -264,7 +264,7 @@ const traffic: readonly Behaviour[] = [
       selector: { app: 'web' },
       ports: [{ port: 80, targetPort: 8_080 }],
     });
-    const url = `http://${at(created, 'spec.clusterIP')}/`;
+    const url = `http://${fieldAt(created, 'spec.clusterIP')}/`;
     await startServer(lab, 'one');
     await untilResponds(lab, url, /^one /, 'first-client');
     await startServer(lab, 'two');
@@ -295,7 +295,7 @@ const affinity = checkOnNodes('a Service keeps a client at one pod while it is a
     ports: [{ port: 80, targetPort: 8_080 }],
     sessionAffinity: 'ClientIP',
   };
-  const address = at(await service(lab, spec), 'spec.clusterIP');
+  const address = fieldAt(await service(lab, spec), 'spec.clusterIP');
   await Promise.all([startServer(lab, 'one'), startServer(lab, 'two')]);
   await untilEndpoints(lab, [{ addresses: [{}, {}] }]);
   await lab.sleep(1_000);
@@ -379,7 +379,7 @@ const dns: readonly Behaviour[] = [
     untilResolves(lab, 'kubernetes.default.svc.cluster.local', nslookupAddress),
   ),
   withDns('pods resolve short names of Services', async (lab) => {
-    const ip = String(at(await service(lab), 'spec.clusterIP'));
+    const ip = String(fieldAt(await service(lab), 'spec.clusterIP'));
     const suffixes = ['', `.${lab.id}`, `.${lab.id}.svc`];
     const script = suffixes.map((suffix) => `getent hosts web${suffix} || nslookup web${suffix}`).join('; ');
     expect(
@@ -388,7 +388,7 @@ const dns: readonly Behaviour[] = [
     );
   }),
   withDns('DNS resolves a Service to its address', async (lab) => {
-    const ip = String(at(await service(lab), 'spec.clusterIP'));
+    const ip = String(fieldAt(await service(lab), 'spec.clusterIP'));
     await untilResolves(lab, `web.${lab.id}.svc.cluster.local`, new RegExp(ip.replaceAll('.', '\\.')));
   }),
   withDns('an external name is an alias in DNS, and then an address', async (lab) => {
@@ -399,14 +399,14 @@ const dns: readonly Behaviour[] = [
       ...current,
       spec: { ...propertiesOf(current.spec), type: 'ClusterIP', externalName: '', ports: [{ port: 80 }] },
     });
-    const ip = String(at(await lab.replace('services', 'web', put), 'spec.clusterIP'));
+    const ip = String(fieldAt(await lab.replace('services', 'web', put), 'spec.clusterIP'));
     await untilResolves(lab, name, new RegExp(ip.replaceAll('.', '\\.')), 'address');
   }),
   ...(['hostname', 'subdomain'] as const).map((part) =>
     withDns(`a pod's ${part} is in DNS`, async (lab) => {
       await service(lab, { clusterIP: 'None', selector: { app: 'pod' } });
       await startPod(lab, { spec: { hostname: 'first', subdomain: 'web' } });
-      const ip = String(at(await untilRunning(lab), 'status.podIP'));
+      const ip = String(fieldAt(await untilRunning(lab), 'status.podIP'));
       const name = `${part === 'hostname' ? 'first.' : ''}web.${lab.id}.svc.cluster.local`;
       await untilResolves(lab, name, new RegExp(ip.replaceAll('.', '\\.')));
     }),

@@ -3,7 +3,7 @@
 
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including } from '../match.js';
+import { absent, fieldAt, expect, including } from '../match.js';
 import { createUnscheduledPod, exec, logOf, output, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
 
@@ -140,7 +140,7 @@ const downward: readonly Behaviour[] = [
   check('containers know the Services of their namespace', async (lab) => {
     const spec = { ports: [{ port: 8_765, targetPort: 8_080 }], selector: { app: 'none' } };
     const service = await lab.create('services', { metadata: { name: 'fooservice' }, spec });
-    const ip = at(service, 'spec.clusterIP');
+    const ip = fieldAt(service, 'spec.clusterIP');
     // Wait for the new Service to reach the kubelet's cache.
     await lab.sleep(1_000);
     await expectEnv(lab, {}, [
@@ -170,7 +170,7 @@ async function expectMessage(
   const container = { ...shell(script), ...more, ...(args.length > 0 ? { args } : {}) };
   await startPod(lab, { container, spec: { restartPolicy: 'Never' } });
   const pod = await lab.until('pods', 'pod', terminated({ reason: /./ }));
-  expect(at(pod, 'status.containerStatuses.0.state.terminated.message') ?? '', wanted);
+  expect(fieldAt(pod, 'status.containerStatuses.0.state.terminated.message') ?? '', wanted);
 }
 
 const fallbackToLogs = { terminationMessagePolicy: 'FallbackToLogsOnError' };
@@ -270,10 +270,10 @@ async function checkInitFailure(lab: Lab, restartPolicy: string, status: object)
   const initContainers = [init('first', 'exit 1'), init('second', 'true')];
   await startPod(lab, { spec: { restartPolicy, initContainers } });
   const pod = await lab.until('pods', 'pod', { status });
-  expect(at(pod, 'status.conditions'), initialized('False', { reason: 'ContainersNotInitialized' }));
+  expect(fieldAt(pod, 'status.conditions'), initialized('False', { reason: 'ContainersNotInitialized' }));
   const waiting = { state: { running: absent, terminated: absent }, restartCount: 0 };
   expect(pod, { status: { containerStatuses: [waiting] } });
-  expect(at(pod, 'status.initContainerStatuses.1'), waiting);
+  expect(fieldAt(pod, 'status.initContainerStatuses.1'), waiting);
 }
 
 const initContainers: readonly Behaviour[] = [
@@ -285,9 +285,9 @@ const initContainers: readonly Behaviour[] = [
       const done = { state: { terminated: { exitCode: 0 } } };
       const phase = restartPolicy === 'Always' ? 'Running' : 'Succeeded';
       const pod = await lab.until('pods', 'pod', { status: { phase, initContainerStatuses: [done, done] } });
-      expect(at(pod, 'status.conditions'), initialized('True'));
+      expect(fieldAt(pod, 'status.conditions'), initialized('True'));
       const times = [0, 1].map((index) =>
-        String(at(pod, `status.initContainerStatuses.${index}.state.terminated.finishedAt`)),
+        String(fieldAt(pod, `status.initContainerStatuses.${index}.state.terminated.finishedAt`)),
       );
       expect(times, [...times].sort(), 'the order of their ends');
     }),
@@ -298,7 +298,7 @@ const initContainers: readonly Behaviour[] = [
   check('a failed init container is restarted and holds the others back', (lab) =>
     checkInitFailure(lab, 'Always', {
       phase: 'Pending',
-      initContainerStatuses: (list: unknown) => Number(at(list, '0.restartCount')) > 1,
+      initContainerStatuses: (list: unknown) => Number(fieldAt(list, '0.restartCount')) > 1,
     }),
   ),
 ];
@@ -325,7 +325,7 @@ const running: readonly Behaviour[] = [
     await addEphemeral(lab, 'debug');
     await addEphemeral(lab, 'more');
     const { spec } = await lab.read('pods', 'pod');
-    for (const name of ['debug', 'more']) expect(at(spec, 'ephemeralContainers'), including({ name }));
+    for (const name of ['debug', 'more']) expect(fieldAt(spec, 'ephemeralContainers'), including({ name }));
   }),
   check('a command runs over a WebSocket', async (lab) => {
     await startPod(lab);

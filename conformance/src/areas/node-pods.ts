@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import WebSocket from 'ws';
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, formatValue } from '../match.js';
+import { absent, fieldAt, expect, formatValue } from '../match.js';
 import { createUnscheduledPod, exec, logOf, output, startPod, untilRunning } from '../pods.js';
 import type { ApiObject } from '../thing.js';
 import { checkStatus, condition } from '../verbs.js';
@@ -158,7 +158,7 @@ async function createTaintedNode(lab: Lab, pods: Readonly<Record<string, number>
 async function setTaint(lab: Lab, isOn: boolean): Promise<void> {
   const labTaint = { key: 'lab', value: 'yes', effect: 'NoExecute' };
   await lab.replace('nodes', lab.id, (node) => {
-    const all = (at(node, 'spec.taints') ?? []) as { key: string }[];
+    const all = (fieldAt(node, 'spec.taints') ?? []) as { key: string }[];
     const others = all.filter(({ key }) => key !== 'lab');
     return { ...node, spec: { ...propertiesOf(node.spec), taints: isOn ? [...others, labTaint] : others } };
   });
@@ -266,7 +266,7 @@ const probes: readonly Behaviour[] = [
     let last = 0;
     await lab.wait(
       async () => {
-        const count = Number(at(await lab.read('pods', 'pod'), 'status.containerStatuses.0.restartCount'));
+        const count = Number(fieldAt(await lab.read('pods', 'pod'), 'status.containerStatuses.0.restartCount'));
         if (count < last) throw new Error(`fell from ${last} to ${count}`);
         last = count;
         return count >= 3 ? undefined : `is ${count}`;
@@ -280,8 +280,8 @@ const probes: readonly Behaviour[] = [
     const readinessProbe = { ...fastProbe, initialDelaySeconds, exec: { command: ['true'] } };
     await startPod(lab, { container: { readinessProbe } });
     const pod = await untilRunning(lab);
-    const started = Date.parse(String(at(pod, 'status.containerStatuses.0.state.running.startedAt')));
-    const conditions = at(pod, 'status.conditions') as { type: string; lastTransitionTime: string }[];
+    const started = Date.parse(String(fieldAt(pod, 'status.containerStatuses.0.state.running.startedAt')));
+    const conditions = fieldAt(pod, 'status.conditions') as { type: string; lastTransitionTime: string }[];
     const ready = Date.parse(conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
     expect(ready - started, (ms: number) => ms >= (initialDelaySeconds - 1) * 1_000, 'the delay');
   }),
@@ -305,7 +305,7 @@ async function startListener(lab: Lab): Promise<unknown> {
   const container = { image: 'node:22-alpine', command: undefined, args: ['-e', script] };
   const readinessProbe = { ...fastProbe, tcpSocket: { port: 8_080 } };
   await startPod(lab, { name: 'listener', container: { ...container, readinessProbe } });
-  return at(await untilRunning(lab, 'listener'), 'status.podIP');
+  return fieldAt(await untilRunning(lab, 'listener'), 'status.podIP');
 }
 
 async function untilRequested(lab: Lab, path: string): Promise<void> {
@@ -406,7 +406,7 @@ const resizes: readonly Behaviour[] = [
             ...current,
             spec: {
               ...propertiesOf(current.spec),
-              containers: [{ ...propertiesOf(at(current, 'spec.containers.0')), resources }],
+              containers: [{ ...propertiesOf(fieldAt(current, 'spec.containers.0')), resources }],
             },
           }),
           subresource,

@@ -3,7 +3,7 @@
 
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { absent, at, expect, including } from '../match.js';
+import { absent, fieldAt, expect, including } from '../match.js';
 import { createUnscheduledPod, startPod } from '../pods.js';
 
 const check = areaOf('scheduling');
@@ -119,7 +119,7 @@ export const scheduling: readonly Behaviour[] = [
     await lab.create('limitranges', { spec: range('1') });
     await lab.wait(async () => {
       const pod = await createUnscheduledPod(lab, { name: `try-${Date.now()}` });
-      return at(pod, 'spec.containers.0.resources.requests.cpu') === '100m' ? undefined : 'has no defaults';
+      return fieldAt(pod, 'spec.containers.0.resources.requests.cpu') === '100m' ? undefined : 'has no defaults';
     }, 'a new pod');
     const resources = { requests: { cpu: '100m' }, limits: { cpu: '500m' } };
     expect(await createUnscheduledPod(lab), { spec: { containers: [{ resources }] } });

@@ -3,7 +3,7 @@
 
 import { areaOf, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
-import { at, expect, formatValue } from '../match.js';
+import { fieldAt, expect, formatValue } from '../match.js';
 import { exec, logOf, output, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
 import type { Manifest } from '../thing.js';
@@ -482,7 +482,7 @@ const others: readonly Behaviour[] = [
     await Promise.all(pods.map(start));
     for (const name of pods) await untilRunning(lab, name);
     const pod = await lab.read('pods', 'a');
-    expect(at(pod, 'status.phase'), 'Running');
+    expect(fieldAt(pod, 'status.phase'), 'Running');
   }),
 ];
 

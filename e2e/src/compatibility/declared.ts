@@ -91,9 +91,9 @@ function commandFacts(command: Command, title: string): Facts {
     // facts.
     ...[0, 1, 2].filter((count) => requiredCount <= count).map((count) => `needs at most ${count} arguments`),
     ...command.aliases().map((alias) => `alias ${alias}`),
-    ...positionals.flatMap((argument, at) => [
-      `argument ${at + 1}`,
-      ...parameterFacts(`argument ${at + 1}`, argument),
+    ...positionals.flatMap((argument, index) => [
+      `argument ${index + 1}`,
+      ...parameterFacts(`argument ${index + 1}`, argument),
     ]),
     ...command.options.flatMap(flagFacts),
   ];

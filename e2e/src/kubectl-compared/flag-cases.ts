@@ -219,11 +219,11 @@ export function flagCases(): Case[] {
     const flags = [...verb.flags, ...commonFlags]
       .filter((flag) => !sharedFlags.test(flag))
       .map((flag) => flagVariants(title, flag));
-    const paired = flags.map((all) => all.filter((flag, at) => at === 0 || flag.startsWith('--dry-run')));
-    const pairs = paired.flatMap((firsts, at) =>
+    const paired = flags.map((all) => all.filter((flag, index) => index === 0 || flag.startsWith('--dry-run')));
+    const pairs = paired.flatMap((firsts, index) =>
       firsts.flatMap((first) =>
         paired
-          .slice(at + 1)
+          .slice(index + 1)
           .flat()
           .map((second) => [first, second]),
       ),

@@ -20,12 +20,12 @@ const deployment = (name: string, more = '') =>
     `spec: { ${workload(name)} }, ${available}`,
     `annotations: { note: old, deployment.kubernetes.io/revision: "3" }, ${more}`,
   );
-const revision = (image: string, at: number) =>
+const revision = (image: string, index: number) =>
   object(
     'apps/v1 ReplicaSet',
-    `web-${at + 1}`,
+    `web-${index + 1}`,
     `spec: { ${workload('web', image)} }`,
-    `annotations: { deployment.kubernetes.io/revision: "${at + 1}", kubernetes.io/change-cause: ${image} }, ${owner('Deployment', 'web')}`,
+    `annotations: { deployment.kubernetes.io/revision: "${index + 1}", kubernetes.io/change-cause: ${image} }, ${owner('Deployment', 'web')}`,
   );
 const pod = (name: string, spec: string, more = '') =>
   object('v1 Pod', name, `spec: { ${containers()}, automountServiceAccountToken: false, ${spec} }`, more);
@@ -139,7 +139,7 @@ export const staticObjects = [
   signingRequest,
   widget('sample', sample),
   widget('texts', { texts, a10: 1, a9: 2, aB: 3, a_: 4, on: 5 }),
-  ...['2', '500m', '1500m', '1'].map((size, at) => widget(`w${at * 4}`, { size, n: [3, -10, -2, 20][at] })),
+  ...['2', '500m', '1500m', '1'].map((size, index) => widget(`w${index * 4}`, { size, n: [3, -10, -2, 20][index] })),
 ];
 
 const loggingContainer = (name: string, end: string) =>

@@ -156,19 +156,19 @@ t.test('--sort-by orders quantities numerically, and --for accepts a quoted valu
 });
 
 t.test('apply skips other files in a manifest directory, and files over 64 MiB are rejected', async (t) => {
-  const at = (name: string) => join(cluster.directory, 'mixed', name);
-  mkdirSync(at(''));
-  writeFileSync(at('a.yaml'), configMap('mixed', '{}'));
-  writeFileSync(at('large.tar'), '');
-  truncateSync(at('large.tar'), 3 * 2 ** 30);
-  symlinkSync('nowhere', at('link'));
+  const pathOf = (name: string) => join(cluster.directory, 'mixed', name);
+  mkdirSync(pathOf(''));
+  writeFileSync(pathOf('a.yaml'), configMap('mixed', '{}'));
+  writeFileSync(pathOf('large.tar'), '');
+  truncateSync(pathOf('large.tar'), 3 * 2 ** 30);
+  symlinkSync('nowhere', pathOf('link'));
   t.equal(await kubectl('apply -f mixed'), 'configmap/mixed created');
   t.match(
     await kubectl('create cm large --from-file=mixed'),
     'mixed/large.tar: the file is larger than 64 MiB',
   );
   t.match(await kubectl('apply -f /dev/zero'), '/dev/zero: the file is larger than 64 MiB');
-  symlinkSync('nowhere', at('link.yaml'));
+  symlinkSync('nowhere', pathOf('link.yaml'));
   t.match(await kubectl('apply -f mixed'), 'open mixed/link.yaml: no such file');
 });
 

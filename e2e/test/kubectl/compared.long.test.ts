@@ -12,9 +12,9 @@ import { kubernetesVersion } from '../../src/kubernetes.js';
 
 const { KUBELAB_KUBECTL_CASES: caseFilter, KUBELAB_SEED: seed = '1' } = process.env;
 const { random } = createSimulation({ seed: Number(seed) });
-const generated = Array.from({ length: 30 }, (_, at) => [
-  applyCase(random, at),
-  jsonPathCase(random, at),
+const generated = Array.from({ length: 30 }, (_, index) => [
+  applyCase(random, index),
+  jsonPathCase(random, index),
 ]).flat();
 const commands = [...listedCases, ...flagCases()];
 /** The sample omits these cases, because they need a second cluster or spend time waiting. */

@@ -16,7 +16,7 @@ export function describeAutoscaler({ metadata, spec, status }: HorizontalPodAuto
     `CreationTimestamp:\t${timeText(metadata.creationTimestamp)}`,
     `Reference:\t${target?.kind}/${target?.name}`,
     'Metrics:\t( current / target )',
-    indented(metrics.map((metric, at) => metricLine(metric, status?.currentMetrics?.[at]))),
+    indented(metrics.map((metric, index) => metricLine(metric, status?.currentMetrics?.[index]))),
     `Min replicas:\t${spec?.minReplicas ?? '<unset>'}`,
     `Max replicas:\t${spec?.maxReplicas}`,
     section('Behavior', [

@@ -25,14 +25,14 @@ export function aligned(lines: Lines, padding = 2): string[] {
   const openColumns: { width: number }[] = [];
   const placed = rows.map((cells) => {
     openColumns.length = Math.min(openColumns.length, cells.length - 1);
-    for (const [at, cell] of cells.slice(0, -1).entries()) {
-      openColumns[at] ??= { width: 0 };
-      openColumns[at].width = Math.max(openColumns[at].width, cell.length + padding);
+    for (const [index, cell] of cells.slice(0, -1).entries()) {
+      openColumns[index] ??= { width: 0 };
+      openColumns[index].width = Math.max(openColumns[index].width, cell.length + padding);
     }
     return { cells, columns: [...openColumns] };
   });
   return placed.map(({ cells, columns }) =>
-    cells.map((cell, at) => cell.padEnd(columns[at]?.width ?? 0)).join(''),
+    cells.map((cell, index) => cell.padEnd(columns[index]?.width ?? 0)).join(''),
   );
 }
 

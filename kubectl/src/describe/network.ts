@@ -95,7 +95,7 @@ export function describeNetworkPolicy({ metadata, spec }: NetworkPolicy): Lines 
   const { policyTypes = [], podSelector } = spec ?? {};
   const direction = (name: 'ingress' | 'egress') => {
     if (!policyTypes.some((type) => type.toLowerCase() === name)) return `Not affecting ${name} traffic`;
-    const rules = (spec?.[name] ?? []).map((rule, at) => [at > 0 && '----------', ruleLines(rule, name)]);
+    const rules = (spec?.[name] ?? []).map((rule, index) => [index > 0 && '----------', ruleLines(rule, name)]);
     return section(
       `Allowing ${name} traffic`,
       rules.length > 0 ? rules : [`<none> (Selected pods are isolated for ${name} connectivity)`],

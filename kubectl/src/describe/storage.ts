@@ -56,7 +56,7 @@ function termLines(
         `${key} ${operator.toLowerCase()}${values.length > 0 ? ` [${values.join(', ')}]` : ''}`,
     ),
   );
-  return indented(texts.map((term, at) => listLines(`Term ${at}`, term)));
+  return indented(texts.map((term, index) => listLines(`Term ${index}`, term)));
 }
 
 export function describeVolume({ metadata, spec = {}, status }: PersistentVolume, session: Session): Lines {

@@ -66,8 +66,8 @@ export const functions = new Map(
     print: (...values) =>
       values
         .map(
-          (value, at) =>
-            (at === 0 || [typeof value, typeof values[at - 1]].includes('string') ? '' : ' ') + goText(value),
+          (value, index) =>
+            (index === 0 || [typeof value, typeof values[index - 1]].includes('string') ? '' : ' ') + goText(value),
         )
         .join(''),
     base64decode: (value) => {

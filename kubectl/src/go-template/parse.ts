@@ -53,8 +53,8 @@ export function parseTemplate(text: string): TemplateNode[] {
     openBlocks.push({ action: chained ?? block.action, pieces: chained?.body ?? block.action.otherwise });
   };
   const parts = text.split(action);
-  for (const [at, part] of parts.entries())
-    if (at % 2 === 0) add(applyTrimMarkers(part, parts[at - 1], parts[at + 1]));
+  for (const [index, part] of parts.entries())
+    if (index % 2 === 0) add(applyTrimMarkers(part, parts[index - 1], parts[index + 1]));
     else if (!/^(-\s)?\/\*/.test(part)) read(part.replace(/^-\s|\s-$/g, '').match(token) ?? []);
   if (openBlocks.length > 0) throw badTemplate('an {{end}} is missing');
   return top;

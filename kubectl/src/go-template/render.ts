@@ -63,9 +63,9 @@ function entriesOf(value: unknown): [unknown, unknown][] {
 }
 
 function bind({ variables, assigns }: Action, scope: Scope, values: readonly unknown[]): void {
-  for (const [at, name] of variables.entries()) {
+  for (const [index, name] of variables.entries()) {
     if (!assigns) scope.set(name, { value: undefined });
-    cellOf(name, scope).value = values.at(at - variables.length);
+    cellOf(name, scope).value = values.at(index - variables.length);
   }
 }
 

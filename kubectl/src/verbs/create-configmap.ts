@@ -14,7 +14,7 @@ export const createConfigMap: Verb = {
     const metadata = { name: session.newName() };
     const entries = await readDataFromFlags(session, 'ConfigMap');
     const isText = ([, bytes]: [string, Uint8Array]) =>
-      encoder.encode(decoder.decode(bytes)).every((byte, at) => byte === bytes[at]);
+      encoder.encode(decoder.decode(bytes)).every((byte, index) => byte === bytes[index]);
     const texts = entries.filter(isText).map(([key, bytes]) => [key, decoder.decode(bytes)]);
     const data = texts.length === 0 ? undefined : Object.fromEntries(texts);
     const binaryData = toBase64Data(entries.filter((entry) => !isText(entry)));

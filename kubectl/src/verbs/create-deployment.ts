@@ -15,12 +15,12 @@ export const createDeployment: Verb = {
     if (images.length > 1 && args.command.length > 0)
       throw new KubectlError('cannot specify multiple --image options and command');
     const port = args.integer('port');
-    const containers = images.map((image, at) => ({
+    const containers = images.map((image, index) => ({
       name: containerName(image),
       image,
       resources: {},
       command: args.command.length > 0 ? args.command : undefined,
-      ports: port !== undefined && port >= 0 && at === 0 ? [{ containerPort: port }] : undefined,
+      ports: port !== undefined && port >= 0 && index === 0 ? [{ containerPort: port }] : undefined,
     }));
     const labels = { app: name };
     const spec = {

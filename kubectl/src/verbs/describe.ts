@@ -21,8 +21,8 @@ export const describe: Verb = {
     const byPrefix = await prefixedObjects(session, targets);
     const found = byPrefix.length > 0 ? byPrefix : await readObjects(session, targets);
     if (found.length === 0) reportNoResources(session);
-    for (const [at, described] of found.entries()) {
-      if (at > 0 && byPrefix.length === 0) session.print('\n');
+    for (const [index, described] of found.entries()) {
+      if (index > 0 && byPrefix.length === 0) session.print('\n');
       for (const line of await descriptionOf(session, described)) session.print(line);
       if (byPrefix.length > 0) session.print('');
     }

@@ -74,7 +74,7 @@ function portsOf({ args }: Session, found: ObjectWithKind) {
   if (ports.length === 0 && args.text('cluster-ip') !== 'None')
     throw new KubectlError("couldn't find port via --port flag or introspection");
   const target = args.text('target-port');
-  return ports.flatMap((port, at) => {
+  return ports.flatMap((port, index) => {
     const declaredProtocols = declared
       .filter((other) => other.port === port)
       .map(({ protocol = 'TCP' }) => protocol);
@@ -82,9 +82,9 @@ function portsOf({ args }: Session, found: ObjectWithKind) {
       declaredProtocols.length === 0 || args.text('protocol')
         ? [args.text('protocol') ?? 'TCP']
         : declaredProtocols;
-    const name = ports.length > 1 ? `port-${at + 1}` : undefined;
+    const name = ports.length > 1 ? `port-${index + 1}` : undefined;
     return protocols.map((protocol) => ({
-      name: protocols.length > 1 ? `port-${at + 1}-${protocol.toLowerCase()}` : name,
+      name: protocols.length > 1 ? `port-${index + 1}-${protocol.toLowerCase()}` : name,
       port,
       protocol,
       targetPort: target === undefined || /^\d+$/.test(target) ? Number(target ?? port) : target,

@@ -105,9 +105,9 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
     else tables.push({ kind: target.kind, table });
   });
   const nonEmpty = tables.filter(({ table }) => table.rows.length > 0);
-  await session.each([...nonEmpty.entries()], async ([at, { kind, table }]) => {
+  await session.each([...nonEmpty.entries()], async ([index, { kind, table }]) => {
     const rows = table.rows.length > 1 ? sortedBy(args.text('sort-by'), table.rows) : table.rows;
-    if (at > 0 && !args.has('no-headers')) session.print('');
+    if (index > 0 && !args.has('no-headers')) session.print('');
     for (const line of tableFormat(
       kind,
       args,

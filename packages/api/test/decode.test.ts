@@ -93,13 +93,13 @@ t.test('schema fields that allow several types are decoded by the type of their 
       unknownFields,
     };
   };
-  const at = 'spec.versions[0].schema.openAPIV3Schema';
+  const schemaPath = 'spec.versions[0].schema.openAPIV3Schema';
   const rows: [unknown, unknown, string[]][] = [
     [{ additionalProperties: true }, { additionalProperties: true }, []],
     [
       { additionalProperties: { type: 'a', odd: 1 } },
       { additionalProperties: { type: 'a' } },
-      [`${at}.additionalProperties.odd`],
+      [`${schemaPath}.additionalProperties.odd`],
     ],
     [{ items: [{ type: 'a' }, {}] }, { items: [{ type: 'a' }, {}] }, []],
     [{ items: false }, {}, []],

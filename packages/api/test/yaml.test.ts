@@ -78,7 +78,7 @@ t.test('brackets and spaces inside strings and comments do not count as nesting'
 });
 
 t.test('nesting depth is limited in flow style, block style and JSON', async (t) => {
-  const nestedKeys = Array.from({ length: 150 }, (_, at) => `${' '.repeat(at)}a:`).join('\n');
+  const nestedKeys = Array.from({ length: 150 }, (_, index) => `${' '.repeat(index)}a:`).join('\n');
   t.match(
     apiErrorOf(() => parseYaml('['.repeat(5000))),
     tooDeep,
@@ -124,7 +124,7 @@ t.test('an alias that expands too far, or contains itself, is refused', async (t
   const ten = (name: string) => `[${Array.from({ length: 10 }, () => name).join(', ')}]`;
   const line = (name: string, of: string) => `${name}: &${name} ${ten(of)}\n`;
   const billionLaughs = ['x', '*a', '*b', '*c', '*d', '*e', '*f', '*g', '*h']
-    .map((of, at) => line('abcdefghi'.charAt(at), of))
+    .map((of, index) => line('abcdefghi'.charAt(index), of))
     .join('');
   t.match(
     apiErrorOf(() => parseYaml(billionLaughs)),
@@ -183,7 +183,7 @@ t.test('a body of 600 kB is parsed quickly', async (t) => {
 });
 
 t.test('a map with many keys takes linear time', async (t) => {
-  const keys = (count: number) => `a:\n${Array.from({ length: count }, (_, at) => `  k${at}: v\n`).join('')}`;
+  const keys = (count: number) => `a:\n${Array.from({ length: count }, (_, index) => `  k${index}: v\n`).join('')}`;
   // If each key were compared with all previous ones, this would take 450 million comparisons
   // and exceed the test's time limit.
   const value = parseYaml(keys(30_000));

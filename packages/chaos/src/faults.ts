@@ -51,10 +51,10 @@ export const faultTypes: readonly FaultType<Fault>[] = allTypes;
 export const faultKinds = faultTypes.map(({ kind }) => kind);
 
 /** Throws FaultError for an unknown kind. */
-export function faultTypeOf(kind: unknown, at = 'fault'): FaultType<Fault> {
+export function faultTypeOf(kind: unknown, fieldPath = 'fault'): FaultType<Fault> {
   const type = faultTypes.find((known) => known.kind === kind);
   if (type !== undefined) return type;
-  throw new FaultError(`${at}.kind`, `must be one of ${faultKinds.join(', ')}, not ${show(kind)}`);
+  throw new FaultError(`${fieldPath}.kind`, `must be one of ${faultKinds.join(', ')}, not ${show(kind)}`);
 }
 
 /**
@@ -63,10 +63,10 @@ export function faultTypeOf(kind: unknown, at = 'fault'): FaultType<Fault> {
  * in the same way (`64KB/s`), and rates are numbers or percentages (`5%`). Throws FaultError, also for fields
  * that the fault's kind does not have.
  */
-export function parseFault(value: unknown, at = 'fault'): Fault {
-  if (!isRecord(value)) throw new FaultError(at, 'must be an object with the field kind');
-  const type = faultTypeOf(value.kind, at);
-  const fields = new FieldReader(value, at, type.kind);
+export function parseFault(value: unknown, fieldPath = 'fault'): Fault {
+  if (!isRecord(value)) throw new FaultError(fieldPath, 'must be an object with the field kind');
+  const type = faultTypeOf(value.kind, fieldPath);
+  const fields = new FieldReader(value, fieldPath, type.kind);
   const fault: Fault = { ...type.parse(fields), ...fields.duration('duration', { least: 1 }) };
   fields.rejectUnknownFields();
   return fault;

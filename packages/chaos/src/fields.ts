@@ -37,9 +37,9 @@ export class FieldReader {
   readonly #kind: string;
   readonly #known = new Set(['kind']);
 
-  constructor(value: Readonly<Record<string, unknown>>, at: string, kind: string) {
+  constructor(value: Readonly<Record<string, unknown>>, basePath: string, kind: string) {
     this.#value = value;
-    this.#basePath = at;
+    this.#basePath = basePath;
     this.#kind = kind;
   }
 

@@ -101,7 +101,7 @@ export function uncutPodWarnings(cluster: Resolver, node: string): string[] {
 export function proxyCuts({ names }: Resolver, ends: PinnedEnds, oneWay: boolean): Effect[] {
   return names
     .filter((name) => kindOf(name) === 'kube-proxy')
-    .map((at) => ({ kind: 'proxyCut', at, ends, oneWay }));
+    .map((instance) => ({ kind: 'proxyCut', at: instance, ends, oneWay }));
 }
 
 /**
@@ -113,5 +113,5 @@ export function nodeControllerCuts(cluster: Resolver, node: string): Effect[] {
   if (requireAbility(cluster, node, 'cut').sharesNetwork) return [];
   return cluster.names
     .filter((name) => kindOf(name) === 'controller-manager')
-    .map((at) => ({ kind: 'link', at, to: node, fault: { blocked: true } }));
+    .map((instance) => ({ kind: 'link', at: instance, to: node, fault: { blocked: true } }));
 }

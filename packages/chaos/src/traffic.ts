@@ -33,5 +33,5 @@ export function trafficEffects(fault: TrafficFault, names: readonly string[], en
   const { component } = trafficCarriers[fault.kind];
   return names
     .filter((name) => kindOf(name) === component)
-    .map((at) => ({ kind: 'traffic', at, ...(ends && { ends }) }));
+    .map((instance) => ({ kind: 'traffic', at: instance, ...(ends && { ends }) }));
 }

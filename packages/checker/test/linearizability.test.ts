@@ -289,7 +289,7 @@ t.test(
     const history = simulateHistory(30_000, 10, 50);
     const operationOf = (entry: HistoryEntry<RegisterOperation>) => entry.operation;
     const write = history.findIndex(
-      (entry, at) => at > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== lost,
+      (entry, position) => position > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== lost,
     );
     const value = operationOf(history[write] ?? timed(0, 0, read('')));
     const victim = history.findIndex(

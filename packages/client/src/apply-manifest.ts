@@ -52,7 +52,7 @@ export async function applyManifest(
  */
 function removeNulls(value: unknown, path: string, paths: ReadonlySet<string | undefined>): number {
   if (Array.isArray(value))
-    return value.reduce((sum: number, item, at) => sum + removeNulls(item, `${path}[${at}]`, paths), 0);
+    return value.reduce((sum: number, item, index) => sum + removeNulls(item, `${path}[${index}]`, paths), 0);
   if (!isObject(value)) return 0;
   let removed = 0;
   for (const [key, field] of Object.entries(value)) {

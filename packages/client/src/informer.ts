@@ -41,10 +41,10 @@ export function keyOf(object: KubeObject): string {
 }
 
 export function splitKey(key: string): { namespace: string | undefined; name: string } {
-  const at = key.indexOf('/');
-  return at < 0
+  const slashIndex = key.indexOf('/');
+  return slashIndex < 0
     ? { namespace: undefined, name: key }
-    : { namespace: key.slice(0, at), name: key.slice(at + 1) };
+    : { namespace: key.slice(0, slashIndex), name: key.slice(slashIndex + 1) };
 }
 
 /**

@@ -61,8 +61,8 @@ function parseProgramArgs(json: string): string[] {
  */
 export function withKubeconfigDefaults(args: readonly string[], name: () => string): readonly string[] {
   const has = (flag: string) => args.some((argument) => argument.split('=')[0] === `--${flag}`);
-  const isEmpty = (argument: string, at: number) =>
-    argument === '--kubeconfig=' || (argument === '--kubeconfig' && args[at + 1] === '');
+  const isEmpty = (argument: string, index: number) =>
+    argument === '--kubeconfig=' || (argument === '--kubeconfig' && args[index + 1] === '');
   if (!has('kubeconfig') || args.some(isEmpty)) return args;
   const withoutPort = ['--listen=127.0.0.1:0', '--ca-file=', '--cert-file=', '--key-file='];
   return [`--name=${name()}`, '--apiserver=', ...(has('cert-file') ? [] : withoutPort), ...args];

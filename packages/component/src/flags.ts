@@ -173,9 +173,9 @@ function parseAddress(name: string, text: string): Address {
 }
 
 function parseMember(name: string, text: string): [string, Address] {
-  const at = text.indexOf('=');
-  if (at < 1) throw new FlagError(`--${name} must be NAME=HOST:PORT,..., not '${text}'`);
-  return [text.slice(0, at), parseAddress(name, text.slice(at + 1))];
+  const separatorIndex = text.indexOf('=');
+  if (separatorIndex < 1) throw new FlagError(`--${name} must be NAME=HOST:PORT,..., not '${text}'`);
+  return [text.slice(0, separatorIndex), parseAddress(name, text.slice(separatorIndex + 1))];
 }
 
 /** Returns the text of --help. */

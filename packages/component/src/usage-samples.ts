@@ -82,8 +82,8 @@ function latency(before: Distribution | undefined, now: Distribution | undefined
   const mean = (now.sum - (before?.sum ?? 0)) / count;
   let rank = count * 0.99;
   let lower = 0;
-  for (const [at, upper] of now.bounds.entries()) {
-    const inBucket = (now.counts[at] ?? 0) - (before?.counts[at] ?? 0);
+  for (const [bucket, upper] of now.bounds.entries()) {
+    const inBucket = (now.counts[bucket] ?? 0) - (before?.counts[bucket] ?? 0);
     if (inBucket >= rank) return { mean, p99: lower + ((upper - lower) * rank) / inBucket };
     rank -= inBucket;
     lower = upper;

@@ -10,7 +10,7 @@ t.test('without follow, a feed sends all existing records and then unsubscribes'
     send: ({ head }) => heads.push(head) > 0,
     writable: async () => undefined,
   };
-  const recent = Array.from({ length: 4_500 }, (_, at) => at);
+  const recent = Array.from({ length: 4_500 }, (_, index) => index);
   let listeners = 0;
   const feed: Feed<number> = {
     recent,
@@ -20,12 +20,12 @@ t.test('without follow, a feed sends all existing records and then unsubscribes'
         listeners -= 1;
       };
     },
-    plain: (at) => ({ at }),
+    plain: (index) => ({ at: index }),
   };
   await followFeed(createRealWorld({ host: '127.0.0.1' }), stream, feed, false);
   t.strictSame(
     heads.flat(),
-    recent.map((at) => ({ at })),
+    recent.map((index) => ({ at: index })),
   );
   t.equal(heads.length, 3, '4,500 records are sent in batches of up to 2,000');
   t.equal(listeners, 0);

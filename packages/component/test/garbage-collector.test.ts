@@ -11,10 +11,10 @@ function gapBytes(): number {
 
 t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cache", async (t) => {
   const tag = cachedDataVersionTag();
-  const objects: unknown[] = Array.from({ length: 600_000 }, (_, at) => ({ at }));
+  const objects: unknown[] = Array.from({ length: 600_000 }, (_, index) => ({ at: index }));
   collectGarbage('major');
   // Free every fourth object to fragment the heap. V8 does not compact pages whose objects are mostly alive.
-  for (let at = 0; at < objects.length; at += 4) objects[at] = undefined;
+  for (let index = 0; index < objects.length; index += 4) objects[index] = undefined;
   collectGarbage('major');
   collectGarbage('major');
   const before = gapBytes();

@@ -27,7 +27,7 @@ function fakeProcess() {
    */
   const checks = async (count: number, work = { cpuMs: 0, garbage: 0 }) => {
     const before = memory.collections;
-    for (let at = 0; at < count; at += 1) {
+    for (let index = 0; index < count; index += 1) {
       memory.cpuMs += work.cpuMs;
       memory.garbage += work.garbage;
       await check();

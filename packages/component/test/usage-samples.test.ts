@@ -27,7 +27,7 @@ t.test('sampleUsage records request rates and latencies in the journal every ten
   const samples = (journal.read('usage', 0, 1e6)?.lines ?? []).map((line): UsageSample => JSON.parse(line));
   // `figures` names the metrics. Their values begin in the fourth column of a row.
   const values = samples.map(({ figures, rows: [row = []] }) =>
-    Object.fromEntries(figures.map((name, at) => [name, row[at + 3]])),
+    Object.fromEntries(figures.map((name, index) => [name, row[index + 3]])),
   );
   t.strictSame(values, [
     { requests: 2, errors: 1, request: 0.06, requestP99: 0.55, queued: 7 },

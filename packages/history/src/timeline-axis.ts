@@ -39,7 +39,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   const mark = (step: IncidentStep) =>
     element('a', {
       class: classes('story-mark', { 'is-main': step.isMain, 'is-failure': isFailure(step) }),
-      style: `left:${percent(scale.at(step.timeMs))}`,
+      style: `left:${percent(scale.positionOf(step.timeMs))}`,
       href: links.step(rowOf.get(step) ?? step.number),
       title: `${offsetText(step.timeMs - incident.startMs)} ${step.instance} ${step.text}`,
       tabindex: -1,
@@ -89,7 +89,7 @@ function legendOf(chart: Markup): Markup {
 
 function overlapLines({ overlapping = [] }: Incident, scale: TimeScale): Markup[] {
   return overlapping
-    .filter(({ fromMs }) => scale.at(fromMs) < 1)
+    .filter(({ fromMs }) => scale.positionOf(fromMs) < 1)
     .map((other) => {
       const attributes = {
         class: 'story-gap is-unknown',
@@ -103,7 +103,7 @@ function overlapLines({ overlapping = [] }: Incident, scale: TimeScale): Markup[
 }
 
 const intervalStyle = ({ fromMs, toMs }: Interval, scale: TimeScale) =>
-  rangeStyle(scale.at(fromMs), toMs === undefined ? 1 : scale.at(toMs));
+  rangeStyle(scale.positionOf(fromMs), toMs === undefined ? 1 : scale.positionOf(toMs));
 
 /**
  * Draws a band for the API's writes, its reads, and each affected Service. Outages of other incidents are
@@ -117,7 +117,7 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
     bandOf({ name, title }, layers.flat(), scale);
   const unmeasured = gaps(effect.unmeasured, 'unknown', 'unknown');
   const isVisible = ({ fromMs, toMs }: Interval) =>
-    scale.at(fromMs) < 1 && (toMs === undefined || scale.at(toMs) > 0);
+    scale.positionOf(fromMs) < 1 && (toMs === undefined || scale.positionOf(toMs) > 0);
   const otherOutages = (outagesOf: (other: Effect) => readonly Interval[]) =>
     overlapping.flatMap(({ id, effect: other }) =>
       gaps(other === undefined ? [] : outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
@@ -238,7 +238,7 @@ function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLin
       if (wait === undefined || drawn.some(({ fromMs, toMs }) => fromMs < wait.toMs && wait.fromMs < toMs))
         return [];
       drawn.push(wait);
-      const [from, to] = [scale.at(wait.fromMs), scale.at(wait.toMs)];
+      const [from, to] = [scale.positionOf(wait.fromMs), scale.positionOf(wait.toMs)];
       const duration = spanText(wait.toMs - wait.fromMs);
       const isNarrow = to - from < barWidthMin.duration;
       const attributes = {
@@ -260,12 +260,12 @@ function bars(rows: readonly TimelineRow[], scale: TimeScale, links: TimelineLin
  */
 function background(incident: Incident, scale: TimeScale): Markup {
   const { startMs, recoveredMs, state, effect, repairedMs } = incident;
-  const end = recoveredMs === undefined ? Number(state === 'ongoing') : scale.at(recoveredMs);
+  const end = recoveredMs === undefined ? Number(state === 'ongoing') : scale.positionOf(recoveredMs);
   const outage = {
     class: 'story-outage',
     style:
       effect === undefined
-        ? rangeStyle(scale.at(startMs), Math.max(scale.at(startMs), end))
+        ? rangeStyle(scale.positionOf(startMs), Math.max(scale.positionOf(startMs), end))
         : intervalStyle({ fromMs: startMs, toMs: repairedMs }, scale),
   };
   const recovery = { class: classes('story-flag', { 'is-late': end > 0.5 }), style: `left:${percent(end)}` };

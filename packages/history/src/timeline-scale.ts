@@ -14,7 +14,7 @@ const tickDistanceMin = 0.085;
 
 /** Maps times to positions from 0 to 1 on the time axis of an incident report. */
 export interface TimeScale {
-  at(timeMs: number): number;
+  positionOf(timeMs: number): number;
   readonly ticks: readonly { readonly at: number; readonly text: string }[];
   /** Pauses that are drawn shorter than they were. */
   readonly cuts: readonly { readonly from: number; readonly to: number; readonly ms: number }[];
@@ -56,21 +56,21 @@ export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale
       timeMs - (times[0] ?? startMs),
     );
   const totalMs = Math.max(1, drawnMs(times.at(-1) ?? startMs));
-  const at = (timeMs: number) => Math.min(1, Math.max(0, drawnMs(timeMs) / totalMs));
+  const positionOf = (timeMs: number) => Math.min(1, Math.max(0, drawnMs(timeMs) / totalMs));
   const everyMs = roundInterval(totalMs / 9);
   const linearMs = (cutPauses[0]?.fromMs ?? times.at(-1) ?? startMs) - startMs;
   const regular = Array.from({ length: Math.floor(linearMs / everyMs) + 1 }, (_, index) => index * everyMs);
   const ticks: { at: number; text: string }[] = [];
   for (const ms of [...regular, ...cutPauses.map(({ toMs }) => toMs - startMs)]) {
-    const tick = { at: at(startMs + ms), text: ms === 0 ? '0' : spanText(ms).replace(/\.0| 0 \w+$/, '') };
+    const tick = { at: positionOf(startMs + ms), text: ms === 0 ? '0' : spanText(ms).replace(/\.0| 0 \w+$/, '') };
     if (tick.at - (ticks.at(-1)?.at ?? -1) >= tickDistanceMin) ticks.push(tick);
   }
   const cuts = cutPauses.map((pause) => ({
-    from: at(pause.fromMs),
-    to: at(pause.toMs),
+    from: positionOf(pause.fromMs),
+    to: positionOf(pause.toMs),
     ms: lengthOf(pause),
   }));
-  return { at, ticks, cuts };
+  return { positionOf, ticks, cuts };
 }
 
 const intervalsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 2e4, 3e4, 6e4, 12e4, 3e5, 6e5];

@@ -49,16 +49,16 @@ t.test('the total timer wait includes only the main causal chain, up to the reco
 
 t.test('the time axis is true to scale until the recovery, and compresses the following hour', async (t) => {
   const incident = lostNode(3);
-  const { at, ticks, cuts } = timeScale(incident, []);
-  t.equal(at(startMs + 5_000).toFixed(4), (at(startMs + 10_000) / 2).toFixed(4));
-  t.ok(at(startMs + 10_400) > 0.85);
+  const { positionOf, ticks, cuts } = timeScale(incident, []);
+  t.equal(positionOf(startMs + 5_000).toFixed(4), (positionOf(startMs + 10_000) / 2).toFixed(4));
+  t.ok(positionOf(startMs + 10_400) > 0.85);
   t.match(cuts, [{ to: 1, ms: 3_589_600 }]);
   t.strictSame(
     ticks.map(({ text }) => text),
     ['0', '2 s', '4 s', '6 s', '8 s', '10 s', '1 h'],
   );
   const moment = timeScale({ ...incident, recoveredMs: startMs, steps: incident.steps.slice(0, 1) }, []);
-  t.equal(moment.at(startMs), 0, 'a report without a duration');
+  t.equal(moment.positionOf(startMs), 0, 'a report without a duration');
 });
 
 t.test('an arrow runs from its cause to its effect, and bypasses the steps in between', async (t) => {

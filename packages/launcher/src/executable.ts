@@ -45,8 +45,8 @@ export function launcherExecutable(architecture: Architecture): Uint8Array {
   // Elf64_Phdr: the whole file is loaded, readable and executable.
   file.writeUInt32LE(1, 64);
   file.writeUInt32LE(5, 68);
-  for (const at of [80, 88]) file.writeBigUInt64LE(loadAddress, at);
-  for (const at of [96, 104]) file.writeBigUInt64LE(BigInt(file.length), at);
+  for (const offset of [80, 88]) file.writeBigUInt64LE(loadAddress, offset);
+  for (const offset of [96, 104]) file.writeBigUInt64LE(BigInt(file.length), offset);
   file.writeBigUInt64LE(0x10000n, 112);
   return file;
 }

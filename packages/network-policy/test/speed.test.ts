@@ -3,34 +3,34 @@ import { allowed, PolicyIndex } from '../src/index.js';
 import { labelled, policy, selectNamespace, selectPod } from './world.js';
 
 t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s of CPU time', async (t) => {
-  const spaces = Array.from({ length: 20 }, (_, at) => `n${at}`);
+  const spaces = Array.from({ length: 20 }, (_, i) => `n${i}`);
   const namespaces = spaces.map((name) => ({
     apiVersion: 'v1',
     kind: 'Namespace',
     metadata: { name, labels: { ns: name } },
   }));
-  const pods = Array.from({ length: 1000 }, (_, at) => ({
+  const pods = Array.from({ length: 1000 }, (_, i) => ({
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: `p${at}`, namespace: spaces[at % 20] ?? '', labels: { pod: `${at % 7}` } },
+    metadata: { name: `p${i}`, namespace: spaces[i % 20] ?? '', labels: { pod: `${i % 7}` } },
     spec: { containers: [] },
-    status: { podIP: `10.244.${at >> 8}.${at & 255}`, hostIP: '192.0.2.1' },
+    status: { podIP: `10.244.${i >> 8}.${i & 255}`, hostIP: '192.0.2.1' },
   }));
-  const policies = Array.from({ length: 200 }, (_, at) =>
+  const policies = Array.from({ length: 200 }, (_, i) =>
     policy(
       {
-        podSelector: selectPod(`${at % 7}`),
+        podSelector: selectPod(`${i % 7}`),
         ingress: [
           { from: [{ ipBlock: { cidr: '198.51.100.0/24' } }], ports: [{ port: 81 }] },
           {
             from: [
-              { namespaceSelector: selectNamespace(`n${at % 13}`), podSelector: labelled({ pod: '3' }) },
+              { namespaceSelector: selectNamespace(`n${i % 13}`), podSelector: labelled({ pod: '3' }) },
             ],
             ports: [{ port: 80 }],
           },
         ],
       },
-      { name: `policy-${at}`, namespace: spaces[at % 20] ?? '' },
+      { name: `policy-${i}`, namespace: spaces[i % 20] ?? '' },
     ),
   );
   const before = process.cpuUsage();

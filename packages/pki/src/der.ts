@@ -25,15 +25,15 @@ interface Element {
  */
 export function elements(der: Uint8Array): Element[] {
   const found: Element[] = [];
-  for (let at = 0; at < der.length; ) {
-    const [tag = 0, first = 0] = der.subarray(at, at + 2);
+  for (let offset = 0; offset < der.length; ) {
+    const [tag = 0, first = 0] = der.subarray(offset, offset + 2);
     const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
-    const digits = der.subarray(at + 2, at + 2 + lengthBytes);
+    const digits = der.subarray(offset + 2, offset + 2 + lengthBytes);
     const length = first < 0x80 ? first : digits.reduce((sum, digit) => sum * 256 + digit, 0);
-    const start = at + 2 + lengthBytes;
+    const start = offset + 2 + lengthBytes;
     if (first === 0x80 || start + length > der.length) throw new Error('an element is cut off');
     found.push({ tag, body: der.subarray(start, start + length) });
-    at = start + length;
+    offset = start + length;
   }
   return found;
 }

@@ -53,6 +53,6 @@ function singleElementBody(der: Uint8Array, tag: number): Uint8Array {
 
 function utf32(bytes: Uint8Array): string {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const points = Array.from({ length: bytes.byteLength / 4 }, (_, at) => view.getUint32(at * 4));
+  const points = Array.from({ length: bytes.byteLength / 4 }, (_, index) => view.getUint32(index * 4));
   return String.fromCodePoint(...points);
 }

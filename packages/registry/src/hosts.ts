@@ -196,7 +196,7 @@ const foreignKeyNames: Readonly<Record<string, RegExp>> = {
 function isMisspelling(name: string, key: string): boolean {
   const shortened = (word: string) => [
     word,
-    ...[...word].map((_, at) => word.slice(0, at) + word.slice(at + 1)),
+    ...[...word].map((_, index) => word.slice(0, index) + word.slice(index + 1)),
   ];
   if (foreignKeyNames[key]?.test(name)) return true;
   return (
@@ -265,9 +265,9 @@ async function loadTlsSettings(
 ): Promise<TlsSettings | undefined> {
   const { field } = table;
   const read = async (name: string) => {
-    const at = name.startsWith('/') ? name : `${directory}/${name}`;
-    const text = await textOf(world, at, readPemFile);
-    if (text === undefined) throw new RegistryError('invalid', `${path} names ${at}, which does not exist`);
+    const filePath = name.startsWith('/') ? name : `${directory}/${name}`;
+    const text = await textOf(world, filePath, readPemFile);
+    if (text === undefined) throw new RegistryError('invalid', `${path} names ${filePath}, which does not exist`);
     return text;
   };
   const names = (value: unknown) => [value ?? []].flat().map(String);

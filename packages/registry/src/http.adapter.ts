@@ -213,11 +213,11 @@ class TunnelAgent extends HttpsAgent {
   }
 
   async #throughProxy(proxy: URL, target: Target): Promise<Duplex> {
-    const at = addressOf(proxy);
-    const socket = await dial(this.#options, at);
+    const proxyAddress = addressOf(proxy);
+    const socket = await dial(this.#options, proxyAddress);
     const proxySocket =
       proxy.protocol === 'https:'
-        ? await this.#startTls(socket, { servername: serverName(at.host), host: at.host, ca: authorities() })
+        ? await this.#startTls(socket, { servername: serverName(proxyAddress.host), host: proxyAddress.host, ca: authorities() })
         : socket;
     return tunnel(proxySocket, target, proxyAuthorization(proxy));
   }

@@ -68,7 +68,7 @@ function matchesImage({ host, port, path }: Entry, { registry, repository }: Ima
     port === registryPort &&
     wanted.length === labels.length &&
     `/${repository}`.startsWith(path) &&
-    wanted.every((pattern, at) => glob(pattern).test(labels[at] ?? ''))
+    wanted.every((pattern, index) => glob(pattern).test(labels[index] ?? ''))
   );
 }
 

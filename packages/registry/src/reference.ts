@@ -35,9 +35,9 @@ export const isDigest = (text: string): boolean => typeof text === 'string' && d
  * `localhost`. Throws ImageNameError.
  */
 export function parseReference(text: string): ImageReference {
-  const at = text.indexOf('@');
-  const digest = at < 0 ? undefined : text.slice(at + 1);
-  const named = at < 0 ? text : text.slice(0, at);
+  const atIndex = text.indexOf('@');
+  const digest = atIndex < 0 ? undefined : text.slice(atIndex + 1);
+  const named = atIndex < 0 ? text : text.slice(0, atIndex);
   const colon = named.indexOf(':', named.lastIndexOf('/') + 1);
   const path = colon < 0 ? named : named.slice(0, colon);
   const tag = colon < 0 ? undefined : named.slice(colon + 1);

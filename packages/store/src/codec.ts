@@ -62,7 +62,7 @@ function readKeyRange(reader: ByteReader): KeyRange {
 }
 
 function bitsOf(...flags: readonly (boolean | undefined)[]): number {
-  return flags.reduce<number>((bits, flag, at) => bits | (flag === true ? 1 << at : 0), 0);
+  return flags.reduce<number>((bits, flag, bitIndex) => bits | (flag === true ? 1 << bitIndex : 0), 0);
 }
 
 /** Order: key, end, limit, revision, flags, then sorting and bounds if their flags are set. */

@@ -5,12 +5,12 @@ import type { Key } from './contract.js';
  * means everything from the prefix on.
  */
 export function prefixEnd(prefix: Key): Key {
-  for (let at = prefix.byteLength - 1; at >= 0; at -= 1) {
-    const byte = prefix[at] ?? 0xff;
+  for (let index = prefix.byteLength - 1; index >= 0; index -= 1) {
+    const byte = prefix[index] ?? 0xff;
     if (byte === 0xff) continue;
     // Copy explicitly: slice() of a Buffer would share its memory and change the prefix.
-    const end = new Uint8Array(prefix.subarray(0, at + 1));
-    end[at] = byte + 1;
+    const end = new Uint8Array(prefix.subarray(0, index + 1));
+    end[index] = byte + 1;
     return end;
   }
   return new Uint8Array([0]);

@@ -216,10 +216,10 @@ t.test('a revision that is too large for one response is split into fragments, a
 });
 
 t.test('a large range read returns all keys at a single revision despite concurrent writes', async (t) => {
-  const keys = Array.from({ length: 12_000 }, (_, at) => `/big/${String(at).padStart(6, '0')}`);
+  const keys = Array.from({ length: 12_000 }, (_, index) => `/big/${String(index).padStart(6, '0')}`);
   const value = Buffer.alloc(1_000, 1);
-  for (let at = 0; at < keys.length; at += 120) {
-    const success = keys.slice(at, at + 120).map((key) => ({ type: 'put', key: bytes(key), value }) as const);
+  for (let index = 0; index < keys.length; index += 120) {
+    const success = keys.slice(index, index + 120).map((key) => ({ type: 'put', key: bytes(key), value }) as const);
     await store.txn({ compare: [], success, failure: [] });
   }
   const range = store.range({ key: bytes('/big/'), rangeEnd: prefixEnd(bytes('/big/')) });
@@ -239,7 +239,7 @@ t.test('a progress notification arrives after all earlier events, even with a sl
   const responses = watch[Symbol.asyncIterator]();
   const { header } = await next(responses);
   for (let n = 0; n < 10; n += 1) {
-    await Promise.all(Array.from({ length: 50 }, (_, at) => put(`/p/${n}-${at}`, 'x'.repeat(1_000))));
+    await Promise.all(Array.from({ length: 50 }, (_, index) => put(`/p/${n}-${index}`, 'x'.repeat(1_000))));
     const until = (await put('/not/watched', String(n))).header.revision;
     const seen = new Set<number>();
     watch.requestProgress();

@@ -135,7 +135,7 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
   await reader;
   t.strictSame(
     seen,
-    Array.from({ length: written }, (_, at) => String(at)),
+    Array.from({ length: written }, (_, index) => String(index)),
   );
   t.strictSame(
     revisions,
@@ -159,7 +159,7 @@ t.test('a server is refused if its certificate has another name', async (sub) =>
 /** Runs `body` while the member that the store currently uses hangs. */
 async function withPausedMember(body: (name: string) => Promise<void>): Promise<void> {
   const { name } = await store.status();
-  const member = etcd.members.find((_, at) => name === `m${at}`);
+  const member = etcd.members.find((_, index) => name === `m${index}`);
   if (member === undefined) throw new Error(`who is ${name}?`);
   member.pause();
   try {

@@ -34,7 +34,7 @@ export async function startEtcd({ members = 1, tls }: EtcdClusterOptions = {}): 
   const directory = await mkdtemp(join(tmpdir(), 'etcd-'));
   const ports = await freePorts(2 * members);
   const peers = ports.slice(members).map((port) => `http://127.0.0.1:${port}`);
-  const initialCluster = peers.map((url, at) => `m${at}=${url}`).join(',');
+  const initialCluster = peers.map((url, index) => `m${index}=${url}`).join(',');
   const security =
     tls === undefined
       ? []
@@ -44,12 +44,12 @@ export async function startEtcd({ members = 1, tls }: EtcdClusterOptions = {}): 
           ['--trusted-ca-file', tls.caFile],
           ['--client-cert-auth=true'],
         ];
-  const started = ports.slice(0, members).map((port, at) => {
+  const started = ports.slice(0, members).map((port, index) => {
     const clientUrl = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`;
-    const peerUrl = peers[at] ?? '';
+    const peerUrl = peers[index] ?? '';
     const args = [
-      ['--name', `m${at}`],
-      ['--data-dir', join(directory, `m${at}`)],
+      ['--name', `m${index}`],
+      ['--data-dir', join(directory, `m${index}`)],
       ['--listen-client-urls', clientUrl],
       ['--advertise-client-urls', clientUrl],
       ['--listen-peer-urls', peerUrl],

@@ -180,9 +180,9 @@ function oldServerWith(
     range: async (request) => {
       const { revision = 0, minModRevision = 0, countOnly } = request;
       const keys = new Map<string, KeyValue>();
-      for (const [at, key, alive] of changes) {
-        if (at > revision || !inRange(bytes(key), request)) continue;
-        if (alive) keys.set(key, kv(key, at));
+      for (const [changeRevision, key, alive] of changes) {
+        if (changeRevision > revision || !inRange(bytes(key), request)) continue;
+        if (alive) keys.set(key, kv(key, changeRevision));
         else keys.delete(key);
       }
       const kvs = [...keys.values()].filter(({ modRevision }) => modRevision >= minModRevision);

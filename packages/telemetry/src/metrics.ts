@@ -111,9 +111,9 @@ export class Histogram implements Metric {
     series.sum += value;
     series.count += 1;
     const buckets = this.#buckets;
-    let at = 0;
-    while (at < buckets.length && !(value <= (buckets[at] ?? 0))) at += 1;
-    if (at < buckets.length) series.counts[at] = (series.counts[at] ?? 0) + 1;
+    let bucketIndex = 0;
+    while (bucketIndex < buckets.length && !(value <= (buckets[bucketIndex] ?? 0))) bucketIndex += 1;
+    if (bucketIndex < buckets.length) series.counts[bucketIndex] = (series.counts[bucketIndex] ?? 0) + 1;
   }
 
   distribution(): Distribution {
@@ -121,8 +121,8 @@ export class Histogram implements Metric {
     for (const { counts, sum, count } of this.#series.all().values()) {
       all.sum += sum;
       all.count += count;
-      for (let at = 0; at < counts.length; at += 1)
-        all.counts[at] = (all.counts[at] ?? 0) + (counts[at] ?? 0);
+      for (let bucketIndex = 0; bucketIndex < counts.length; bucketIndex += 1)
+        all.counts[bucketIndex] = (all.counts[bucketIndex] ?? 0) + (counts[bucketIndex] ?? 0);
     }
     return all;
   }
@@ -132,8 +132,8 @@ export class Histogram implements Metric {
       this.#header +
       this.#series.lines((name, labels, { counts, sum, count }) => {
         let cumulative = 0;
-        const rows = this.#buckets.map((bound, at) => {
-          cumulative += counts[at] ?? 0;
+        const rows = this.#buckets.map((bound, bucketIndex) => {
+          cumulative += counts[bucketIndex] ?? 0;
           return `${name}_bucket${braced(joinLabels(labels, `le="${bound}"`))} ${cumulative}\n`;
         });
         rows.push(`${name}_bucket${braced(joinLabels(labels, 'le="+Inf"'))} ${count}\n`);

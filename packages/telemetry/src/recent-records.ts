@@ -35,9 +35,9 @@ export class RecentRecords<T> {
 
   add(record: T, bytes: number): void {
     if (this.#count === this.#countMax) this.#dropOldest();
-    const at = (this.#first + this.#count) % this.#countMax;
-    this.#ring[at] = record;
-    this.#sizes[at] = bytes;
+    const index = (this.#first + this.#count) % this.#countMax;
+    this.#ring[index] = record;
+    this.#sizes[index] = bytes;
     this.#count += 1;
     this.#bytes += bytes;
     while (this.#bytes > this.#bytesMax && this.#count > 1) this.#dropOldest();
@@ -80,8 +80,8 @@ export class RecentRecords<T> {
 
   #ringRecords(): T[] {
     const records: T[] = [];
-    for (let at = 0; at < this.#count; at += 1) {
-      const retained = this.#ring[(this.#first + at) % this.#countMax];
+    for (let index = 0; index < this.#count; index += 1) {
+      const retained = this.#ring[(this.#first + index) % this.#countMax];
       if (retained !== undefined) records.push(retained);
     }
     return records;

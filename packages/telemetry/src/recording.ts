@@ -402,14 +402,14 @@ const shapes: Readonly<Record<Kind, { readonly wrong: (value: unknown) => string
 
 /** Checks the optional fields in a list of RaftMemberStatus. */
 function raftDetailsError(members: unknown): string {
-  for (const [at, { terms, electionTimer }] of (isListOf(members, {}) ? members : []).entries()) {
+  for (const [index, { terms, electionTimer }] of (isListOf(members, {}) ? members : []).entries()) {
     const termsError = terms === undefined ? '' : listError(terms, { index: 'number', term: 'number' });
-    if (termsError !== '') return `[${at}].terms${termsError}`;
+    if (termsError !== '') return `[${index}].terms${termsError}`;
     const timerError =
       electionTimer === undefined
         ? ''
         : fieldsError(electionTimer, { timeoutMs: 'number', leftMs: 'number' });
-    if (timerError !== '') return `[${at}].electionTimer${timerError}`;
+    if (timerError !== '') return `[${index}].electionTimer${timerError}`;
   }
   return '';
 }
@@ -422,9 +422,9 @@ function fieldsError(value: unknown, fields: Fields): string {
 
 function listError(value: unknown, fields: Fields): string {
   if (!Array.isArray(value)) return ': must be a list';
-  for (const [at, item] of value.entries()) {
+  for (const [index, item] of value.entries()) {
     const wrong = fieldsError(item, fields);
-    if (wrong !== '') return `[${at}]${wrong}`;
+    if (wrong !== '') return `[${index}]${wrong}`;
   }
   return '';
 }

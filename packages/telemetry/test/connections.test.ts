@@ -127,7 +127,7 @@ t.test('a DNS query belongs to the next connection of the same client to that Se
   );
   joiner.add(hopRecord('flow', 'kube-proxy', { service: systemServices.dns, upstream: 'p:1' }), 0);
   const later = [{ source: '10.0.0.2:1' }, { service: 'shop/web' }, {}, {}];
-  for (const [at, more] of later.entries()) joiner.add(hopRecord(String(at), 'kube-proxy', more), 0);
+  for (const [index, more] of later.entries()) joiner.add(hopRecord(String(index), 'kube-proxy', more), 0);
   t.strictSame(
     takeConnections(joiner, 500).map(({ questions }) => questions.length),
     [0, 0, 0, 1, 0],

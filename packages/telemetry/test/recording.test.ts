@@ -104,7 +104,7 @@ t.test('entries of every kind are read back, even if the text arrives in chunks'
 });
 
 t.test('late entries are sorted by time, and equal times keep their order', async (t) => {
-  const notes = [5, 3, 4, 3].map((at, n) => ({ t: at, note: String(n) }));
+  const notes = [5, 3, 4, 3].map((timeMs, n) => ({ t: timeMs, note: String(n) }));
   const read = parseRecording(serialize(notes)).entries;
   t.strictSame(
     read.map((entry) => ('note' in entry ? entry.note : '')),
@@ -121,7 +121,7 @@ t.test('an incomplete last line is skipped and reported', async (t) => {
 t.test('a full recording ends with a line that says so, and is valid', async (t) => {
   const lines: string[] = [];
   const writer = new RecordingWriter(header, (text) => lines.push(text), { bytesMax: 900 });
-  const accepted = Array.from({ length: 100 }, (_, at) => writer.add({ t: at, note: `note ${at}` }));
+  const accepted = Array.from({ length: 100 }, (_, timeMs) => writer.add({ t: timeMs, note: `note ${timeMs}` }));
   t.equal(writer.full, true);
   t.ok(accepted[0]);
   t.notOk(accepted.at(-1));

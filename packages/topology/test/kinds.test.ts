@@ -22,7 +22,7 @@ const largest: Topology = {
   nodePorts: { first: 30_080, last: 30_099 },
 };
 const instances = instancesOf(largest);
-const duplicates = (all: readonly unknown[]) => all.filter((item, at) => all.indexOf(item) !== at);
+const duplicates = (all: readonly unknown[]) => all.filter((item, position) => all.indexOf(item) !== position);
 
 t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
   const supervisor = 52;
@@ -48,8 +48,8 @@ t.test('container addresses are unique, and containers that share a node use dif
 });
 
 t.test('a kind only waits for kinds that are listed before it', async (t) => {
-  for (const [at, description] of descriptions.entries()) {
-    const earlier: string[] = descriptions.slice(0, at).map(({ kind }) => kind);
+  for (const [position, description] of descriptions.entries()) {
+    const earlier: string[] = descriptions.slice(0, position).map(({ kind }) => kind);
     t.strictSame(
       dependenciesOf(description).filter((kind) => !earlier.includes(kind)),
       [],

@@ -90,11 +90,11 @@ export class BytesError extends Error {
 export class ByteReader {
   protected readonly buffer: Uint8Array;
   protected readonly end: number;
-  protected at: number;
+  protected offset: number;
 
   constructor(buffer: Uint8Array, at = 0, end = buffer.byteLength) {
     this.buffer = buffer;
-    this.at = at;
+    this.offset = at;
     this.end = end;
   }
 
@@ -104,17 +104,17 @@ export class ByteReader {
   }
 
   get done(): boolean {
-    return this.at >= this.end;
+    return this.offset >= this.end;
   }
 
   get position(): number {
-    return this.at;
+    return this.offset;
   }
 
   u8(): number {
-    const value = this.at < this.end ? this.buffer[this.at] : undefined;
+    const value = this.offset < this.end ? this.buffer[this.offset] : undefined;
     if (value === undefined) throw this.error('unexpected end');
-    this.at += 1;
+    this.offset += 1;
     return value;
   }
 
@@ -133,14 +133,14 @@ export class ByteReader {
   }
 
   int(): number {
-    const start = this.at;
+    const start = this.offset;
     let value = 0;
     for (let scale = 1; scale < 2 ** 49; scale *= 0x80) {
       const byte = this.u8();
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) return value;
     }
-    this.at = start;
+    this.offset = start;
     const large = Number(BigInt.asIntN(64, this.bigUint()));
     return Number.isSafeInteger(large) ? large : this.tooLarge(large);
   }
@@ -175,26 +175,26 @@ export class ByteReader {
   }
 
   take(length: number): Uint8Array {
-    const start = this.at;
+    const start = this.offset;
     this.pass(length);
-    return this.buffer.subarray(start, this.at);
+    return this.buffer.subarray(start, this.offset);
   }
 
   /** Skips `length` bytes. */
   pass(length: number): void {
-    if (!(length <= this.end - this.at)) throw this.error('unexpected end');
-    this.at += length;
+    if (!(length <= this.end - this.offset)) throw this.error('unexpected end');
+    this.offset += length;
   }
 
   /** All remaining bytes. */
   rest(): Uint8Array {
-    return this.take(this.end - this.at);
+    return this.take(this.end - this.offset);
   }
 
   /** Reads a length, then a text of as many bytes. */
   text(encoding: 'utf8' | 'latin1' = 'utf8'): string {
     const length = this.uint();
-    const start = this.buffer.byteOffset + this.at;
+    const start = this.buffer.byteOffset + this.offset;
     this.pass(length);
     return Buffer.from(this.buffer.buffer, start, length).toString(encoding);
   }
@@ -205,7 +205,7 @@ export class ByteReader {
    */
   count(): number {
     const count = this.uint();
-    if (count > this.end - this.at) throw this.error('more items than bytes');
+    if (count > this.end - this.offset) throw this.error('more items than bytes');
     return count;
   }
 }

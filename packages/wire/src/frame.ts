@@ -95,7 +95,7 @@ const referencedBytesMin = 8 * 1024;
 export class FrameBatch {
   #block = Buffer.allocUnsafeSlow(blockBytes);
   #start = 0;
-  #at = 0;
+  #offset = 0;
   #parts: Uint8Array[] = [];
   #bytes = 0;
   /** The previous frame, if it can be repeated. */
@@ -123,11 +123,11 @@ export class FrameBatch {
 
   #addRepeated(id: number): number {
     this.#reserve(repeatBytesMax);
-    const from = this.#at;
-    this.#at += 4;
+    const from = this.#offset;
+    this.#offset += 4;
     this.#u8(repeatCode);
     this.#uint(id);
-    const size = this.#at - from;
+    const size = this.#offset - from;
     this.#block.writeUInt32LE(size - 4, from);
     this.#bytes += size;
     return size;
@@ -143,8 +143,8 @@ export class FrameBatch {
       throw tooLarge(payload.byteLength + head.byteLength);
     const copied = payload.byteLength < referencedBytesMin ? payload.byteLength : 0;
     this.#reserve(overheadBytes + copied);
-    const from = this.#at;
-    this.#at += 4;
+    const from = this.#offset;
+    this.#offset += 4;
     this.#u8(codeOf.get(frame.type) ?? 0);
     if ('id' in frame) this.#uint(frame.id);
     if (frame.type === 'hello') this.#uint(frame.version);
@@ -155,10 +155,10 @@ export class FrameBatch {
     if (texts.count > 1) this.#text(texts.second);
     if (carriesHead(frame)) this.#writeBytes(head);
     if (copied > 0) {
-      this.#block.set(payload, this.#at);
-      this.#at += copied;
+      this.#block.set(payload, this.#offset);
+      this.#offset += copied;
     }
-    const size = this.#at - from + payload.byteLength - copied;
+    const size = this.#offset - from + payload.byteLength - copied;
     this.#block.writeUInt32LE(size - 4, from);
     this.#bytes += size;
     if (copied < payload.byteLength) {
@@ -179,37 +179,37 @@ export class FrameBatch {
   }
 
   #finishPart(): void {
-    if (this.#at > this.#start) this.#parts.push(this.#block.subarray(this.#start, this.#at));
-    this.#start = this.#at;
+    if (this.#offset > this.#start) this.#parts.push(this.#block.subarray(this.#start, this.#offset));
+    this.#start = this.#offset;
   }
 
   #reserve(bytes: number): void {
-    if (this.#at + bytes <= this.#block.byteLength) return;
+    if (this.#offset + bytes <= this.#block.byteLength) return;
     this.#finishPart();
     this.#block = Buffer.allocUnsafeSlow(Math.max(blockBytes, bytes));
     this.#start = 0;
-    this.#at = 0;
+    this.#offset = 0;
   }
 
   #u8(value: number): void {
-    this.#block[this.#at] = value;
-    this.#at += 1;
+    this.#block[this.#offset] = value;
+    this.#offset += 1;
   }
 
   #uint(value: number): void {
-    this.#at = writeVarint(this.#block, this.#at, value);
+    this.#offset = writeVarint(this.#block, this.#offset, value);
   }
 
   #text(text: string): void {
     const length = Buffer.byteLength(text);
     this.#uint(length);
-    this.#at += this.#block.write(text, this.#at, length, 'utf8');
+    this.#offset += this.#block.write(text, this.#offset, length, 'utf8');
   }
 
   #writeBytes(bytes: Uint8Array): void {
     this.#uint(bytes.byteLength);
-    this.#block.set(bytes, this.#at);
-    this.#at += bytes.byteLength;
+    this.#block.set(bytes, this.#offset);
+    this.#offset += bytes.byteLength;
   }
 }
 
@@ -274,16 +274,16 @@ export interface ReceivedFrame {
 export function* decodeFrames(data: Uint8Array): Generator<ReceivedFrame, void, undefined> {
   const buffer = Buffer.from(data.buffer, data.byteOffset, data.byteLength);
   if (buffer.byteLength === 0) throw new ProtocolError('a message without a frame');
-  let at = 0;
+  let offset = 0;
   let latest: Frame | undefined;
-  while (at < buffer.byteLength) {
-    if (at + 5 > buffer.byteLength) throw new ProtocolError('frame too short');
-    const end = at + 4 + buffer.readUInt32LE(at);
-    if (end > buffer.byteLength || end < at + 5)
+  while (offset < buffer.byteLength) {
+    if (offset + 5 > buffer.byteLength) throw new ProtocolError('frame too short');
+    const end = offset + 4 + buffer.readUInt32LE(offset);
+    if (end > buffer.byteLength || end < offset + 5)
       throw new ProtocolError('a frame that does not match its length field');
-    latest = new FrameReader(buffer, at + 4, end).frame(latest);
-    yield { frame: latest, bytes: end - at };
-    at = end;
+    latest = new FrameReader(buffer, offset + 4, end).frame(latest);
+    yield { frame: latest, bytes: end - offset };
+    offset = end;
   }
 }
 
@@ -356,7 +356,7 @@ class FrameReader extends ByteReader {
   }
 
   #requireEnd(frame: Frame): Frame {
-    if (this.at !== this.end) throw new ProtocolError(`${frame.type} with something behind it`);
+    if (this.offset !== this.end) throw new ProtocolError(`${frame.type} with something behind it`);
     return frame;
   }
 
@@ -379,7 +379,7 @@ class FrameReader extends ByteReader {
     const head = this.#head();
     const { buffer, byteOffset } = this.buffer;
     const payload =
-      this.at === this.end ? noBytes : new Uint8Array(buffer, byteOffset + this.at, this.end - this.at);
+      this.offset === this.end ? noBytes : new Uint8Array(buffer, byteOffset + this.offset, this.end - this.offset);
     return { head, payload };
   }
 

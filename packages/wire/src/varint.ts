@@ -10,19 +10,19 @@ export function varintBytes(value: number): number {
 
 /** Writes a whole number from 0 to 2^53 at a position, and returns the next position. */
 export function writeVarint(target: Uint8Array, start: number, value: number): number {
-  let at = start;
+  let offset = start;
   let rest = value;
   // Divides until the rest fits into 32 bits. From there on, the faster shifts work.
-  for (; rest > 0xffff_ffff; at += 1) {
-    target[at] = (rest % 0x80) | 0x80;
+  for (; rest > 0xffff_ffff; offset += 1) {
+    target[offset] = (rest % 0x80) | 0x80;
     rest = Math.floor(rest / 0x80);
   }
-  for (; rest >= 0x80; at += 1) {
-    target[at] = (rest & 0x7f) | 0x80;
+  for (; rest >= 0x80; offset += 1) {
+    target[offset] = (rest & 0x7f) | 0x80;
     rest >>>= 7;
   }
-  target[at] = rest;
-  return at + 1;
+  target[offset] = rest;
+  return offset + 1;
 }
 
 const maxSafe = BigInt(Number.MAX_SAFE_INTEGER);
@@ -35,12 +35,12 @@ export function bigVarintBytes(value: bigint): number {
 /** Like writeVarint(), for numbers from 0 to 2^64 - 1. */
 export function writeBigVarint(target: Uint8Array, start: number, value: bigint): number {
   if (value <= maxSafe) return writeVarint(target, start, Number(value));
-  let at = start;
+  let offset = start;
   let rest = value;
-  for (; rest >= 0x80n; at += 1) {
-    target[at] = Number(rest & 0x7fn) | 0x80;
+  for (; rest >= 0x80n; offset += 1) {
+    target[offset] = Number(rest & 0x7fn) | 0x80;
     rest >>= 7n;
   }
-  target[at] = Number(rest);
-  return at + 1;
+  target[offset] = Number(rest);
+  return offset + 1;
 }

@@ -2,14 +2,14 @@ export interface HeapOptions<T> {
   /** Whether `a` leaves the heap before `b`. Must be a strict order. */
   readonly isBefore: (a: T, b: T) => boolean;
   /** Receives each new position of an item, for removeAt() and replaceAt(). */
-  readonly moved?: (item: T, at: number) => void;
+  readonly moved?: (item: T, index: number) => void;
 }
 
 /** A binary heap: the item at position `n` leaves before those at `2n + 1` and `2n + 2`. */
 export class Heap<T extends object> {
   readonly #items: T[] = [];
   readonly #isBefore: (a: T, b: T) => boolean;
-  readonly #moved: ((item: T, at: number) => void) | undefined;
+  readonly #moved: ((item: T, index: number) => void) | undefined;
 
   constructor({ isBefore, moved }: HeapOptions<T>) {
     this.#isBefore = isBefore;
@@ -33,16 +33,16 @@ export class Heap<T extends object> {
     return this.removeAt(0);
   }
 
-  removeAt(at: number): T | undefined {
-    const removed = this.#items[at];
+  removeAt(index: number): T | undefined {
+    const removed = this.#items[index];
     if (removed === undefined) return undefined;
     const last = this.#items.pop();
-    if (last !== undefined && at < this.#items.length) this.replaceAt(at, last);
+    if (last !== undefined && index < this.#items.length) this.replaceAt(index, last);
     return removed;
   }
 
-  replaceAt(at: number, item: T): void {
-    this.#siftDown(this.#siftUp(at, item), item);
+  replaceAt(index: number, item: T): void {
+    this.#siftDown(this.#siftUp(index, item), item);
   }
 
   clear(): void {
@@ -54,30 +54,30 @@ export class Heap<T extends object> {
     return this.#items;
   }
 
-  #put(at: number, item: T): void {
-    this.#items[at] = item;
-    this.#moved?.(item, at);
+  #put(index: number, item: T): void {
+    this.#items[index] = item;
+    this.#moved?.(item, index);
   }
 
   /** Moves `item` towards the root until the heap order holds. Returns the item's new position. */
   #siftUp(start: number, item: T): number {
-    let at = start;
-    while (at > 0) {
-      const parentAt = (at - 1) >> 1;
+    let index = start;
+    while (index > 0) {
+      const parentAt = (index - 1) >> 1;
       const parent = this.#items[parentAt];
       if (parent === undefined || !this.#isBefore(item, parent)) break;
-      this.#put(at, parent);
-      at = parentAt;
+      this.#put(index, parent);
+      index = parentAt;
     }
-    this.#put(at, item);
-    return at;
+    this.#put(index, item);
+    return index;
   }
 
   /** Moves `item` towards the leaves until the heap order holds. */
   #siftDown(start: number, item: T): void {
-    let at = start;
+    let index = start;
     for (;;) {
-      let childAt = 2 * at + 1;
+      let childAt = 2 * index + 1;
       let child = this.#items[childAt];
       const right = this.#items[childAt + 1];
       if (child !== undefined && right !== undefined && this.#isBefore(right, child)) {
@@ -85,9 +85,9 @@ export class Heap<T extends object> {
         childAt += 1;
       }
       if (child === undefined || !this.#isBefore(child, item)) break;
-      this.#put(at, child);
-      at = childAt;
+      this.#put(index, child);
+      index = childAt;
     }
-    if (at !== start) this.#put(at, item);
+    if (index !== start) this.#put(index, item);
   }
 }

@@ -6,14 +6,14 @@ fc.configureGlobal({ seed: 1 });
 
 interface Item {
   readonly value: number;
-  at: number;
+  position: number;
 }
 
 function setUp(): Heap<Item> {
   return new Heap<Item>({
     isBefore: (a, b) => a.value < b.value,
     moved: (item, at) => {
-      item.at = at;
+      item.position = at;
     },
   });
 }
@@ -27,7 +27,7 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
       for (const [step, value] of all) {
         const chosen = expected[value % Math.max(1, expected.length)];
         if (step === 'push') {
-          const item = { value, at: -1 };
+          const item = { value, position: -1 };
           heap.push(item);
           expected.push(item);
         } else if (step === 'pop') {
@@ -35,10 +35,10 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
           if (first?.value !== expected.map((item) => item.value).sort((a, b) => a - b)[0]) return false;
           expected = expected.filter((item) => item !== first);
         } else if (chosen !== undefined) {
-          if (heap.removeAt(chosen.at) !== chosen) return false;
+          if (heap.removeAt(chosen.position) !== chosen) return false;
           expected = expected.filter((item) => item !== chosen);
         }
-        const isPlaced = expected.every((item) => heap.values()[item.at] === item);
+        const isPlaced = expected.every((item) => heap.values()[item.position] === item);
         if (!isPlaced || heap.size !== expected.length) return false;
       }
       return true;
@@ -49,7 +49,7 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
 t.test('removing a position that does not exist changes nothing', async (t) => {
   const heap = setUp();
   t.equal(heap.pop(), undefined);
-  heap.push({ value: 1, at: 0 });
+  heap.push({ value: 1, position: 0 });
   t.equal(heap.removeAt(1), undefined);
   t.equal(heap.size, 1);
 });

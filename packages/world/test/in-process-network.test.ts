@@ -37,7 +37,7 @@ function listenTo(connection: Connection): ReceivedEvents {
 }
 
 const runEventLoop = async (count = 4) => {
-  for (let at = 0; at < count; at += 1) await new Promise((resolve) => setImmediate(resolve));
+  for (let turn = 0; turn < count; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 };
 const send = (connection: Connection, ...parts: string[]) =>
   connection.send(parts.map((part) => Buffer.from(part)));

@@ -52,7 +52,7 @@ async function faultyRun(seed: number): Promise<{ hash: string; received: string
   const simulation = createSimulation({ seed });
   const { client, received } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { lossRate: 0.3, duplicateRate: 0.3, reorderRate: 0.5 });
-  for (let at = 0; at < 100; at += 1) client.send([bytes(String(at))], { datagram: true });
+  for (let index = 0; index < 100; index += 1) client.send([bytes(String(index))], { datagram: true });
   await advance(simulation, 1000);
   return { hash: simulation.hash(), received };
 }
@@ -109,7 +109,7 @@ t.test('datagrams get lost, duplicated and reordered', async (t) => {
   const { client, received } = await connectPair(simulation);
   const send = async () => {
     received.length = 0;
-    for (let at = 0; at < 50; at += 1) client.send([bytes(String(at))], { datagram: true });
+    for (let index = 0; index < 50; index += 1) client.send([bytes(String(index))], { datagram: true });
     await advance(simulation, 1000);
     return received.length;
   };
@@ -129,7 +129,7 @@ t.test('on a slow and lossy link, reliable messages arrive late but in order', a
   const simulation = createSimulation({ seed: 3 });
   const { client, received } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { delayMs: 100, jitterMs: 50, lossRate: 0.5, reorderRate: 1 });
-  const sent = Array.from({ length: 50 }, (_, at) => String(at));
+  const sent = Array.from({ length: 50 }, (_, index) => String(index));
   for (const message of sent) client.send([bytes(message)]);
   await advance(simulation, 99);
   t.strictSame(received, []);

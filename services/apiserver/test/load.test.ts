@@ -30,7 +30,7 @@ t.test('a request may set a shorter timeout, as a Go duration', async (t) => {
 t.test('a slow watcher is disconnected with an error, and its buffered events are freed', async (t) => {
   const queue = new EventQueue();
   queue.overflow = () => queue.finish(Buffer.from('too slow'));
-  for (let at = 0; at <= queueMax; at += 1) queue.push(Buffer.from('event'), undefined);
+  for (let index = 0; index <= queueMax; index += 1) queue.push(Buffer.from('event'), undefined);
   const seen: string[] = [];
   for await (const { bytes } of queue.drain()) seen.push(Buffer.from(bytes).toString());
   t.strictSame(seen, ['too slow']);
@@ -82,7 +82,7 @@ t.test('metrics: cumulative buckets, escaped labels, a bound on series', async (
   );
   const many = metrics.counter('c', 'Many.', ['n']);
   // A metric keeps at most 2,000 series. The remaining 3,000 values are counted under "other".
-  for (let at = 0; at < 5_000; at += 1) many.add({ n: String(at) });
+  for (let index = 0; index < 5_000; index += 1) many.add({ n: String(index) });
   t.match(metrics.text(), /c\{n="other"\} 3000\n/);
 });
 

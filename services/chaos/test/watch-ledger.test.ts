@@ -21,14 +21,14 @@ const cases: readonly {
   {
     name: 'all in order',
     second: (ledger) => {
-      for (const at of [11, 12, 13, 14, 15]) ledger.event('b', event(at));
+      for (const version of [11, 12, 13, 14, 15]) ledger.event('b', event(version));
     },
     counts: [0, 0, 0],
   },
   {
     name: 'an event is missing',
     second: (ledger) => {
-      for (const at of [11, 12, 14, 15]) ledger.event('b', event(at));
+      for (const version of [11, 12, 14, 15]) ledger.event('b', event(version));
     },
     counts: [1, 0, 0],
     example: /b skipped MODIFIED watched-0 = v13 at 13, which a saw, and continued to 15/,
@@ -36,7 +36,7 @@ const cases: readonly {
   {
     name: 'the last events are missing, and a bookmark passes them',
     second: (ledger) => {
-      for (const at of [11, 12, 13]) ledger.event('b', event(at));
+      for (const version of [11, 12, 13]) ledger.event('b', event(version));
       ledger.bookmark('b', 20);
     },
     counts: [2, 0, 0],
@@ -44,14 +44,14 @@ const cases: readonly {
   {
     name: 'a watch that lags has no gap',
     second: (ledger) => {
-      for (const at of [11, 12]) ledger.event('b', event(at));
+      for (const version of [11, 12]) ledger.event('b', event(version));
     },
     counts: [0, 0, 0],
   },
   {
     name: 'an event arrives twice',
     second: (ledger) => {
-      for (const at of [11, 12, 12, 13, 14, 15]) ledger.event('b', event(at));
+      for (const version of [11, 12, 12, 13, 14, 15]) ledger.event('b', event(version));
     },
     counts: [0, 1, 0],
     example: /b delivered .* at 12 twice/,
@@ -59,7 +59,7 @@ const cases: readonly {
   {
     name: 'an event arrives out of order',
     second: (ledger) => {
-      for (const at of [11, 13, 12, 14, 15]) ledger.event('b', event(at));
+      for (const version of [11, 13, 12, 14, 15]) ledger.event('b', event(version));
     },
     counts: [0, 0, 1],
     example: /b delivered .* at 12 after it had delivered everything up to 13/,
@@ -67,7 +67,7 @@ const cases: readonly {
   {
     name: 'an event has different content',
     second: (ledger) => {
-      for (const at of [11, 12, 13, 14, 15]) ledger.event('b', event(at, at === 13 ? 'old' : undefined));
+      for (const version of [11, 12, 13, 14, 15]) ledger.event('b', event(version, version === 13 ? 'old' : undefined));
     },
     counts: [1, 0, 0],
     example: /b delivered .* = old at 13; a saw it as .* = v13 at 13/,
@@ -75,7 +75,7 @@ const cases: readonly {
   {
     name: 'a bookmark that goes back',
     second: (ledger) => {
-      for (const at of [11, 12, 13, 14, 15]) ledger.event('b', event(at));
+      for (const version of [11, 12, 13, 14, 15]) ledger.event('b', event(version));
       ledger.bookmark('b', 12);
     },
     counts: [0, 0, 1],
@@ -87,7 +87,7 @@ for (const { name, second, counts, example } of cases)
     const ledger = new WatchLedger();
     ledger.begin('a', 10);
     ledger.begin('b', 10);
-    for (const at of [11, 12, 13, 14, 15]) ledger.event('a', event(at));
+    for (const version of [11, 12, 13, 14, 15]) ledger.event('a', event(version));
     second(ledger);
     ledger.finish();
     const found = ledger.counts();
@@ -111,7 +111,7 @@ t.test('an acknowledged write that no watch reported is a gap in each of them', 
 t.test('a watch need not report events from before its start', (t) => {
   const ledger = new WatchLedger();
   ledger.begin('a', 10);
-  for (const at of [11, 12, 13]) ledger.event('a', event(at));
+  for (const version of [11, 12, 13]) ledger.event('a', event(version));
   ledger.begin('b', 12);
   ledger.event('b', event(13));
   ledger.finish();
@@ -123,9 +123,9 @@ t.test('memory is bounded: a watch that lags far behind is checked only against 
   const ledger = new WatchLedger();
   ledger.begin('a', 0);
   ledger.begin('b', 0);
-  for (let at = 1; at <= 30_000; at += 1) ledger.event('a', event(at));
+  for (let version = 1; version <= 30_000; version += 1) ledger.event('a', event(version));
   t.ok(ledger.counts().forgotten > 0, 'the lagging watch is counted as incompletely checked');
-  for (let at = 1; at <= 30_000; at += 1) if (at !== 29_000) ledger.event('b', event(at));
+  for (let version = 1; version <= 30_000; version += 1) if (version !== 29_000) ledger.event('b', event(version));
   ledger.finish();
   t.equal(ledger.counts().gaps, 1, 'a gap among the retained events is found');
   t.equal(ledger.resumeFrom('b'), 30_000);

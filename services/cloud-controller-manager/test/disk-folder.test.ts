@@ -26,7 +26,7 @@ t.test('the CSI driver creates, attaches, clones and deletes disks, even under a
   const publish = (nodeId: string) =>
     csi.controllerPublishVolume({ volumeId: 'a', nodeId, volumeCapability });
   const results = await Promise.allSettled(nodes.map(publish));
-  const [winner = '', ...others] = nodes.filter((_, at) => results[at]?.status === 'fulfilled');
+  const [winner = '', ...others] = nodes.filter((_, index) => results[index]?.status === 'fulfilled');
   t.strictSame(others, [], 'only one of three concurrent attach calls succeeds');
   const device = diskPaths(directory, 'a').device(winner);
   writeFileSync(`${device}/file`, 'text');

@@ -152,8 +152,8 @@ t.test('a PVC with an unsupported request gets an Event with the reason, and no 
     'default/absent, does not exist': source('absent'),
     'at least as large': { ...source('small'), resources: { requests: { storage: '1Mi' } } },
   };
-  for (const [at, [reason, spec]] of Object.entries(refusals).entries()) {
-    await claim(`c${at}`, spec);
+  for (const [index, [reason, spec]] of Object.entries(refusals).entries()) {
+    await claim(`c${index}`, spec);
     t.match((await cluster.events('ProvisioningFailed')).join('\n'), reason);
   }
   t.equal(disks.records.size, 1);

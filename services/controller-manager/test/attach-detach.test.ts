@@ -223,12 +223,12 @@ t.test(
         dataSource: { kind: 'PersistentVolumeClaim', name: 'c' },
       },
     };
-    for (const [at, [reason, spec]] of Object.entries(specsByError).entries()) {
-      await cluster.create(persistentVolumeClaimKind, claim(spec, `c${at}`));
+    for (const [index, [reason, spec]] of Object.entries(specsByError).entries()) {
+      await cluster.create(persistentVolumeClaimKind, claim(spec, `c${index}`));
       await cluster.advance(1_000);
       t.match((await cluster.events()).join('\n'), reason);
       t.equal(
-        (await cluster.get<PersistentVolumeClaim>(persistentVolumeClaimKind, `c${at}`)).status?.phase,
+        (await cluster.get<PersistentVolumeClaim>(persistentVolumeClaimKind, `c${index}`)).status?.phase,
         'Pending',
       );
     }

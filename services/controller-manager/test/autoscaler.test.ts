@@ -57,14 +57,14 @@ const cases: readonly (readonly [
 ];
 t.test('the recommended replica count is proportional to CPU utilization', async (t) => {
   for (const [what, usages, replicas] of cases) {
-    const pods = usages.map((_, at) => pod(`p${at}`));
+    const pods = usages.map((_, index) => pod(`p${index}`));
     const usage = new Map(
-      usages.flatMap((value, at) =>
+      usages.flatMap((value, index) =>
         value === undefined
           ? []
           : [
               [
-                `p${at}`,
+                `p${index}`,
                 { byContainer: { main: value / 1000 }, timestampMs: startMs, windowMs: 15_000 },
               ] as const,
             ],
@@ -121,27 +121,27 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
   const plain = { maxReplicas: 20, minReplicas: 1, scaleTargetRef: { kind: 'Deployment', name: 'd' } };
   t.equal(decideReplicas(plain, newHistory(), { current: 1, desired: 18, nowMs: 0 }).replicas, 4);
   const spec = { ...plain, behavior: {} };
-  const at = (seconds: number) => startMs + seconds * 1000;
+  const atSecond = (seconds: number) => startMs + seconds * 1000;
   const history = newHistory();
   t.match(
-    decideReplicas(spec, history, { current: 2, desired: 18, nowMs: at(0) }),
+    decideReplicas(spec, history, { current: 2, desired: 18, nowMs: atSecond(0) }),
     { replicas: 6, limited: ['ScaleUpLimit'] },
     'at most four more pods, or twice as many, in 15 s',
   );
-  recordScaleEvent(history, 2, 6, at(0));
+  recordScaleEvent(history, 2, 6, atSecond(0));
   t.match(
-    decideReplicas(spec, history, { current: 6, desired: 18, nowMs: at(5) }),
+    decideReplicas(spec, history, { current: 6, desired: 18, nowMs: atSecond(5) }),
     { replicas: 6 },
     'the limit of this period is reached',
   );
-  t.match(decideReplicas(spec, history, { current: 6, desired: 18, nowMs: at(16) }), { replicas: 12 });
+  t.match(decideReplicas(spec, history, { current: 6, desired: 18, nowMs: atSecond(16) }), { replicas: 12 });
   t.match(
-    decideReplicas(spec, history, { current: 12, desired: 3, nowMs: at(60) }),
+    decideReplicas(spec, history, { current: 12, desired: 3, nowMs: atSecond(60) }),
     { replicas: 12, stabilized: ['ScaleDownStabilized'] },
     'the highest recommendation of the last five minutes applies',
   );
-  t.match(decideReplicas(spec, history, { current: 12, desired: 3, nowMs: at(400) }), { replicas: 3 });
-  t.match(decideReplicas(spec, newHistory(), { current: 19, desired: 50, nowMs: at(0) }), {
+  t.match(decideReplicas(spec, history, { current: 12, desired: 3, nowMs: atSecond(400) }), { replicas: 3 });
+  t.match(decideReplicas(spec, newHistory(), { current: 19, desired: 50, nowMs: atSecond(0) }), {
     replicas: 20,
     limited: ['TooManyReplicas'],
   });
@@ -151,7 +151,7 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
       scaleDown: { stabilizationWindowSeconds: 0, policies: [{ type: 'Pods', value: 1, periodSeconds: 60 }] },
     },
   };
-  t.match(decideReplicas(slow, newHistory(), { current: 5, desired: 1, nowMs: at(0) }), {
+  t.match(decideReplicas(slow, newHistory(), { current: 5, desired: 1, nowMs: atSecond(0) }), {
     replicas: 4,
     limited: ['ScaleDownLimit'],
   });
@@ -159,7 +159,7 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
     ...spec,
     behavior: { scaleDown: { stabilizationWindowSeconds: 0, selectPolicy: 'Disabled' } },
   };
-  t.match(decideReplicas(never, newHistory(), { current: 5, desired: 1, nowMs: at(0) }), { replicas: 5 });
+  t.match(decideReplicas(never, newHistory(), { current: 5, desired: 1, nowMs: atSecond(0) }), { replicas: 5 });
 });
 
 const deployment = (): Deployment => ({

@@ -180,20 +180,20 @@ t.test(
   'only the latest missed run is due, even after 100 misses, and none is due past the deadline',
   async (t) => {
     const schedule = parseSchedule('* * * * *');
-    const at = (text: string) => Date.parse(text);
+    const parseTime = (text: string) => Date.parse(text);
     const lastScheduledAt = (lastScheduleTime: string, more: object = {}): CronJob => ({
       ...cronJob(more),
       status: { lastScheduleTime },
     });
-    const some = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, at('2026-01-01T00:05:30Z'));
+    const some = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));
     t.strictSame([iso(some.atMs), some.missed], ['2026-01-01T00:05', 5]);
     const late = lastDue(
       lastScheduledAt('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
       parseSchedule('0 * * * *'),
-      at('2026-01-01T01:05:30Z'),
+      parseTime('2026-01-01T01:05:30Z'),
     );
     t.equal(late.atMs, undefined);
-    const many = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, at('2026-01-03T12:00:30Z'));
+    const many = lastDue(lastScheduledAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-03T12:00:30Z'));
     t.ok(many.missed > 100);
     t.equal(iso(many.atMs), '2026-01-03T12:00');
   },

@@ -261,7 +261,7 @@ const slice = (name: string, endpoints: Endpoint[]): EndpointSlice => ({
   ports: [],
 });
 const range = (from: number, to: number) =>
-  Array.from({ length: to - from }, (_, at) => endpoint(String(from + at)));
+  Array.from({ length: to - from }, (_, index) => endpoint(String(from + index)));
 t.test('as few slices as possible are written', async (t) => {
   const first = slice('a', range(0, 3));
   const second = slice('b', range(3, 5));

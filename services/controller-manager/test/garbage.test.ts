@@ -99,11 +99,11 @@ t.test('an owner with another uid does not count; the reference to a missing own
     metadata: {
       name,
       namespace: 'default',
-      ownerReferences: owners.map((owner, at) => ({
+      ownerReferences: owners.map((owner, index) => ({
         apiVersion: 'v1',
         kind: 'ConfigMap',
         name: owner,
-        uid: uids[at] ?? '',
+        uid: uids[index] ?? '',
       })),
     },
   });

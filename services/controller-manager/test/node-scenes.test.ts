@@ -88,7 +88,7 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
     [40, 51, 0.01],
     [4, 4, 0.1],
   ] as const) {
-    const nodes = Array.from({ length: all }, (_, at) => node('n', at < unhealthy ? 'False' : 'True'));
+    const nodes = Array.from({ length: all }, (_, index) => node('n', index < unhealthy ? 'False' : 'True'));
     const elsewhere = {
       ...node('e'),
       ...head('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),

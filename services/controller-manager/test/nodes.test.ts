@@ -308,11 +308,11 @@ t.test('the state of a zone determines its eviction rate', async (t) => {
 
 t.test("a pod's tolerations determine when a NoExecute taint evicts it", async (t) => {
   const taint = { key: 'k', effect: 'NoExecute' };
-  const at = (tolerations: object[]) => evictAtMs(pod('p', 'n', tolerations), [taint], () => 1_000);
-  t.equal(at([]), 0);
-  t.equal(at([{ key: 'k', operator: 'Exists' }]), undefined);
+  const evictionTime = (tolerations: object[]) => evictAtMs(pod('p', 'n', tolerations), [taint], () => 1_000);
+  t.equal(evictionTime([]), 0);
+  t.equal(evictionTime([{ key: 'k', operator: 'Exists' }]), undefined);
   t.equal(
-    at([
+    evictionTime([
       { key: 'k', operator: 'Exists', tolerationSeconds: 30 },
       { operator: 'Exists', tolerationSeconds: 10 },
     ]),

@@ -162,9 +162,9 @@ export const ofRevision = (hash: string) => ({ labels: { 'controller-revision-ha
  * hash.
  */
 export function revisionsOf(owner: KubeObject, ...images: string[]): KubeObject[] {
-  return images.map((image, at) => ({
+  return images.map((image, index) => ({
     ...head('ControllerRevision', image, ownedBy(owner)),
-    revision: at + 1,
+    revision: index + 1,
     data: { spec: { template: templateOf(image) } },
   }));
 }

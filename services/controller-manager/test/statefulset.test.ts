@@ -294,7 +294,7 @@ t.test('maxUnavailable is the number of pods that are replaced at once', async (
     wanted,
     layOut(
       wanted,
-      [0, 1, 2, 3].map((at) => pod(at, 'old')),
+      [0, 1, 2, 3].map((ordinal) => pod(ordinal, 'old')),
     ),
     { update: 'new' },
     Date.UTC(2026, 1, 1),

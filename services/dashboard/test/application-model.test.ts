@@ -30,16 +30,16 @@ const frame = { width: 1_136, height: 576 };
 
 /** Builds the Services app0, app1 and so on, each with `replicas` pods spread over three nodes. */
 function applicationOf(services: number, replicas: number): Application {
-  const apps = Array.from({ length: services }, (_, at) => `app${at}`);
-  const pod = (app: string, at: number) => {
-    const metadata = { namespace: 'default', name: `${app}-${at}`, labels: { app } };
-    const spec = { nodeName: `node-${(at % 3) + 1}`, containers: [{ name: 'main' }] };
+  const apps = Array.from({ length: services }, (_, index) => `app${index}`);
+  const pod = (app: string, index: number) => {
+    const metadata = { namespace: 'default', name: `${app}-${index}`, labels: { app } };
+    const spec = { nodeName: `node-${(index % 3) + 1}`, containers: [{ name: 'main' }] };
     return podCell({ apiVersion: 'v1', kind: 'Pod', metadata, spec }, 'Running');
   };
   return {
     ingresses: [],
     services: apps.map((app) => ({ key: `default/${app}`, namespace: 'default', selector: [['app', app]] })),
-    pods: apps.flatMap((app) => Array.from({ length: replicas }, (_, at) => pod(app, at))),
+    pods: apps.flatMap((app) => Array.from({ length: replicas }, (_, index) => pod(app, index))),
   };
 }
 
@@ -110,7 +110,7 @@ t.test('pods in one line share the width of their node', async (t) => {
 });
 
 t.test('a Service without a selector shows its endpoints', async (t) => {
-  const pods = applicationOf(1, 2).pods.map((pod, at) => ({ ...pod, addresses: [`10.0.0.${at}`] }));
+  const pods = applicationOf(1, 2).pods.map((pod, index) => ({ ...pod, addresses: [`10.0.0.${index}`] }));
   const services = [{ key: 'default/db', namespace: 'default', selector: [] }];
   const slices = [{ key: 'default/db-x', service: 'default/db', addresses: ['10.0.0.1', '192.0.2.1'] }];
   const [row] = rowsOf({ pods, services, slices, ingresses: [] }, undefined);

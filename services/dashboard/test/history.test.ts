@@ -31,7 +31,7 @@ t.test('an object revision is read from etcd, or from the history service after 
   const responses = { object: {} };
   const { sources, store, put } = open(t, responses);
   const revision = await put({ data: { password: 'aHVudGVy' } });
-  const objectAt = (at: unknown) => handleHistory(sources, 'object', { ...login, revision: at });
+  const objectAt = (requestedRevision: unknown) => handleHistory(sources, 'object', { ...login, revision: requestedRevision });
   t.has(await objectAt(revision), { modRevision: revision, object: { data: { password: '(not kept)' } } });
   await store.compact(await put({}));
   await t.rejects(objectAt(revision), { code: 'failedPrecondition' });

@@ -106,10 +106,10 @@ t.test('Table rows are parsed, sorted by column and searched', async (t) => {
       { name: 'Age', type: 'string' },
       { name: 'IP', type: 'string', priority: 1 },
     ],
-    rows: ['a', 'b', 'a10', 'a9'].map((name, at) => ({
-      cells: [name, 3 - at, '1s', null],
+    rows: ['a', 'b', 'a10', 'a9'].map((name, index) => ({
+      cells: [name, 3 - index, '1s', null],
       object: {
-        metadata: { name, namespace: 'n', uid: name, creationTimestamp: `2026-01-01T00:00:0${at}Z` },
+        metadata: { name, namespace: 'n', uid: name, creationTimestamp: `2026-01-01T00:00:0${index}Z` },
       },
     })),
   });
@@ -186,13 +186,13 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
   }
   const [, changed] = rebuilt('a\nb\n', 'a\nc\n').lines;
   t.strictSame(changed, { kind: 'removed', text: 'b', before: 2, after: undefined });
-  const long = Array.from({ length: 3_000 }, (_, at) => `${at}\n`).join('');
-  const other = Array.from({ length: 3_000 }, (_, at) => `x${at}\n`).join('');
+  const long = Array.from({ length: 3_000 }, (_, index) => `${index}\n`).join('');
+  const other = Array.from({ length: 3_000 }, (_, index) => `x${index}\n`).join('');
   t.equal(rebuilt(long, other).after, other, 'texts that have nothing in common');
 });
 
 t.test('unchanged lines are folded, except some around changes', async (t) => {
-  const text = Array.from({ length: 20 }, (_, at) => `line ${at}`).join('\n');
+  const text = Array.from({ length: 20 }, (_, index) => `line ${index}`).join('\n');
   const folded = fold(diffLines(text, text.replace('line 10', 'line ten')), 2);
   t.strictSame(
     folded.map((line) => (line.kind === 'folded' ? line.lines : line.text)),

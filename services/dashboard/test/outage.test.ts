@@ -46,7 +46,7 @@ t.test('a member that was down before the dashboard opened is shown and counted'
   history.add(0, 'b', undefined);
   t.strictSame(history.roles('b', 10), [{ fromMs: 0, toMs: 10, role: 'gone', term: 0 }]);
   t.strictSame(
-    allMembers(history.at(0), []).map(({ name }) => name),
+    allMembers(history.membersAt(0), []).map(({ name }) => name),
     voters,
   );
   t.equal(quorumText(quorumAt(history, 0, states)), 'quorum lost: 1 of 3 voters responding, 2 needed');

@@ -65,7 +65,7 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
   history.add(210, 'etcd-raft-0', undefined);
   history.add(300, 'etcd-raft-1', member('etcd-raft-1', { role: 'leader', term: 2, vote: 'etcd-raft-1' }));
   history.add(400, 'etcd-raft-0', member('etcd-raft-0', { term: 2 }));
-  const roles = (atMs: number) => history.at(atMs).map(({ status }) => status?.role);
+  const roles = (atMs: number) => history.membersAt(atMs).map(({ status }) => status?.role);
   t.strictSame(roles(50), [undefined, undefined]);
   t.strictSame(roles(150), ['leader', 'follower']);
   t.strictSame(roles(250), [undefined, 'follower']);
@@ -93,7 +93,7 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
 
 t.test('the history of Raft is bounded', async (t) => {
   const history = new RaftHistory();
-  for (let at = 0; at < 7_000; at += 1) history.add(at, 'm', member('m', { lastIndex: at }));
+  for (let timeMs = 0; timeMs < 7_000; timeMs += 1) history.add(timeMs, 'm', member('m', { lastIndex: timeMs }));
   t.equal(history.span()?.fromMs, 1_000);
 });
 
@@ -272,10 +272,10 @@ t.test('a recorded status lists only changed components; the others stay the sam
       { t: 5, status: [status('a', 'stopped')] },
     ],
   });
-  const states = (at: number) => playback.states(at).map(({ name, state }) => `${name} ${state}`);
+  const states = (timeMs: number) => playback.states(timeMs).map(({ name, state }) => `${name} ${state}`);
   t.strictSame(states(2), ['a running', 'b running']);
   t.strictSame(states(5), ['a stopped', 'b running']);
-  const roles = (at: number) => playback.raft.at(at).map((moment) => moment.status?.role);
+  const roles = (timeMs: number) => playback.raft.membersAt(timeMs).map((moment) => moment.status?.role);
   t.strictSame(roles(4), ['leader', 'follower'], 'an unlisted member keeps its role');
   t.strictSame(roles(5), [undefined, 'follower'], 'a stopped member has no role');
   t.equal(playback.endOf('reader-1'), 'client');
@@ -341,6 +341,6 @@ t.test('a recording can be viewed at any moment', async (t) => {
   t.strictSame(playback.faults(19), []);
   t.equal(playback.faults(25)[0]?.state, 'active');
   t.equal(playback.faults(45)[0]?.state, 'healed');
-  t.equal(playback.raft.at(playback.clock(16))[0]?.status?.role, 'leader');
+  t.equal(playback.raft.membersAt(playback.clock(16))[0]?.status?.role, 'leader');
   t.strictSame(playback.notes, [{ t: 50, text: 'over' }]);
 });

@@ -58,7 +58,7 @@ t.test('the Raft view shows the membership at a given time, and counts voters fo
   history.add(20, 'b', member('b', 'follower', ['a', 'b']));
   history.keepOnly(30, ['b']);
   t.strictSame(
-    [5, 15, 35].map((atMs) => history.at(atMs).map(({ name }) => name)),
+    [5, 15, 35].map((atMs) => history.membersAt(atMs).map(({ name }) => name)),
     [['a'], ['a', 'b'], ['b']],
   );
   t.equal(quorumText(quorumAt(history, 15, [])), '1 of 1 voter responding, 1 needed, 1 learner');

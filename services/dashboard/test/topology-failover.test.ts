@@ -54,8 +54,8 @@ t.test('a leader failure is listed before the election, even if it is reported l
 
 t.test('a member that is cut off is reported, and the loser of an election is not', async (t) => {
   const activity = new ActivityLog();
-  const majority = ['leader', 'follower'].map((role, at) => ({
-    name: `m${at}`,
+  const majority = ['leader', 'follower'].map((role, index) => ({
+    name: `m${index}`,
     role,
     term: 2,
     leader: 'm0',
@@ -71,7 +71,7 @@ t.test('a member that is cut off is reported, and the loser of an election is no
 
 t.test('pods replaced from one node within a short time share one feed entry', async (t) => {
   const activity = new ActivityLog();
-  for (const at of [2, 3, 2]) activity.replaced({ from: 'node-1', to: `node-${at}` }, at);
+  for (const index of [2, 3, 2]) activity.replaced({ from: 'node-1', to: `node-${index}` }, index);
   activity.replaced({ from: 'node-1', to: 'node-2' }, 60_000);
   t.strictSame(linesOf(activity), [
     '2 node-1 lost 3 pods, replaced on 2 nodes',
@@ -84,7 +84,7 @@ t.test('a stale active role of the former scheduler is not reported as a takeove
   const roles = ['active standby', 'active active', 'standby active', 'active active', 'standby active'];
   roles.forEach((pair, atMs) => {
     activity.look(
-      pair.split(' ').map((role, at) => snapshot(`scheduler-${at}`, 'running', role)),
+      pair.split(' ').map((role, index) => snapshot(`scheduler-${index}`, 'running', role)),
       atMs,
     );
   });
@@ -109,8 +109,8 @@ t.test('an event links to the incident of its component and time', async (t) => 
 });
 
 t.test("a card shows its component's status, and a stale leader is not shown as leader", async (t) => {
-  const member = (at: number, role: string, term: number, leader: string) => ({
-    name: `etcd-raft-${at}`,
+  const member = (index: number, role: string, term: number, leader: string) => ({
+    name: `etcd-raft-${index}`,
     status: { role, term, leader },
   });
   const successor = member(1, 'leader', 3, 'etcd-raft-1');
@@ -176,8 +176,8 @@ t.test('scaling to zero and back is not a pod move, but is reported as a Service
   t.strictSame([scaledTo(1, first), scaledTo(0), scaledTo(1, pod('web-b', 'node-2'))], [0, 0, 0]);
   t.equal(scaledTo(1, pod('web-c', 'node-1')), 1, 'a lost pod is replaced');
   const activity = new ActivityLog();
-  for (const [at, serves] of [false, true, false, true].entries())
-    activity.services(new Map([['a/web', serves]]), at * 2_500);
+  for (const [index, serves] of [false, true, false, true].entries())
+    activity.services(new Map([['a/web', serves]]), index * 2_500);
   t.strictSame(linesOf(activity), [
     '5000 Service a/web lost its last ready pod',
     '7500 Service a/web has a ready pod again after 2.5 s',

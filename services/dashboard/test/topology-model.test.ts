@@ -142,18 +142,18 @@ t.test('a moving message is at the right position after a distance', async (t) =
     { x: 10, y: 0 },
     { x: 10, y: 20 },
   ]);
-  const at = (distance: number, back = false, aside = 0) => {
+  const positionAt = (distance: number, back = false, aside = 0) => {
     const out = { x: 0, y: 0 };
     moveAlong(track, { distance, back, aside }, out);
     return [Math.round(out.x), Math.round(out.y)];
   };
   t.equal(track.length, 30);
-  t.strictSame(at(0), [0, 0]);
-  t.strictSame(at(5), [5, 0]);
-  t.strictSame(at(24), [10, 14]);
-  t.strictSame(at(90), [10, 20], 'no further than its end');
-  t.strictSame(at(0, true), [10, 20]);
-  t.strictSame(at(24, true), [6, 0]);
-  t.strictSame(at(5, false, 3), [5, 3], 'shifted to the right on the way out');
-  t.strictSame(at(25, true, 3), [5, -3], 'shifted to the right on the way back');
+  t.strictSame(positionAt(0), [0, 0]);
+  t.strictSame(positionAt(5), [5, 0]);
+  t.strictSame(positionAt(24), [10, 14]);
+  t.strictSame(positionAt(90), [10, 20], 'no further than its end');
+  t.strictSame(positionAt(0, true), [10, 20]);
+  t.strictSame(positionAt(24, true), [6, 0]);
+  t.strictSame(positionAt(5, false, 3), [5, 3], 'shifted to the right on the way out');
+  t.strictSame(positionAt(25, true, 3), [5, -3], 'shifted to the right on the way back');
 });

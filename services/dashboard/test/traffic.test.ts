@@ -54,11 +54,11 @@ t.test('namespaces and object names are removed from a message kind', async (t) 
 
 t.test('kinds and links beyond the limit are combined or omitted', async (t) => {
   const traffic = new Traffic();
-  for (let at = 0; at < 1_000; at += 1) traffic.add(message({ kind: `kind${at}` }));
+  for (let index = 0; index < 1_000; index += 1) traffic.add(message({ kind: `kind${index}` }));
   const { kinds, flow } = traffic.take();
   t.equal(kinds.names.length, 500);
-  const total = flow.filter((_value, at) => at % 4 === 2).reduce((sum, count) => sum + count, 0);
+  const total = flow.filter((_value, index) => index % 4 === 2).reduce((sum, count) => sum + count, 0);
   t.equal(total, 1_000, 'nothing is lost');
-  for (let at = 0; at < 3_000; at += 1) traffic.add(message({ from: `c${at}` }));
+  for (let index = 0; index < 3_000; index += 1) traffic.add(message({ from: `c${index}` }));
   t.ok(traffic.names().edges.names.length <= 2_000);
 });

@@ -42,11 +42,11 @@ function query(message: Buffer): Query {
 type Sections = Pick<Response, 'answers' | 'authorities' | 'additionals'>;
 const none: Sections = { answers: [], authorities: [], additionals: [] };
 const addresses = (name: string, count: number): ResourceRecord[] =>
-  Array.from({ length: count }, (_, at) => ({
+  Array.from({ length: count }, (_, index) => ({
     type: 'A',
     name,
     ttl: 5,
-    data: `10.0.${at >> 8}.${at & 255}`,
+    data: `10.0.${index >> 8}.${index & 255}`,
   }));
 
 /** Encodes a response to `message` with the given records, checks its size, and decodes it again. */
@@ -130,9 +130,9 @@ t.test('repeated names decode correctly after name compression', async (t) => {
 
 t.test('non-requests are ignored, and malformed or unsupported requests get an error code', async (t) => {
   const good = request('a.b');
-  const changed = (at: number, value: number) => {
+  const changed = (index: number, value: number) => {
     const copy = Buffer.from(good);
-    copy.writeUInt16BE(value, at);
+    copy.writeUInt16BE(value, index);
     return copy;
   };
   const broken = (rcode: number) => ({ kind: 'broken', id: 7, rcode });
@@ -171,7 +171,7 @@ t.test('random bytes never throw', async () => {
   fc.assert(
     fc.property(changes, fc.uint8Array({ maxLength: 100 }), (edits, more) => {
       const copy = Buffer.concat([head, more]);
-      for (const [at, value] of edits) copy[at] = value;
+      for (const [index, value] of edits) copy[index] = value;
       return check(copy);
     }),
     { numRuns: 2_000 },

@@ -18,7 +18,7 @@ import { startUpstream } from './upstream.js';
 fc.configureGlobal({ seed: 1 });
 
 const world = createRealWorld({ host: 'dns-test' });
-const many = Array.from({ length: 100 }, (_, at) => ({ addresses: [`10.244.3.${at}`] }));
+const many = Array.from({ length: 100 }, (_, index) => ({ addresses: [`10.244.3.${index}`] }));
 const cluster = {
   ...shop,
   services: [...shop.services, service('many', { clusterIP: 'None' })],
@@ -252,7 +252,7 @@ t.test('a randomly corrupted DNS query never makes the responder throw', async (
   fc.assert(
     fc.property(fc.constantFrom(...queries), changes, (message, edits) => {
       const copy = Buffer.from(message);
-      for (const [at, value] of edits) if (at < copy.length) copy[at] = value;
+      for (const [index, value] of edits) if (index < copy.length) copy[index] = value;
       const answer = responder.handle(copy, 'udp');
       return answer === undefined || answer instanceof Promise || answer.length >= 12;
     }),

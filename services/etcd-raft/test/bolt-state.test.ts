@@ -182,7 +182,7 @@ t.test('a snapshot restores every revision, history, leases, users and alarms', 
 
 t.test('writes and compactions do not affect a snapshot that is being read', async (t) => {
   const state = newState();
-  for (let at = 0; at < 3_000; at += 1) apply(state, [put(`k${at % 500}`, `${at}`.repeat(40))]);
+  for (let i = 0; i < 3_000; i += 1) apply(state, [put(`k${i % 500}`, `${i}`.repeat(40))]);
   const whole = await concatChunks((await saveState(state, nextTurn)).chunks);
   const { chunks } = await saveState(state, nextTurn);
   const first = Buffer.from((await chunks.next()).value ?? new Uint8Array(0));
@@ -200,7 +200,7 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
 
 t.test('an abandoned snapshot does not block compaction, whether or not reading has started', async (t) => {
   const state = newState();
-  for (let at = 0; at < 2_000; at += 1) apply(state, [put('k', 'v'.repeat(400))]);
+  for (let i = 0; i < 2_000; i += 1) apply(state, [put('k', 'v'.repeat(400))]);
   const [started, unstarted] = [await saveState(state, nextTurn), await saveState(state, nextTurn)];
   await started.chunks.next();
   state.store.compact(state.store.revision);
@@ -214,7 +214,7 @@ t.test('an abandoned snapshot does not block compaction, whether or not reading 
 
 t.test('replacing the state aborts all reads of the old state', async (t) => {
   const state = newState();
-  for (let at = 0; at < 2_000; at += 1) apply(state, [put(`k${at}`, 'v'.repeat(400))]);
+  for (let i = 0; i < 2_000; i += 1) apply(state, [put(`k${i}`, 'v'.repeat(400))]);
   const other = newState();
   const { chunks } = await saveState(state, nextTurn);
   await chunks.next();

@@ -66,9 +66,9 @@ t.test('a tree with several levels, and with small and large keys, survives a ro
     [1_500, 300],
     [30_000, 40],
   ] as const) {
-    const many = Array.from({ length: count }, (_, at) => {
-      const key = `${at}`.padStart(keyBytes, '0');
-      return [key, `value ${at}`] as const;
+    const many = Array.from({ length: count }, (_, index) => {
+      const key = `${index}`.padStart(keyBytes, '0');
+      return [key, `value ${index}`] as const;
     });
     t.strictSame(await roundTrip({ many, one: [['k', 'v']] }), { many, one: [['k', 'v']] }, `${keyBytes} B`);
   }
@@ -76,14 +76,14 @@ t.test('a tree with several levels, and with small and large keys, survives a ro
 
 t.test('empty, page-sized and multi-page values survive a round trip', async (t) => {
   const sizes = [0, 1, 4_040, 4_060, 4_063, 4_064, 4_065, 4_096, 8_000, 8_192, 100_000, 1_500_000];
-  const content = { key: sizes.map((size, at) => [String.fromCharCode(97 + at), 'x'.repeat(size)] as const) };
+  const content = { key: sizes.map((size, index) => [String.fromCharCode(97 + index), 'x'.repeat(size)] as const) };
   t.strictSame(await roundTrip(content), content);
 });
 
 t.test('each page belongs to one bucket, or to the file header', async (t) => {
   const many = Array.from(
     { length: 3_000 },
-    (_, at) => [`${at}`.padStart(40, '0'), 'v'.repeat(at % 300)] as const,
+    (_, index) => [`${index}`.padStart(40, '0'), 'v'.repeat(index % 300)] as const,
   );
   const bytes = await writeDatabase(buckets({ many, none: [] }));
   // Skip the two meta pages and the freelist. Kind 1 is a branch page.
@@ -91,20 +91,20 @@ t.test('each page belongs to one bucket, or to the file header', async (t) => {
   const children = new Set<number>();
   const kinds = new Map<number, number>();
   while (page * pageBytes < bytes.byteLength) {
-    const at = page * pageBytes;
-    t.equal(bytes.readBigUInt64LE(at), BigInt(page));
-    const kind = bytes.readUInt16LE(at + 8);
-    const elements = bytes.readUInt16LE(at + 10);
+    const pageOffset = page * pageBytes;
+    t.equal(bytes.readBigUInt64LE(pageOffset), BigInt(page));
+    const kind = bytes.readUInt16LE(pageOffset + 8);
+    const elements = bytes.readUInt16LE(pageOffset + 10);
     kinds.set(page, kind);
     if (kind === 1) {
       t.ok(elements >= 2, 'no branch with a single child: bbolt would not merge it');
       for (let index = 0; index < elements; index += 1) {
-        const child = Number(bytes.readBigUInt64LE(at + 16 + index * 16 + 8));
+        const child = Number(bytes.readBigUInt64LE(pageOffset + 16 + index * 16 + 8));
         t.notOk(children.has(child));
         children.add(child);
       }
     }
-    page += 1 + bytes.readUInt32LE(at + 12);
+    page += 1 + bytes.readUInt32LE(pageOffset + 12);
   }
   t.equal(page * pageBytes, bytes.byteLength);
   // Only three pages have no parent: the root pages of the two buckets and of the root bucket.
@@ -130,7 +130,7 @@ t.test('random buckets survive a round trip', async (t) => {
   await fc.assert(
     fc.asyncProperty(names, fc.array(entries, { minLength: 5, maxLength: 5 }), async (names, contents) => {
       const sorted = names.sort();
-      const content = Object.fromEntries(sorted.map((name, at) => [name, contents[at] ?? []]));
+      const content = Object.fromEntries(sorted.map((name, index) => [name, contents[index] ?? []]));
       t.strictSame(await roundTrip(content), content);
     }),
     { numRuns: 60 },
@@ -138,7 +138,7 @@ t.test('random buckets survive a round trip', async (t) => {
 });
 
 t.test('truncated and corrupted files are rejected; one valid meta page is enough', async (t) => {
-  const many = Array.from({ length: 400 }, (_, at) => [`${at}`.padStart(17, '0'), 'v'.repeat(50)] as const);
+  const many = Array.from({ length: 400 }, (_, index) => [`${index}`.padStart(17, '0'), 'v'.repeat(50)] as const);
   const good = await writeDatabase(buckets({ many }));
   const readCorrupted = (change: (bytes: Buffer) => void) => {
     const copy = Buffer.from(good);

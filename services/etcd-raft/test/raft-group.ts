@@ -113,7 +113,7 @@ export function electedGroup(config: Partial<RaftConfig> = {}): Raft[] {
   return rafts;
 }
 
-export const at = (rafts: readonly Raft[], id: string): Raft => {
+export const memberById = (rafts: readonly Raft[], id: string): Raft => {
   const found = rafts.find((raft) => raft.id === id);
   if (found === undefined) throw new Error(id);
   return found;

@@ -169,7 +169,7 @@ t.test('a read needs a commit of this term, and a heartbeat sent after it (disse
 
 t.test('the number of waiting reads is limited', async (t) => {
   const raft = leader('');
-  const accepted = Array.from({ length: raftLimits.pendingReadsMax + 1 }, (_, at) => raft.readIndex(at));
+  const accepted = Array.from({ length: raftLimits.pendingReadsMax + 1 }, (_, context) => raft.readIndex(context));
   t.equal(accepted.indexOf(false), raftLimits.pendingReadsMax);
 });
 

@@ -6,7 +6,7 @@ import { InvalidMembershipChangeError } from '../src/contract.js';
 import { changed } from '../src/raft/configuration.js';
 import { Quorum } from '../src/raft/quorum.js';
 import type { Raft } from '../src/raft/raft.js';
-import { at, bytes, change, electedGroup, live, member, votersOf } from './raft-group.js';
+import { memberById, bytes, change, electedGroup, live, member, votersOf } from './raft-group.js';
 
 const joiner = (id: string) =>
   member(id, { configuration: { voters: [], votersOutgoing: [], learners: [] } });
@@ -68,7 +68,7 @@ t.test('in a joint configuration, decisions need both majorities', async (t) => 
 
 t.test('a change that could lose the quorum is refused while a voter does not respond', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   live(rafts, 1);
   change(a, { type: 'addLearner', id: 'd' });
   const runWithout = (unresponsive: string) =>
@@ -87,7 +87,7 @@ t.test('a change that could lose the quorum is refused while a voter does not re
 t.test('a leader refuses membership changes until it has committed an entry', async (t) => {
   const rafts = ['a', 'b', 'c'].map((name) => member(name));
   live(rafts, 10, ({ type }) => type !== 'appendReply');
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   t.equal(a.role, 'leader');
   t.equal(change(a, { type: 'remove', id: 'b' }), 'changing');
   live(rafts, 1);
@@ -96,14 +96,14 @@ t.test('a leader refuses membership changes until it has committed an entry', as
 
 t.test('a learner replicates the log, but becomes a voter only when it is promoted', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   t.match(change(a, { type: 'addLearner', id: 'd' }), { term: 1 });
   live(rafts, 3);
-  t.strictSame(configurationOf(at(rafts, 'd')), { voters: 'abc', outgoing: '', learners: 'd' });
-  t.equal(at(rafts, 'd').log.commit, a.log.commit);
+  t.strictSame(configurationOf(memberById(rafts, 'd')), { voters: 'abc', outgoing: '', learners: 'd' });
+  t.equal(memberById(rafts, 'd').log.commit, a.log.commit);
   a.append([bytes('x')]);
   const before = a.log.commit;
-  live([a, at(rafts, 'd')], 1);
+  live([a, memberById(rafts, 'd')], 1);
   t.equal(a.log.commit, before, 'a leader and a learner are not a majority');
   live(rafts, 2);
   t.match(change(a, { type: 'promote', id: 'd' }), { term: 1 });
@@ -113,7 +113,7 @@ t.test('a learner replicates the log, but becomes a voter only when it is promot
 
 t.test('a learner that is too far behind is not promoted', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   change(a, { type: 'addLearner', id: 'd' });
   live(rafts, 3);
   a.append(Array.from({ length: 9 }, () => bytes('x')));
@@ -129,44 +129,44 @@ t.test('a learner never campaigns', async (t) => {
 
 t.test('a membership change is refused while another is pending', async (t) => {
   const rafts = electedGroup();
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   change(a, { type: 'addLearner', id: 'd' });
   t.equal(change(a, { type: 'addLearner', id: 'e' }), 'changing');
 });
 
 t.test('a replacement enters a joint configuration, and leaves it automatically', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   change(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   live(rafts, 6);
   for (const id of ['a', 'b', 'd'])
-    t.strictSame(configurationOf(at(rafts, id)), { voters: 'abd', outgoing: '', learners: '' }, id);
+    t.strictSame(configurationOf(memberById(rafts, id)), { voters: 'abd', outgoing: '', learners: '' }, id);
 });
 
 t.test('a new leader completes a joint configuration change that its predecessor started', async (t) => {
   const rafts = [...electedGroup(), joiner('d')];
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   change(a, { type: 'remove', id: 'c' }, { type: 'addVoter', id: 'd' });
   // The leader stops responding as soon as another member has applied the joint configuration.
-  for (let tick = 0; tick < 6 && at(rafts, 'b').configuration.votersOutgoing.length === 0; tick += 1)
+  for (let tick = 0; tick < 6 && memberById(rafts, 'b').configuration.votersOutgoing.length === 0; tick += 1)
     live(rafts, 1);
   const rest = rafts.filter((raft) => raft.id !== 'a');
   live(rest, 40);
   const leader = rest.find((raft) => raft.role === 'leader');
   t.ok(leader !== undefined);
-  t.strictSame(configurationOf(at(rafts, 'b')).outgoing, '');
-  t.strictSame(configurationOf(at(rafts, 'b')).voters, 'abd');
+  t.strictSame(configurationOf(memberById(rafts, 'b')).outgoing, '');
+  t.strictSame(configurationOf(memberById(rafts, 'b')).voters, 'abd');
 });
 
 t.test('a removed leader steps down when its removal is committed, and another is elected', async (t) => {
   const rafts = electedGroup();
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   change(a, { type: 'remove', id: 'a' });
   live(rafts, 25);
   t.not(a.role, 'leader');
   const rest = rafts.slice(1);
   t.equal(rest.filter((raft) => raft.role === 'leader').length, 1);
-  t.strictSame(configurationOf(at(rafts, 'b')), { voters: 'bc', outgoing: '', learners: '' });
+  t.strictSame(configurationOf(memberById(rafts, 'b')), { voters: 'bc', outgoing: '', learners: '' });
   live(rafts, 40);
   t.ok(
     rest.every((raft) => raft.term <= 3),
@@ -176,7 +176,7 @@ t.test('a removed leader steps down when its removal is committed, and another i
 
 t.test('a member with a committed but unapplied configuration does not campaign', async (t) => {
   const rafts = electedGroup();
-  const [a, b] = [at(rafts, 'a'), at(rafts, 'b')];
+  const [a, b] = [memberById(rafts, 'a'), memberById(rafts, 'b')];
   change(a, { type: 'remove', id: 'c' });
   live(rafts, 2);
   t.strictSame(configurationOf(b).voters, 'ab');

@@ -186,7 +186,7 @@ async function startGroup(seed: number): Promise<Group> {
 
 async function propose(group: Group, count: number, size = 4): Promise<void> {
   const { node } = group.leader();
-  for (let at = 0; at < count; at += 1) await node.enqueue(Buffer.from(`${at}`.padEnd(size, '.')));
+  for (let index = 0; index < count; index += 1) await node.enqueue(Buffer.from(`${index}`.padEnd(size, '.')));
 }
 
 t.test('all members apply the same entries in the same order, also after a restart', async (t) => {

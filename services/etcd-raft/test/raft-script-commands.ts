@@ -4,7 +4,7 @@
 import type { MembershipChange } from '../src/contract.js';
 import type { MembershipOutcome } from '../src/raft/leader.js';
 import { raftLimits } from '../src/raft/types.js';
-import { at, bytes, change, entry, member, votersOf } from './raft-group.js';
+import { memberById, bytes, change, entry, member, votersOf } from './raft-group.js';
 import type { ScriptGroup } from './raft-script-group.js';
 import { describeState } from './raft-script-text.js';
 
@@ -65,7 +65,7 @@ const commands: Readonly<Record<string, Command>> = {
     group.act(id, ({ log }) => log.compact(log.applied));
   },
   status(group, ids) {
-    for (const id of ids) group.print(`${id}: ${describeState(at(group.rafts, id)).join(' ')}`);
+    for (const id of ids) group.print(`${id}: ${describeState(memberById(group.rafts, id)).join(' ')}`);
   },
 };
 

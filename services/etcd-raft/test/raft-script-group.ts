@@ -1,6 +1,6 @@
 import type { Raft } from '../src/raft/raft.js';
 import type { RaftMessage, SnapshotMetadata } from '../src/raft/types.js';
-import { at, processReady } from './raft-group.js';
+import { memberById, processReady } from './raft-group.js';
 import { describeMessage, describeState } from './raft-script-text.js';
 
 interface SnapshotMessage {
@@ -32,7 +32,7 @@ export class ScriptGroup {
 
   /** Gives a member an input, processes its Ready, and prints how its state changed. */
   act(id: string, input: (raft: Raft) => void): void {
-    const raft = at(this.rafts, id);
+    const raft = memberById(this.rafts, id);
     const before = describeState(raft);
     input(raft);
     const { messages, snapshotsWanted, readStates } = processReady(raft);

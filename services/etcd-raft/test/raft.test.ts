@@ -4,7 +4,7 @@
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import type { RaftMessage } from '../src/raft/types.js';
-import { at, bytes, electedGroup, entry, exchange, live, member, settle } from './raft-group.js';
+import { memberById, bytes, electedGroup, entry, exchange, live, member, settle } from './raft-group.js';
 
 t.test('a member whose election timer expires becomes the leader (5.2)', async (t) => {
   const rafts = electedGroup();
@@ -24,7 +24,7 @@ t.test('a member whose election timer expires becomes the leader (5.2)', async (
 
 t.test('a partitioned member requests pre-votes without raising its term', async (t) => {
   const rafts = electedGroup();
-  const c = at(rafts, 'c');
+  const c = memberById(rafts, 'c');
   for (let tick = 0; tick < 50; tick += 1) {
     c.tick();
     settle(c);
@@ -35,7 +35,7 @@ t.test('a partitioned member requests pre-votes without raising its term', async
 
 t.test('members that hear from a leader refuse to elect another', async (t) => {
   const rafts = electedGroup();
-  const b = at(rafts, 'b');
+  const b = memberById(rafts, 'b');
   b.step({ type: 'requestVote', from: 'c', to: 'b', term: 9, lastIndex: 100, lastTerm: 8, transfer: false });
   t.equal(b.term, 1);
   t.strictSame(settle(b), []);
@@ -43,7 +43,7 @@ t.test('members that hear from a leader refuse to elect another', async (t) => {
 
 t.test('voters campaign one after the other when the leader is unreachable', async (t) => {
   const rafts = electedGroup();
-  const [b, c] = [at(rafts, 'b'), at(rafts, 'c')];
+  const [b, c] = [memberById(rafts, 'b'), memberById(rafts, 'c')];
   for (const raft of [b, c]) raft.unreachable('a');
   t.strictSame([b.leader, c.leader], [undefined, undefined]);
   b.tick();
@@ -55,7 +55,7 @@ t.test('voters campaign one after the other when the leader is unreachable', asy
 
 t.test('a follower that wrongly finds the leader unreachable does not depose it', async (t) => {
   const rafts = electedGroup();
-  const [b, c] = [at(rafts, 'b'), at(rafts, 'c')];
+  const [b, c] = [memberById(rafts, 'b'), memberById(rafts, 'c')];
   b.unreachable('c');
   t.equal(b.leader, 'a', 'an unreachable follower changes nothing');
   c.unreachable('a');
@@ -114,7 +114,7 @@ t.test('members do not vote for a candidate whose log is behind (5.4.1)', async 
 
 t.test('an entry is committed when a majority has it, and applied everywhere', async (t) => {
   const rafts = electedGroup();
-  at(rafts, 'a').append([bytes('x'), bytes('y')]);
+  memberById(rafts, 'a').append([bytes('x'), bytes('y')]);
   exchange(rafts);
   t.strictSame(
     rafts.map((raft) => raft.log.commit),
@@ -128,12 +128,12 @@ t.test('an entry is committed when a majority has it, and applied everywhere', a
 
 t.test('a leader counts its own copy only after it was written to its disk', async (t) => {
   const rafts = electedGroup();
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   a.append([bytes('x')]);
   const ready = a.takeReady(true);
-  for (const message of ready.messages) if (message.to === 'b') at(rafts, 'b').step(message);
+  for (const message of ready.messages) if (message.to === 'b') memberById(rafts, 'b').step(message);
   t.equal(a.log.commit, 1);
-  for (const message of settle(at(rafts, 'b'))) a.step(message);
+  for (const message of settle(memberById(rafts, 'b'))) a.step(message);
   t.equal(a.log.commit, 1, 'one durable copy is not a majority');
   a.persisted(ready);
   t.equal(a.log.commit, 2);
@@ -163,11 +163,11 @@ t.test('conflicting entries are replaced by those of the leader (5.3)', async (t
 
 t.test('a lost AppendEntries is sent again after the next heartbeat', async (t) => {
   const rafts = electedGroup();
-  at(rafts, 'a').append([bytes('x')]);
+  memberById(rafts, 'a').append([bytes('x')]);
   exchange(rafts, (message) => message.type !== 'appendEntries');
-  t.equal(at(rafts, 'a').log.commit, 1);
+  t.equal(memberById(rafts, 'a').log.commit, 1);
   for (let tick = 0; tick < 4; tick += 1) {
-    at(rafts, 'a').tick();
+    memberById(rafts, 'a').tick();
     exchange(rafts);
   }
   t.strictSame(
@@ -178,7 +178,7 @@ t.test('a lost AppendEntries is sent again after the next heartbeat', async (t) 
 
 t.test('a leader that hears from no majority steps down (check-quorum)', async (t) => {
   const rafts = electedGroup();
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   for (let tick = 0; tick < 21; tick += 1) {
     a.tick();
     settle(a);
@@ -188,18 +188,18 @@ t.test('a leader that hears from no majority steps down (check-quorum)', async (
 
 t.test('a read is served after a majority has confirmed the leader (ReadIndex)', async (t) => {
   const rafts = electedGroup();
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   a.readIndex(7);
   const ready = a.takeReady(true);
   t.strictSame(ready.readStates, []);
-  for (const message of ready.messages) if (message.to === 'b') at(rafts, 'b').step(message);
-  for (const message of settle(at(rafts, 'b'))) a.step(message);
+  for (const message of ready.messages) if (message.to === 'b') memberById(rafts, 'b').step(message);
+  for (const message of settle(memberById(rafts, 'b'))) a.step(message);
   t.strictSame(a.takeReady(true).readStates, [{ context: 7, index: 1 }]);
 });
 
 t.test('a follower requests its read index from the leader', async (t) => {
   const rafts = electedGroup();
-  const b = at(rafts, 'b');
+  const b = memberById(rafts, 'b');
   t.ok(b.readIndex(3));
   const states: unknown[] = [];
   for (let round = 0; round < 6; round += 1) {
@@ -207,7 +207,7 @@ t.test('a follower requests its read index from the leader', async (t) => {
       const ready = raft.takeReady(true);
       states.push(...ready.readStates);
       for (const message of [...ready.messages, ...ready.messagesAfterPersist])
-        at(rafts, message.to).step(message);
+        memberById(rafts, message.to).step(message);
     }
   }
   t.strictSame(states, [{ context: 3, index: 1 }]);
@@ -215,7 +215,7 @@ t.test('a follower requests its read index from the leader', async (t) => {
 
 t.test('a former leader that returns learns the new term', async (t) => {
   const rafts = electedGroup();
-  const [a, b, c] = [at(rafts, 'a'), at(rafts, 'b'), at(rafts, 'c')];
+  const [a, b, c] = [memberById(rafts, 'a'), memberById(rafts, 'b'), memberById(rafts, 'c')];
   for (let tick = 0; tick < 20; tick += 1) {
     b.tick();
     c.tick();
@@ -234,7 +234,7 @@ t.test('a former leader that returns learns the new term', async (t) => {
 
 t.test('leadership is transferred immediately and without losing entries (3.10)', async (t) => {
   const rafts = electedGroup();
-  const [a, b] = [at(rafts, 'a'), at(rafts, 'b')];
+  const [a, b] = [memberById(rafts, 'a'), memberById(rafts, 'b')];
   a.append([bytes('x')]);
   t.equal(a.transferLeadership('b'), 'ok');
   t.equal(a.append([bytes('y')]), 'transferring');
@@ -245,31 +245,31 @@ t.test('leadership is transferred immediately and without losing entries (3.10)'
 
 t.test('a transfer to an unresponsive member is abandoned after an election timeout', async (t) => {
   const rafts = electedGroup();
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   t.equal(a.transferLeadership('nobody'), 'badTransferee');
   a.transferLeadership('c');
-  live([a, at(rafts, 'b')], 11);
+  live([a, memberById(rafts, 'b')], 11);
   t.strictSame([a.role, a.transferee], ['leader', undefined]);
   t.match(a.append([bytes('y')]), { term: 1 });
 });
 
 t.test('a leader with a stalled disk steps down, and does not campaign while it is stalled', async (t) => {
   const rafts = electedGroup();
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   a.diskStalled(true);
   live(rafts, 40);
   t.equal(rafts.filter((raft) => raft.role === 'leader').length, 1);
   t.not(a.role, 'leader');
   a.diskStalled(false);
-  at(rafts, 'b').diskStalled(true);
-  at(rafts, 'c').diskStalled(true);
+  memberById(rafts, 'b').diskStalled(true);
+  memberById(rafts, 'c').diskStalled(true);
   live(rafts, 60);
   t.equal(a.role, 'leader');
 });
 
 t.test('during a disk write, a follower replies to heartbeats and delays acknowledgements', async (t) => {
   const rafts = electedGroup();
-  const b = at(rafts, 'b');
+  const b = memberById(rafts, 'b');
   const heartbeat = { type: 'heartbeat' as const, from: 'a', to: 'b', term: 1, commit: 1, round: 9 };
   const append = {
     type: 'appendEntries' as const,
@@ -292,7 +292,7 @@ t.test('during a disk write, a follower replies to heartbeats and delays acknowl
 t.test('a leader serves reads without heartbeats until its lease expires', async (t) => {
   let nowMs = 0;
   const rafts = electedGroup({ leaseMs: 80, nowMs: () => nowMs });
-  const a = at(rafts, 'a');
+  const a = memberById(rafts, 'a');
   live(rafts, 1);
   nowMs += 79;
   a.readIndex(1);
@@ -320,13 +320,13 @@ t.test('followers reply only to heartbeats whose replies are needed', async (t) 
     { heartbeat: 200, heartbeatReply: 40 },
     'two rounds in each election timeout, for check-quorum',
   );
-  t.equal(at(rafts, 'a').role, 'leader');
+  t.equal(memberById(rafts, 'a').role, 'leader');
 
-  at(rafts, 'a').readIndex(1);
-  const heartbeats = settle(at(rafts, 'a'));
+  memberById(rafts, 'a').readIndex(1);
+  const heartbeats = settle(memberById(rafts, 'a'));
   t.match(heartbeats, [{ type: 'heartbeat' }, { type: 'heartbeat' }]);
   const replies = heartbeats.flatMap((message) => {
-    const follower = at(rafts, message.to);
+    const follower = memberById(rafts, message.to);
     follower.step(message);
     return settle(follower);
   });

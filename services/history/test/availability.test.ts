@@ -5,21 +5,21 @@ import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/avai
 import { outcomeText } from '@kubelab/history/incident-words';
 import type { StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { at, components, reports, stall, step } from './evidence.js';
+import { atSecond, components, reports, stall, step } from './evidence.js';
 import { traffic } from './traffic.js';
 
-const primary = { timeMs: at(-100), pods: ['default/db-0'], nodes: ['node-1'] };
+const primary = { timeMs: atSecond(-100), pods: ['default/db-0'], nodes: ['node-1'] };
 const db = (more: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
   {
     service: 'default/db',
-    endpoints: [{ timeMs: at(-100), ready: 1 }],
+    endpoints: [{ timeMs: atSecond(-100), ready: 1 }],
     backends: [primary],
     connections: [],
     ...more,
   },
 ];
 /** The step with which a component reports that it was paused from second 0 to 8. */
-const pause = (name: string) => [step(0, name, 'component.stalled', { untilMs: at(8) })];
+const pause = (name: string) => [step(0, name, 'component.stalled', { untilMs: atSecond(8) })];
 /** An injected fault that lasts from second 0 to 30. */
 const fault = (more: Partial<StepRecord>) => [
   step(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...more }),
@@ -35,7 +35,7 @@ function report(...input: Parameters<typeof reports>) {
   const states = (target: string, port?: string) =>
     timelines
       .find((timeline) => timeline.target === target && timeline.port === port)
-      ?.intervals.map(({ state, fromMs }) => `${state} ${Math.round((fromMs - at(0)) / 1_000)}`);
+      ?.intervals.map(({ state, fromMs }) => `${state} ${Math.round((fromMs - atSecond(0)) / 1_000)}`);
   return { ...incident, noticed, states, outcome: outcomeText({ id: 1, ...incident }) };
 }
 
@@ -94,13 +94,13 @@ t.test('a paused load balancer makes published Services unreachable', async (t) 
 
 t.test('a disconnected load balancer is assumed to fail midway through the possible period', async (t) => {
   const unresponsive = step(1.5, 'load-balancer-0', 'component.silent', {
-    earliestMs: at(0),
+    earliestMs: atSecond(0),
     inferred: true,
   });
   const { startMs } = report([unresponsive, step(10, 'load-balancer-0', 'component.answering')], db(), {
     components: [...components, 'load-balancer-0'],
   });
-  t.equal(startMs, at(0.75));
+  t.equal(startMs, atSecond(0.75));
 });
 
 t.test('a frozen pod is down, although the kernel accepts its connections', async (t) => {
@@ -126,7 +126,7 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
 
 t.test('the outage of a primary lasts from the loss of its node until the switchover', async (t) => {
   const kill = { subject: 'command/kill', targets: ['node-1'], includesPods: true };
-  const backends = [primary, { timeMs: at(27), pods: ['default/db-1'], nodes: ['node-2'] }];
+  const backends = [primary, { timeMs: atSecond(27), pods: ['default/db-1'], nodes: ['node-2'] }];
   const { noticed, notes, steps } = report([step(0, 'supervisor', 'command.given', kill)], db({ backends }));
   t.match(noticed, /^Service db was down for 27\.0 s/);
   t.strictSame(notes, ['Service db switched to db-1 after 27.0 s.']);
@@ -143,14 +143,14 @@ t.test('the API is down until its endpoint reaches a ready apiserver', async (t)
     step(12, name, 'api.served', { subject: `api/${name}/writes` }),
     step(20, name, 'component.ready'),
   ]);
-  t.match(report(records), { recoveredMs: at(20), effect: { failure: /so no apiserver was left\.$/ } });
+  t.match(report(records), { recoveredMs: atSecond(20), effect: { failure: /so no apiserver was left\.$/ } });
   const { states } = report(records, [], { apiConnections: traffic(0, 33, { failed: 5 }) });
   t.strictSame(states('api'), ['down 0', 'up 33']);
 });
 
 t.test('after a pause, the API is down until an apiserver responds to new connections', async (t) => {
   const waits = [10, 11].map((until, index) =>
-    step(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: at(until) }),
+    step(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: atSecond(until) }),
   );
   const pauses = [...pause('apiserver-0'), ...pause('apiserver-1')];
   t.strictSame(report(pauses).states('api'), ['down 0', 'up 8']);
@@ -166,9 +166,9 @@ t.test('the impact is unknown if history-0 was down, paused, out of disk or lost
   for (const { noticed, states, remedies } of [
     report([step(0, 'history-0', 'component.ended')]),
     report(pause('history-0')),
-    report(crash, [], { recordingSinceMs: at(50) }),
-    report(crash, [], { notStoringSinceMs: at(-1) }),
-    report(crash, [], { gaps: [{ source: 'apiserver-0', lane: 'steps', count: 9, timeMs: at(50) }] }),
+    report(crash, [], { recordingSinceMs: atSecond(50) }),
+    report(crash, [], { notStoringSinceMs: atSecond(-1) }),
+    report(crash, [], { gaps: [{ source: 'apiserver-0', lane: 'steps', count: 9, timeMs: atSecond(50) }] }),
   ]) {
     t.match(noticed, /^The impact on API clients is unknown\. Not fully observed: /);
     t.equal(states('api')?.[0], 'not-observed 0');
@@ -181,7 +181,7 @@ t.test('the report of a broken workload names its Service that never had a pod',
     subject: 'deployment/default/db',
     title: 'db is stuck',
   });
-  const empty = db({ endpoints: [{ timeMs: at(-4), ready: 0 }], backends: [] });
+  const empty = db({ endpoints: [{ timeMs: atSecond(-4), ready: 0 }], backends: [] });
   t.match(report([stuck], empty).noticed, 'Service db had no ready pod');
   t.notMatch(report(apiOutage, empty).noticed, 'Service db');
 });
@@ -207,7 +207,7 @@ t.test('a timeline that is too long drops successful periods but keeps every out
 
 t.test('with a full disk, the recovery is unknown, and the report suggests no restart', async (t) => {
   const { state, outcome, remedies } = report([step(0, 'etcd-raft-0', 'component.ended')], [], {
-    notStoringSinceMs: at(-1),
+    notStoringSinceMs: atSecond(-1),
   });
   t.strictSame([state, outcome], ['ongoing', 'unknown, because history-0 cannot store new steps']);
   t.strictSame(remedies, ['history-0 needs disk space. To see the current state, run: kubelab status']);
@@ -227,18 +227,18 @@ t.test('a Service with stalled sockets is degraded if a pod is unaffected, other
 t.test('an outage that only a readiness probe has noticed gets a lower and an upper bound', async (t) => {
   const subject = 'service/default/db';
   const records = [
-    step(0, 'node-1', 'pod.notReady', { subject: 'pod/default/db-0', probePassedMs: at(-6), endsHere: true }),
+    step(0, 'node-1', 'pod.notReady', { subject: 'pod/default/db-0', probePassedMs: atSecond(-6), endsHere: true }),
     step(0.1, 'history-0', 'app.failing', { subject }),
     step(19.1, 'history-0', 'app.recovered', { subject }),
   ];
   const service = db({
-    endpoints: [-100, 0.1, 19.1].map((second, index) => ({ timeMs: at(second), ready: (index + 1) % 2 })),
-    backends: [primary, { timeMs: at(0.1), pods: [], nodes: [] }, { ...primary, timeMs: at(19.1) }],
+    endpoints: [-100, 0.1, 19.1].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 })),
+    backends: [primary, { timeMs: atSecond(0.1), pods: [], nodes: [] }, { ...primary, timeMs: atSecond(19.1) }],
     connections: traffic(-20, 0),
   });
   const { noticed, effect } = report(records, service);
   t.match(noticed, /^Service db was down for 19\.0 s.* up to 25\.1 s, counted from its last successful/);
-  t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: at(-6), toMs: at(0.1) }]);
+  t.strictSame(effect?.services[0]?.possiblyDown, [{ fromMs: atSecond(-6), toMs: atSecond(0.1) }]);
   const earlier = report([step(-15, 'etcd-raft-0', 'component.ended'), ...records], service);
   t.strictSame(earlier.states(subject)?.slice(0, 3), ['up -15', 'not-observed -6', 'down 0']);
   t.match(earlier.noticed, 'Service db had no ready pod for 19.0 s (not attributed to this incident).');
@@ -254,7 +254,7 @@ t.test('a Service that waits for a missing scheduler belongs to the incident of 
     step(6, 'history-0', 'app.failing', { subject, waitsFor: 'scheduler' }),
     step(21, 'history-0', 'app.recovered', { subject }),
   ];
-  const endpoints = [-100, 6, 21].map((second, index) => ({ timeMs: at(second), ready: (index + 1) % 2 }));
+  const endpoints = [-100, 6, 21].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 }));
   t.equal(reports(records, db({ endpoints })).length, 1);
   t.match(report(records, db({ endpoints })).noticed, 'Service db was down for 15.0 s');
 });

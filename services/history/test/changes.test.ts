@@ -96,9 +96,9 @@ scenario('an object keeps its history after deletion, recreation and a restart',
     records: [{ uid: 'second' }],
     hasOlder: true,
   });
-  const at = (revision: number) => queryHistory<ObjectAtRevision>('object', { ...web, revision });
-  t.strictSame((await at(3)).object, { phase: 'Running', metadata: { resourceVersion: '2' } });
-  t.equal((await at(4)).object, undefined);
+  const getObjectAt = (revision: number) => queryHistory<ObjectAtRevision>('object', { ...web, revision });
+  t.strictSame((await getObjectAt(3)).object, { phase: 'Running', metadata: { resourceVersion: '2' } });
+  t.equal((await getObjectAt(4)).object, undefined);
   const between = async (from: number, to: number) =>
     (await queryHistory<DifferenceList>('differences', { from, to })).differences.map(({ type }) => type);
   t.strictSame(await between(1, 4), ['deleted', 'created']);
@@ -109,10 +109,10 @@ scenario('an object keeps its history after deletion, recreation and a restart',
 scenario('a search finds its changes in blocks of their own, and in shared ones', async (fixture) => {
   const { t, a, report, settle, queryHistory } = fixture;
   const writes = [{ user: 'system:scheduler' }, { user: 'alice', namespace: 'shop' }];
-  for (const [at, write] of writes.entries()) report(a, at + 1, write);
-  for (const [at, write] of writes.entries()) {
+  for (const [index, write] of writes.entries()) report(a, index + 1, write);
+  for (const [index, write] of writes.entries()) {
     await settle();
-    report(a, at + 3, write);
+    report(a, index + 3, write);
   }
   await settle();
   const shop = { group: '', resource: 'pods', namespace: 'shop' };

@@ -4,12 +4,12 @@
 import { failureOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { lastIncident } from '../src/incidents/last-incident.js';
-import { at, reports, step, suspects } from './evidence.js';
+import { atSecond, reports, step, suspects } from './evidence.js';
 
 /** Returns the steps of a 3 s CPU shortage on etcd-raft-0, during which a follower loses its leader. */
 function overload(second: number, cpuLimit?: number): StepRecord[] {
   return [
-    step(second, 'etcd-raft-0', 'machine.overloaded', { untilMs: at(second + 3), cpuLimit }),
+    step(second, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(second + 3), cpuLimit }),
     step(second + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
     step(second + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
   ];
@@ -28,20 +28,20 @@ t.test('a container CPU limit is a failure, and not part of an overload episode'
   t.strictSame(originsOf(records), ['overload', 'failure']);
   t.equal(reports(records)[1]?.steps[1]?.causes[0]?.rule, 'cpu-limit');
   const others = ['dns-0', 'node-1', 'node-2'].map((name) =>
-    step(0, name, 'machine.overloaded', { untilMs: at(3), cpuLimit: 2 }),
+    step(0, name, 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 2 }),
   );
   t.strictSame(
     originsOf([...others, ...overload(0, 2)]),
     ['overload'],
     'a CPU limit that many components share counts as an overload',
   );
-  const unrelated = step(0, 'dns-0', 'machine.overloaded', { untilMs: at(3), cpuLimit: 0.01 });
+  const unrelated = step(0, 'dns-0', 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 0.01 });
   t.strictSame(originsOf([unrelated, ...overload(0).slice(1)]), ['unknown']);
 });
 
 t.test('a failure during a CPU overload becomes a separate incident', async (t) => {
   const starved = [
-    step(0, 'scheduler-0', 'machine.overloaded', { untilMs: at(9) }),
+    step(0, 'scheduler-0', 'machine.overloaded', { untilMs: atSecond(9) }),
     step(1, 'scheduler-0', 'component.silent'),
     step(9, 'scheduler-0', 'component.answering'),
   ];
@@ -80,7 +80,7 @@ t.test('a component that is killed again before it is ready has one incident', a
   const repaired = reports([...kills, step(150, 'apiserver-0', 'component.ready')]);
   t.strictSame(
     repaired.map(({ repairedMs }) => repairedMs),
-    [at(150)],
+    [atSecond(150)],
   );
 });
 
@@ -90,14 +90,14 @@ t.test('a dead node is an ongoing incident until its pods are replaced', async (
     step(0, 'node-1', 'component.ended'),
     step(20, 'controller-manager-0', 'node.lost', node),
     step(21, 'controller-manager-0', 'node.notReady', node),
-    step(22, 'controller-manager-0', 'node.tainted', { ...node, untilMs: at(27) }),
+    step(22, 'controller-manager-0', 'node.tainted', { ...node, untilMs: atSecond(27) }),
     step(50, 'supervisor', 'component.exited', { subject: 'component/node-1' }),
   ];
   const stateAt = (second: number) =>
     reports(
-      records.filter(({ timeMs }) => timeMs <= at(second)),
+      records.filter(({ timeMs }) => timeMs <= atSecond(second)),
       [],
-      { nowMs: at(second) },
+      { nowMs: atSecond(second) },
     )[0]?.state;
   t.strictSame([1, 10, 26, 60].map(stateAt), ['ongoing', 'ongoing', 'ongoing', 'recovered']);
 });

@@ -21,7 +21,7 @@ export const components = [
   'node-2',
   'kube-proxy-2',
 ];
-export const at = (seconds: number) => 1e12 + seconds * 1_000;
+export const atSecond = (seconds: number) => 1e12 + seconds * 1_000;
 
 /** Returns a record as it is read from disk, so its fields are not checked against its kind. */
 export function step(
@@ -33,7 +33,7 @@ export function step(
   } = {},
 ): StepRecord {
   return {
-    timeMs: at(seconds),
+    timeMs: atSecond(seconds),
     instance,
     kind,
     subject: `component/${instance}`,
@@ -45,7 +45,7 @@ export function step(
 /** Returns the steps of apiservers whose writes stall between two times. */
 export function stall(from: number, to: number, servers = ['apiserver-0', 'apiserver-1']): StepRecord[] {
   return servers.flatMap((server) => [
-    step(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: at(from - 1) }),
+    step(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: atSecond(from - 1) }),
     step(to, server, 'api.served', { subject: `api/${server}/writes` }),
   ]);
 }
@@ -61,7 +61,7 @@ export function reports(
   services: readonly ServiceAvailability[] = [],
   more: Partial<Evidence> = {},
 ) {
-  const evidence = { records, services, components, isCompose: true, nowMs: at(200), ...more };
+  const evidence = { records, services, components, isCompose: true, nowMs: atSecond(200), ...more };
   const incidents = explain(evidence).map(({ incident }) => incident);
   deepStrictEqual(incidents.flatMap(brokenInvariants), []);
   return incidents;

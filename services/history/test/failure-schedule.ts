@@ -6,7 +6,7 @@ import { createSimulation } from '@kubelab/world';
 import { pointsIn } from '../src/incidents/availability/readiness.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
 import { covers } from '../src/incidents/model/spans.js';
-import { at, components, stall, step, suspects } from './evidence.js';
+import { atSecond, components, stall, step, suspects } from './evidence.js';
 
 /** Returns the trace steps of a failure that begins at the given second. */
 type Failure = (second: number) => StepRecord[];
@@ -56,7 +56,7 @@ const briefFailures: readonly Failure[] = [
   ],
   (second) => restart('apiserver-1', second),
   (second) => restart('kube-proxy-2', second),
-  (second) => [step(second, 'scheduler-1', 'component.stalled', { untilMs: at(second + 4) })],
+  (second) => [step(second, 'scheduler-1', 'component.stalled', { untilMs: atSecond(second + 4) })],
   (second) => [
     step(second, 'history-0', 'app.failing', { subject: service, title: 'web fails' }),
     step(second + 3, 'history-0', 'app.recovered', { subject: service }),
@@ -87,13 +87,13 @@ export function randomSchedule(
     ...starts.flatMap((second) => briefFailures[random.int(briefFailures.length)]?.(second) ?? []),
   ];
   const endpoints = [
-    { timeMs: at(-100), ready: 1 },
+    { timeMs: atSecond(-100), ready: 1 },
     ...records
       .filter(({ subject }) => subject === service)
       .map(({ kind, timeMs }) => ({ timeMs, ready: kind === 'app.failing' ? 0 : 1 })),
   ];
   const connections = Array.from({ length: count * 10 + 200 }, (_, index): ConnectionCount => {
-    const fromMs = at(index * 2 - 9.5);
+    const fromMs = atSecond(index * 2 - 9.5);
     const succeeded = endpoints.findLast(({ timeMs }) => timeMs <= fromMs)?.ready ?? 0;
     return { port: 'http', fromMs, toMs: fromMs + 100, succeeded, failed: 1 - succeeded };
   });

@@ -5,7 +5,7 @@ import { incidentFile } from '@kubelab/history/incident-file';
 import { summaryOf } from '@kubelab/history/incident-summary';
 import { failureOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { at, components, reports, stall, step } from './evidence.js';
+import { atSecond, components, reports, stall, step } from './evidence.js';
 import { traffic } from './traffic.js';
 
 /** Returns a Service with one ready pod, NAME-N, on node-N for each N in `nodes`. */
@@ -17,8 +17,8 @@ function service(
   const pods = nodes.map((node) => `default/${name}-${node}`);
   return {
     service: `default/${name}`,
-    endpoints: [{ timeMs: at(-100), ready: nodes.length }],
-    backends: [{ timeMs: at(-100), pods, nodes: nodes.map((node) => `node-${node}`) }],
+    endpoints: [{ timeMs: atSecond(-100), ready: nodes.length }],
+    backends: [{ timeMs: atSecond(-100), pods, nodes: nodes.map((node) => `node-${node}`) }],
     connections: [],
     ...more,
   };
@@ -45,7 +45,7 @@ const failing = (from: number, to: number) => ({ connections: traffic(from, to, 
 const node1 = { targets: ['node-1'], includesPods: true };
 
 t.test('the impact has one line for each Service, worst first, and the caveats come last', async (t) => {
-  const endpoints = [2, 1].map((ready, index) => ({ timeMs: at(10 * index - 5), ready }));
+  const endpoints = [2, 1].map((ready, index) => ({ timeMs: atSecond(10 * index - 5), ready }));
   const incident = report(fault({}), [
     service('fine', [1], { connections: traffic(-5, 40) }),
     service('idle', [1, 2]),
@@ -70,10 +70,10 @@ t.test('the impact has one line for each Service, worst first, and the caveats c
 });
 
 t.test('no endpoint counts as ready while the whole cluster is down', async (t) => {
-  const crash = step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: at(99) });
+  const crash = step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
   const { impact } = report(
     [crash, ...components.flatMap((name) => outage(name, 100))],
-    [service('web', [], { endpoints: [{ timeMs: at(-100), ready: 2 }] })],
+    [service('web', [], { endpoints: [{ timeMs: atSecond(-100), ready: 2 }] })],
   );
   t.equal(impact.at(-1), 'Service web: the impact on clients is unknown.');
 });
@@ -103,7 +103,7 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
   const services = [service('back', [2]), service('front', [1])];
   const kill = outage('kube-proxy-1', 25);
   const expected = {
-    recoveredMs: at(25),
+    recoveredMs: atSecond(25),
     impact: [
       'Pods on node-1 could not reach cluster DNS or any Service IP for 25.0 s.',
       /^Service front: .* its pods on node-1 lost access to DNS and Services/,
@@ -112,7 +112,7 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
   };
   t.match(report(kill, services), expected);
   t.match(report(kill, services, { isCompose: false, hasNodeNetworks: true }), expected);
-  t.match(report([step(0, 'kube-proxy-1', 'component.stalled', { untilMs: at(25) })], services), expected);
+  t.match(report([step(0, 'kube-proxy-1', 'component.stalled', { untilMs: atSecond(25) })], services), expected);
   t.equal(report(kill.slice(0, 1), services).state, 'ongoing');
   const partition = [...fault({ targets: ['kube-proxy-1'] }), step(1, 'kube-proxy-1', 'component.silent')];
   for (const [reason, incidents] of Object.entries({
@@ -127,22 +127,22 @@ t.test("a dead kube-proxy cuts off its node's pods from DNS and Services if they
 
 t.test('after a restart, an outage lasts until connections can succeed', async (t) => {
   const restart = [
-    step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: at(40) }),
+    step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(40) }),
     ...outage('node-1', 50),
   ];
   const booted = [...restart, step(70, 'node-1', 'pod.ready', { subject: 'pod/default/web-1' })];
   const web = (more?: Partial<ServiceAvailability>) => [service('web', [1], more)];
-  t.equal(report(restart, web(), { nowMs: at(60) }).state, 'ongoing', 'a ready kubelet is not enough');
-  t.equal(report(booted, web()).recoveredMs, at(70));
-  t.equal(report(booted, web(failing(51, 80))).recoveredMs, at(80), 'the pod listens later');
+  t.equal(report(restart, web(), { nowMs: atSecond(60) }).state, 'ongoing', 'a ready kubelet is not enough');
+  t.equal(report(booted, web()).recoveredMs, atSecond(70));
+  t.equal(report(booted, web(failing(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
   t.equal(
     report(booted, web({ connections: traffic(60, 80) })).recoveredMs,
-    at(60),
+    atSecond(60),
     'the pod listens earlier',
   );
   const balanced = { components: [...components, 'load-balancer-0'] };
   t.match(report([...booted, ...outage('load-balancer-0', 76)], web(), balanced), {
-    recoveredMs: at(76),
+    recoveredMs: atSecond(76),
     impact: ['Published Services were unreachable for 1 min 16 s.', 'Service web was down for 1 min 10 s'],
   });
 });
@@ -195,7 +195,7 @@ t.test('the report advises replacing, not restarting, an etcd member that lost i
 
 t.test('a component that returns long after the recovery is mentioned', async (t) => {
   t.match(report([...outage('etcd-raft-0', 58), ...stall(0, 2)]), {
-    recoveredMs: at(2),
+    recoveredMs: atSecond(2),
     notes: ['etcd-raft-0 was ready again after 58.0 s.'],
   });
 });
@@ -208,7 +208,7 @@ t.test('a pending operation is not counted as failed', async (t) => {
 t.test('an incident that overlaps a cluster crash does not say that endpoints stayed ready', async (t) => {
   const services = [service('idle', [2]), service('remote', [2], failing(0, 10))];
   const withCrashAt = (second: number) => {
-    const crash = step(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: at(99) });
+    const crash = step(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
     return report([...fault(node1), crash], services).impact.filter((line) => line.includes('stayed ready'));
   };
   t.strictSame(withCrashAt(20), []);

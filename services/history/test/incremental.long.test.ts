@@ -8,7 +8,7 @@ import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { type ExplainedIncident, explain } from '../src/incidents/explain.js';
 import { effectiveFromMs, IncidentTracker } from '../src/incidents/updates/tracker.js';
-import { at, components, step } from './evidence.js';
+import { atSecond, components, step } from './evidence.js';
 import { lastingFailures, randomSchedule, recordedSchedule, type Schedule } from './failure-schedule.js';
 
 const seeds = Number(process.env.KUBELAB_INCREMENTAL_SEEDS ?? 1);
@@ -33,7 +33,7 @@ function createReplay({ arrivals, surroundings }: Schedule) {
   return {
     /** Returns the number of records that the update has analyzed. */
     updateAt: async (second: number): Promise<number> => {
-      nowMs = at(second);
+      nowMs = atSecond(second);
       const added = arrivals
         .slice(records.length)
         .filter(({ arrivalMs }) => arrivalMs <= nowMs)
@@ -84,7 +84,7 @@ for (const [index, [name, lasting]] of Object.entries(lastingFailures).entries()
 /** Each pod crashes every 30 s. */
 function crashLoop(seconds: number, pods: readonly string[], becomesReady: boolean): Schedule {
   const records: StepRecord[] = [];
-  const endpoints = [{ timeMs: at(-5), ready: 1 }];
+  const endpoints = [{ timeMs: atSecond(-5), ready: 1 }];
   for (let start = 0; start < seconds; start += 30) {
     for (const [index, pod] of pods.entries()) {
       const subject = `pod/default/${pod}` as const;
@@ -104,8 +104,8 @@ function crashLoop(seconds: number, pods: readonly string[], becomesReady: boole
       add(21, 'pod.ready', 'container.restarted');
       add(21.1, 'endpoint.added', 'pod.ready', endpoint);
     }
-    if (becomesReady || start === 0) endpoints.push({ timeMs: at(start + 1), ready: 0 });
-    if (becomesReady) endpoints.push({ timeMs: at(start + 21), ready: 1 });
+    if (becomesReady || start === 0) endpoints.push({ timeMs: atSecond(start + 1), ready: 0 });
+    if (becomesReady) endpoints.push({ timeMs: atSecond(start + 21), ready: 1 });
   }
   records.sort((a, b) => a.timeMs - b.timeMs);
   const services = [{ service: 'default/web', endpoints, connections: [] }];
@@ -125,7 +125,7 @@ for (const becomesReady of [false, true]) {
       const [incident, ...others] = run.incidents();
       t.equal(others.length, 0);
       t.match(incident, {
-        startMs: at(0),
+        startMs: atSecond(0),
         stepCount: schedule.arrivals.length,
         state: becomesReady ? 'resolved' : 'ongoing',
       });
@@ -136,13 +136,13 @@ for (const becomesReady of [false, true]) {
 }
 
 const unseenExit = (name: string) =>
-  step(3_999, name, 'component.ended', { earliestMs: at(0), inferred: true });
+  step(3_999, name, 'component.ended', { earliestMs: atSecond(0), inferred: true });
 const downtimes = {
   'the whole cluster': [
     step(0.5, 'the cluster', 'cluster.ended', {
       subject: 'cluster/all',
-      earliestMs: at(-1),
-      untilMs: at(4_000),
+      earliestMs: atSecond(-1),
+      untilMs: atSecond(4_000),
     }),
     ...components.map(unseenExit),
   ],
@@ -175,7 +175,7 @@ for (const file of readdirSync(recordings).filter((name) => name.endsWith('.json
     const schedule = recordedSchedule(
       JSON.parse(gunzipSync(readFileSync(new URL(file, recordings))).toString()),
     );
-    const seconds = schedule.arrivals.map(({ arrivalMs }) => Math.round((arrivalMs - at(0)) / 1_000));
+    const seconds = schedule.arrivals.map(({ arrivalMs }) => Math.round((arrivalMs - atSecond(0)) / 1_000));
     const run = createReplay(schedule);
     for (let second = Math.min(...seconds); second < Math.max(...seconds) + 200; second += 20)
       await run.updateAt(second);

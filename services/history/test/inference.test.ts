@@ -3,7 +3,7 @@
 
 import { failureOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { at, components, members, reports, stall, step, suspects } from './evidence.js';
+import { atSecond, components, members, reports, stall, step, suspects } from './evidence.js';
 
 /** The etcd leader exits at second 0, and API writes resume at second 6. */
 const failover = [
@@ -17,7 +17,7 @@ t.test('an election long after a kill is a separate incident with an unknown cau
   const later = [step(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...members)), ...stall(58, 62)];
   t.match(reports([...failover, ...later]), [
     {
-      recoveredMs: at(6),
+      recoveredMs: atSecond(6),
       effect: { noticed: 'API writes stalled for 6.0 s. No Service traffic was observed.' },
       remedies: [/docker compose start etcd-raft-0$/],
     },
@@ -34,15 +34,15 @@ t.test('a partition just after the restart of a killed leader is a separate inci
     ...stall(8.2, 11),
   ]);
   t.match(incidents, [
-    { recoveredMs: at(6), stepCount: 4 },
-    { recoveredMs: at(11), stepCount: 2 },
+    { recoveredMs: atSecond(6), stepCount: 4 },
+    { recoveredMs: atSecond(11), stepCount: 2 },
   ]);
 });
 
 t.test('symptoms on a machine that is short of CPU time form one CPU shortage incident', async (t) => {
   const incidents = reports(
     [0, 30, 60].flatMap((seconds) => [
-      step(seconds, 'etcd-raft-0', 'machine.overloaded', { untilMs: at(seconds + 3) }),
+      step(seconds, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(seconds + 3) }),
       step(seconds + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
       step(seconds + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
     ]),
@@ -52,7 +52,7 @@ t.test('symptoms on a machine that is short of CPU time form one CPU shortage in
     ['the machine was short of CPU time'],
   );
   t.strictSame(
-    reports([step(0, 'node-1', 'machine.overloaded', { untilMs: at(3) })]),
+    reports([step(0, 'node-1', 'machine.overloaded', { untilMs: atSecond(3) })]),
     [],
     'a CPU shortage alone is not an incident',
   );
@@ -73,7 +73,7 @@ t.test('a machine failure is one incident, however its components were detected 
       [['machine.ended', 'component.ended', 'component.ended']],
     );
     t.match(incidents, [
-      { title: /^machine-1 went down/, startMs: at(0), remedies: [/docker compose start machine-1$/] },
+      { title: /^machine-1 went down/, startMs: atSecond(0), remedies: [/docker compose start machine-1$/] },
     ]);
   }
 });
@@ -85,23 +85,23 @@ t.test('a machine that was removed afterwards keeps its incident', async (t) => 
 
 t.test('a Service that keeps a pod recovers after its last failed connection', async (t) => {
   const count = {
-    fromMs: at(1),
-    toMs: at(2),
+    fromMs: atSecond(1),
+    toMs: atSecond(2),
     succeeded: 4,
     failed: 9,
-    failedFromMs: at(1),
-    failedToMs: at(2),
+    failedFromMs: atSecond(1),
+    failedToMs: atSecond(2),
   };
-  const endpoints = [{ timeMs: at(-100), ready: 2 }];
+  const endpoints = [{ timeMs: atSecond(-100), ready: 2 }];
   const broken = {
     service: 'default/broken',
-    endpoints: [{ timeMs: at(-100), ready: 0 }],
+    endpoints: [{ timeMs: atSecond(-100), ready: 0 }],
     connections: [count],
   };
   const records = [step(0, 'node-2', 'component.silent'), step(86, 'node-2', 'component.answering')];
   t.match(reports(records, [{ service: 'default/web', endpoints, connections: [count] }, broken]), [
     {
-      recoveredMs: at(2),
+      recoveredMs: atSecond(2),
       effect: {
         noticed: 'Service web was degraded for 1.0 s: at least 9 connections failed while 4 succeeded.',
       },
@@ -120,7 +120,7 @@ t.test('the API is down without its endpoint, but not without one of its apiserv
     /^The API stayed up, but clients of apiserver-0/,
   );
   t.match(
-    noticed(step(0, 'apiserver-0', 'component.stalled', { untilMs: at(4) })),
+    noticed(step(0, 'apiserver-0', 'component.stalled', { untilMs: atSecond(4) })),
     /^API writes stalled through apiserver-0 for 4\.0 s\./,
   );
   t.match(
@@ -132,10 +132,10 @@ t.test('the API is down without its endpoint, but not without one of its apiserv
 
 t.test('an apiserver that recovers later, and a list that hangs, are reported too', async (t) => {
   const [incident] = reports([
-    step(0, 'etcd-raft-0', 'component.stalled', { untilMs: at(9) }),
+    step(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(9) }),
     ...stall(0.1, 1.8, ['apiserver-0']),
     ...stall(0.8, 2.9, ['apiserver-1']),
-    step(1, 'apiserver-0', 'api.hung', { subject: 'api/apiserver-0/reads', untilMs: at(4) }),
+    step(1, 'apiserver-0', 'api.hung', { subject: 'api/apiserver-0/reads', untilMs: atSecond(4) }),
   ]);
   t.match(
     incident?.effect?.noticed,
@@ -145,7 +145,7 @@ t.test('an apiserver that recovers later, and a list that hangs, are reported to
 
 t.test('briefly following a paused leader due to buffered messages opens no second incident', async (t) => {
   const incidents = reports([
-    step(0, 'etcd-raft-0', 'component.stalled', { untilMs: at(4) }),
+    step(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(4) }),
     step(1, 'etcd-raft-2', 'raft.followed', { subject: 'term/3' }),
     step(2, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0')),
   ]);
@@ -165,7 +165,7 @@ t.test('connections that fail just before a node failure is detected belong to i
 
 t.test('a busy machine is not blamed while a pause may still be detected', async (t) => {
   const [incident] = reports([
-    step(190, 'node-1', 'machine.overloaded', { untilMs: at(193) }),
+    step(190, 'node-1', 'machine.overloaded', { untilMs: atSecond(193) }),
     step(196, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
     step(197, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
   ]);
@@ -174,7 +174,7 @@ t.test('a busy machine is not blamed while a pause may still be detected', async
 
 t.test('a component that stays down after a cluster outage is part of that incident', async (t) => {
   const incidents = reports([
-    step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: at(40) }),
+    step(0, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(40) }),
     step(40, 'node-1', 'component.silent', { inferred: true }),
   ]);
   t.match(incidents, { length: 1, 0: { remedies: [/docker compose start node-1$/] } });
@@ -186,7 +186,7 @@ t.test('a leader that steps down does not blame a member that exits a second lat
     step(1, 'etcd-raft-0', 'raft.steppedDown', suspects(...members)),
     step(2, 'etcd-raft-1', 'component.ended'),
   ]);
-  t.match(incidents, [{ stepCount: 2 }, { startMs: at(2), stepCount: 1 }]);
+  t.match(incidents, [{ stepCount: 2 }, { startMs: atSecond(2), stepCount: 1 }]);
 });
 
 t.test('a member that has rejoined counts for the majority before history-0 reaches it', async (t) => {
@@ -208,10 +208,10 @@ t.test('possibly uncounted connections are not reported as zero or as a complete
   const noticed = (seconds: number, isEmpty: boolean) => {
     const fields = { subject: 'service/default/web', title: 'web fails' };
     const endpoints = [
-      { timeMs: at(0), ready: 0 },
-      { timeMs: at(seconds), ready: 1 },
+      { timeMs: atSecond(0), ready: 0 },
+      { timeMs: atSecond(seconds), ready: 1 },
     ];
-    const connections = [{ fromMs: at(0.1), toMs: at(0.1), succeeded: 0, failed: 1 }];
+    const connections = [{ fromMs: atSecond(0.1), toMs: atSecond(0.1), succeeded: 0, failed: 1 }];
     return reports(
       [step(0, 'history-0', 'app.failing', fields), step(seconds, 'history-0', 'app.recovered', fields)],
       isEmpty ? [{ service: 'default/web', endpoints, connections }] : [],
@@ -279,7 +279,7 @@ t.test('a stall just after a quick failover does not change the recovery time', 
     step(0.3, 'etcd-raft-0', 'component.silent'),
     ...stall(0.3, 2),
   ]);
-  t.match(incidents, [{ recoveredMs: at(0.1) }, { recoveredMs: at(2) }]);
+  t.match(incidents, [{ recoveredMs: atSecond(0.1) }, { recoveredMs: atSecond(2) }]);
 });
 
 t.test('with nftables, a node failure is not reported as harmless', async (t) => {
@@ -340,7 +340,7 @@ t.test('a single write between two failures ends the first outage', async (t) =>
     ...stall(0, 2, ['apiserver-1']),
     ...stall(3, 6, ['apiserver-1']),
   ]);
-  t.match(incidents, [{ recoveredMs: at(2) }, { recoveredMs: at(6) }]);
+  t.match(incidents, [{ recoveredMs: atSecond(2) }, { recoveredMs: atSecond(6) }]);
 });
 
 t.test('a failure just after writes have resumed has its own incident', async (t) => {
@@ -350,13 +350,13 @@ t.test('a failure just after writes have resumed has its own incident', async (t
       step(0.1, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
       ...stall(0, 0.125),
       second,
-      ...stall(0.375, 6).map((record) => ({ ...record, earliestMs: at(0.2) })),
+      ...stall(0.375, 6).map((record) => ({ ...record, earliestMs: atSecond(0.2) })),
     ]).map(({ recoveredMs }) => recoveredMs);
-  t.strictSame(recoveries(step(0.3, 'etcd-raft-1', 'component.ended')), [at(0.125), at(6)]);
-  const range = { earliestMs: at(-0.6), latestMs: at(0.4), untilMs: at(6) };
+  t.strictSame(recoveries(step(0.3, 'etcd-raft-1', 'component.ended')), [atSecond(0.125), atSecond(6)]);
+  const range = { earliestMs: atSecond(-0.6), latestMs: atSecond(0.4), untilMs: atSecond(6) };
   t.strictSame(
     recoveries(step(-0.1, 'etcd-raft-1', 'component.stalled', range)),
-    [at(0.125), at(6)],
+    [atSecond(0.125), atSecond(6)],
     'a pause begins after the election in which its member took part',
   );
 });
@@ -370,7 +370,7 @@ t.test('an election that has just succeeded does not explain the next outage', a
     step(2.9, 'etcd-raft-2', 'component.ended'),
     ...stall(3, 6),
   ]);
-  t.match(incidents, [{ recoveredMs: at(2) }, { effect: { noticed: /^API writes stalled for 3\.1 s/ } }]);
+  t.match(incidents, [{ recoveredMs: atSecond(2) }, { effect: { noticed: /^API writes stalled for 3\.1 s/ } }]);
 });
 
 t.test('an isolated node is an ongoing incident until it is declared lost or healed', async (t) => {
@@ -382,6 +382,6 @@ t.test('an isolated node is an ongoing incident until it is declared lost or hea
   });
   t.match(reports([isolation]), [{ state: 'ongoing' }]);
   t.match(reports([isolation, step(9, 'chaos-0', 'fault.healed', { subject })]), [
-    { state: 'resolved', recoveredMs: at(9) },
+    { state: 'resolved', recoveredMs: atSecond(9) },
   ]);
 });

@@ -21,9 +21,9 @@ function apiWith(listed: readonly KubeObject[], paths: unknown[]): WireService {
       'api.request': ({ head }) => {
         const path = valueAt(head, 'path');
         paths.push(path);
-        const at = Number(valueAt(head, 'query', 'continue') ?? 0);
-        const rest = path === '/api/v1/pods' ? listed.slice(at) : [];
-        const metadata = { resourceVersion: '10', continue: rest.length > 1 ? `${at + 1}` : undefined };
+        const offset = Number(valueAt(head, 'query', 'continue') ?? 0);
+        const rest = path === '/api/v1/pods' ? listed.slice(offset) : [];
+        const metadata = { resourceVersion: '10', continue: rest.length > 1 ? `${offset + 1}` : undefined };
         const page = { apiVersion: 'v1', metadata, items: rest.slice(0, 1) };
         return { head: { code: 200 }, payload: Buffer.from(JSON.stringify(page)) };
       },

@@ -67,16 +67,16 @@ async function blamed(oldPort: number, delayMs: number) {
   };
   const changedMs = 600_000;
   const records = [oldPort, 81].map(
-    (port, at): ChangeRecord => ({
+    (port, index): ChangeRecord => ({
       ...web,
       group: '',
       resource: 'services',
       subresource: '',
       uid: '1',
-      revision: at + 1,
-      previous: at,
-      timeMs: at * changedMs,
-      type: at === 0 ? 'created' : 'updated',
+      revision: index + 1,
+      previous: index,
+      timeMs: index * changedMs,
+      type: index === 0 ? 'created' : 'updated',
       instance: 'apiserver-0',
       verb: 'patch',
       user: 'ann',

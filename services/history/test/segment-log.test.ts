@@ -33,7 +33,7 @@ function setUp(seed = 1) {
 }
 
 const range = (first: number, last: number) =>
-  Array.from({ length: last - first + 1 }, (_, at) => first + at);
+  Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
 await t.test('the oldest blocks are removed when the log is full, and the cursor is kept', async (t) => {
   const { open, run } = setUp();
@@ -58,8 +58,8 @@ await t.test('blocks are found by their time, and removed when they are too old'
     await run(log.tidy());
   }
   t.strictSame(await numbers(), range(8, 30));
-  const at = (hour: number) => simulation.startMs + (hour - 1) * hourMs;
-  t.strictSame(await numbers({ sinceMs: at(10), untilMs: at(13) }), [10, 11, 12]);
+  const timeOfHour = (hour: number) => simulation.startMs + (hour - 1) * hourMs;
+  t.strictSame(await numbers({ sinceMs: timeOfHour(10), untilMs: timeOfHour(13) }), [10, 11, 12]);
 });
 
 await t.test('after a power cut the blocks are intact, and the cursor is at the last block', async (t) => {

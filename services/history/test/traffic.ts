@@ -1,5 +1,5 @@
 import type { ConnectionCount } from '@kubelab/history/availability';
-import { at } from './evidence.js';
+import { atSecond } from './evidence.js';
 
 /**
  * Returns one connection count per second between two times, given in seconds. Each has 5 successful
@@ -7,8 +7,8 @@ import { at } from './evidence.js';
  */
 export function traffic(from: number, to: number, more: Partial<ConnectionCount> = {}): ConnectionCount[] {
   return Array.from({ length: to - from }, (_, index) => ({
-    fromMs: at(from + index),
-    toMs: at(from + index + 1),
+    fromMs: atSecond(from + index),
+    toMs: atSecond(from + index + 1),
     succeeded: more.failed === undefined ? 5 : 0,
     failed: 0,
     ...more,

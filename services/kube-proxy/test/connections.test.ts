@@ -118,7 +118,7 @@ t.test('each UDP flow is counted and recorded once', async (t) => {
     proxy.stop();
     server.close();
   });
-  for (const [at, targets] of [[hosts.dead, hosts.pod], [hosts.dead], [hosts.pod]].entries()) {
+  for (const [index, targets] of [[hosts.dead, hosts.pod], [hosts.dead], [hosts.pod]].entries()) {
     proxy.apply([
       listener(
         hosts.proxy,
@@ -130,7 +130,7 @@ t.test('each UDP flow is counted and recorded once', async (t) => {
     const client = createSocket('udp4');
     t.teardown(() => client.close());
     client.send('ping', port, hosts.proxy);
-    while (messages.recent().length <= at) await sleep(5);
+    while (messages.recent().length <= index) await sleep(5);
     counter.flush();
   }
   t.strictSame(

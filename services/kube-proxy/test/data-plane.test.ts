@@ -30,10 +30,10 @@ async function startBackend(t: Test, name: string): Promise<Backend> {
   return { host: '127.0.0.1', port, name };
 }
 
-function listen(server: Server, at: string, port: number): Promise<number> {
+function listen(server: Server, bindHost: string, port: number): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once('error', reject);
-    server.listen(port, at, () => {
+    server.listen(port, bindHost, () => {
       const address = server.address();
       resolve(typeof address === 'object' && address !== null ? address.port : 0);
     });

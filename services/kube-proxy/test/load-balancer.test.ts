@@ -33,8 +33,8 @@ const podsOn = (...numbers: number[]): EndpointSlice => ({
   kind: 'EndpointSlice',
   metadata: { name: 'web-1', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
   addressType: 'IPv4',
-  endpoints: numbers.map((node, at) => ({
-    addresses: [`10.244.${node}.${at + 2}`],
+  endpoints: numbers.map((node, index) => ({
+    addresses: [`10.244.${node}.${index + 2}`],
     nodeName: `node-${node}`,
   })),
   ports: [{ name: '', port: 8080, protocol: 'TCP' }],

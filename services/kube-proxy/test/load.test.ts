@@ -43,9 +43,9 @@ async function startBackend(t: Test, serve: (socket: Socket) => void): Promise<T
   return { host: '127.0.0.1', port, name: `${port}`, sockets, kill, close: () => server.close() };
 }
 
-function listen(server: Server, at: string): Promise<number> {
+function listen(server: Server, bindHost: string): Promise<number> {
   return new Promise((resolve) => {
-    server.listen(0, at, () => {
+    server.listen(0, bindHost, () => {
       const address = server.address();
       resolve(typeof address === 'object' && address !== null ? address.port : 0);
     });

@@ -47,7 +47,7 @@ t.test('entries beyond the limits of resolvers are omitted, with a warning', asy
     containers: [],
     dnsConfig: {
       nameservers: ['1.1.1.1', '2.2.2.2', '3.3.3.3'],
-      searches: Array.from({ length: 40 }, (_, at) => `search-${at}.${'a'.repeat(60)}`),
+      searches: Array.from({ length: 40 }, (_, index) => `search-${index}.${'a'.repeat(60)}`),
     },
   };
   const { dnsConfig, warnings } = podDns(

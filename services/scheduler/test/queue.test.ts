@@ -36,8 +36,8 @@ function setUp(more: readonly Plugin[] = []) {
     queue.unschedulable(queued, queued.info, new Set(plugin === undefined ? [] : [plugin]));
     return queued;
   };
-  const at = (untilMs: number) => simulation.run({ untilMs });
-  return { queue, add, refuse, at, gated };
+  const advanceTo = (untilMs: number) => simulation.run({ untilMs });
+  return { queue, add, refuse, advanceTo, gated };
 }
 
 const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: pod('x', { on: 'a' }) } };
@@ -47,9 +47,9 @@ const nodeAdded = (...shape: Parameters<typeof node>): ClusterEvent => ({
 });
 
 t.test('pods are sorted by priority, then by age', async (t) => {
-  const { queue, add, at } = setUp();
+  const { queue, add, advanceTo } = setUp();
   add(pod('a'));
-  await at(1);
+  await advanceTo(1);
   add(pod('b', { priority: 10 }));
   add(pod('c', { priority: 10 }));
   const names = [1, 2, 3].map(() => queue.tryTake()?.info.pod.metadata.name);
@@ -58,7 +58,7 @@ t.test('pods are sorted by priority, then by age', async (t) => {
 });
 
 t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
-  const { queue, add, refuse, at: advanceTo } = setUp();
+  const { queue, add, refuse, advanceTo: advanceTo } = setUp();
   add(pod('p'));
   let nowMs = 0;
   for (const backoffMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
@@ -73,7 +73,7 @@ t.test('backoff is 1 s, 2 s, 4 s, 8 s, then 10 s', async (t) => {
 });
 
 t.test('after an event, a pod waits for the rest of its backoff, if there is any', async (t) => {
-  const { queue, add, refuse: rejectNext, at: advanceTo } = setUp();
+  const { queue, add, refuse: rejectNext, advanceTo: advanceTo } = setUp();
   add(pod('p'));
   rejectNext('NodeResourcesFit');
   queue.event(podDeleted);
@@ -100,7 +100,7 @@ t.test('a backoff ends early if no pod is active, except after an error', async 
 });
 
 t.test('unschedulable pods that no event requeues are retried after five minutes', async (t) => {
-  const { queue, add, refuse, at: advanceTo } = setUp();
+  const { queue, add, refuse, advanceTo: advanceTo } = setUp();
   add(pod('p'));
   refuse('NodeResourcesFit');
   await advanceTo(299_000);

@@ -70,8 +70,8 @@ export class FaultRunner {
    * may have stopped some of them.
    */
   #rollingRestart(): void {
-    this.#store.members().forEach((name, at) => {
-      this.#simulation.schedule(1_500 + at * 1_500, () => this.injector.crashAndRestart(name));
+    this.#store.members().forEach((name, index) => {
+      this.#simulation.schedule(1_500 + index * 1_500, () => this.injector.crashAndRestart(name));
     });
   }
 
@@ -129,17 +129,17 @@ export class FaultRunner {
    * Crashes a member, flips a bit in its write-ahead log and restarts it. The member must detect the
    * corruption and refuse to start. Skipped if the cluster would lose its quorum.
    */
-  #corruptLog(name: string, at: number): void {
+  #corruptLog(name: string, position: number): void {
     const isMember = this.#store.members().includes(name);
     if (this.#isHealed || !isMember || !this.#store.canSpare(name)) return;
     if (this.#operator.busy) {
-      this.#simulation.schedule(corruptionDownMs, () => this.#corruptLog(name, at));
+      this.#simulation.schedule(corruptionDownMs, () => this.#corruptLog(name, position));
       return;
     }
     this.#store.condemn(name);
     this.#store.crash(name);
     this.#simulation.schedule(corruptionDownMs / 2, () => {
-      const flipped = this.#store.rot(name, at);
+      const flipped = this.#store.rot(name, position);
       this.#store.note(flipped ?? 'its log is still too short for that');
     });
     this.#simulation.schedule(corruptionDownMs, () => this.#store.restart(name));

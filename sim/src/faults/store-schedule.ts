@@ -85,7 +85,7 @@ function faultOn(target: TargetedFault['target'], fault: WithoutTarget<HostFault
 function powerCut(downMs: readonly number[]): TargetedFault {
   return {
     fault: (_, members) =>
-      members.map((target, at) => ({ kind: 'kill', target, durationMs: downMs[at] ?? 100 })),
+      members.map((target, index) => ({ kind: 'kill', target, durationMs: downMs[index] ?? 100 })),
   };
 }
 
@@ -126,10 +126,10 @@ export function drawFaults(random: Random, everyMsMax: number, untilMs: number):
     atMs < untilMs && totalWeight > 0;
     atMs += random.next() * everyMsMax
   ) {
-    let at = random.next() * totalWeight;
+    let roll = random.next() * totalWeight;
     const kind = chosen.find(({ weight }) => {
-      at -= weight;
-      return at < 0;
+      roll -= weight;
+      return roll < 0;
     });
     if (kind !== undefined) faults.push({ id: faults.length, atMs, ...kind.draw() });
   }

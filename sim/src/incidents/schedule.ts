@@ -57,9 +57,9 @@ const durationMsMin = { kill: 1_000, pause: 3_500, isolate: 9_000, change: 15_00
  * simultaneous.
  */
 export function drawSchedule(random: Random): PlannedFault[] {
-  return Array.from({ length: 2 + random.int(2) }, (_, at) => {
+  return Array.from({ length: 2 + random.int(2) }, (_, index) => {
     const [action, role] = faultChoices[random.int(faultChoices.length)] ?? faultChoices[0];
-    const gapMs = at === 0 || random.int(8) === 0 ? 0 : Math.round(random.next() ** 3 * gapMsMax);
+    const gapMs = index === 0 || random.int(8) === 0 ? 0 : Math.round(random.next() ** 3 * gapMsMax);
     return {
       action,
       role,

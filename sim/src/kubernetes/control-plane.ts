@@ -49,7 +49,7 @@ export function startSimulatedApiserver(
   config: ComponentConfig,
   { members, ...settings }: Partial<ApiserverConfig> & { readonly members: number },
 ): Promise<RunningApiserver> {
-  const servers = Array.from({ length: members }, (_, at) => wireAddressOf(`etcd-raft-${at}`));
+  const servers = Array.from({ length: members }, (_, index) => wireAddressOf(`etcd-raft-${index}`));
   const store = { type: 'kubelab', tls: config.tls, servers } as const;
   return startApiserver(world, { ...simulatedApiserverConfig(config), ...settings, store });
 }

@@ -72,7 +72,7 @@ function checkDeployments(history: History): string[] {
 
 function checkStatefulSets(history: History): string[] {
   return history.list<StatefulSet>('StatefulSet').flatMap(({ metadata, spec, status }) => {
-    const wanted = Array.from({ length: spec?.replicas ?? 1 }, (_, at) => `${metadata.name}-${at}`);
+    const wanted = Array.from({ length: spec?.replicas ?? 1 }, (_, ordinal) => `${metadata.name}-${ordinal}`);
     const active = activePodsOf(history, metadata.uid);
     const names = active.map((pod) => pod.metadata.name).sort();
     if (names.join() !== wanted.join()) return `StatefulSet ${metadata.name} has [${names}], not [${wanted}]`;

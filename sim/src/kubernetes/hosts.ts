@@ -93,7 +93,7 @@ export class SimulatedCluster {
   }
 
   get nodeNames(): string[] {
-    return Array.from({ length: this.#options.settings.nodes }, (_, at) => `node-${at + 1}`);
+    return Array.from({ length: this.#options.settings.nodes }, (_, index) => `node-${index + 1}`);
   }
 
   /** All hosts that faults may affect. */

@@ -217,7 +217,7 @@ class Run {
   #convergenceProblems(): string[] {
     const cluster = this.#cluster;
     const leaseProblems = (['controller-manager', 'scheduler'] as const).flatMap((name) => {
-      const active = [0, 1].map((at) => `${name}-${at}`).filter((host) => cluster.role(host) === 'active');
+      const active = [0, 1].map((index) => `${name}-${index}`).filter((host) => cluster.role(host) === 'active');
       const holder = holderOf(this.#history, `kube-${name}`);
       return active.length === 1 && active[0] === holder
         ? []
@@ -275,8 +275,8 @@ function messageWithoutProperty({ message, property }: Violation): string {
 /** All hosts that faults may affect, in a fixed order. */
 function componentNames({ nodes, members }: ClusterSettings): string[] {
   return [
-    ...Array.from({ length: members }, (_, at) => `etcd-raft-${at}`),
-    ...[0, 1].flatMap((at) => [`apiserver-${at}`, `controller-manager-${at}`, `scheduler-${at}`]),
-    ...Array.from({ length: nodes }, (_, at) => `node-${at + 1}`),
+    ...Array.from({ length: members }, (_, index) => `etcd-raft-${index}`),
+    ...[0, 1].flatMap((index) => [`apiserver-${index}`, `controller-manager-${index}`, `scheduler-${index}`]),
+    ...Array.from({ length: nodes }, (_, index) => `node-${index + 1}`),
   ];
 }

@@ -45,7 +45,7 @@ const scalableWorkloads: readonly (readonly [kind: 'deployment' | 'statefulset',
 
 export type ActionKind =
   | { readonly kind: 'scale' | 'roll'; readonly of: number; readonly replicas: number }
-  | { readonly kind: 'deletePod'; readonly at: number }
+  | { readonly kind: 'deletePod'; readonly podFraction: number }
   | { readonly kind: 'drain'; readonly node: string }
   | { readonly kind: 'job'; readonly ttl: boolean; readonly deleteAfterMs: number | undefined }
   | {
@@ -76,7 +76,7 @@ function drawAction(random: Random, nodes: readonly string[]): ActionKind {
   const of = random.int(scalableWorkloads.length);
   if (choice < 0.3) return { kind: 'scale', of, replicas: random.int(8) };
   if (choice < 0.55) return { kind: 'roll', of, replicas: 0 };
-  if (choice < 0.7) return { kind: 'deletePod', at: random.next() };
+  if (choice < 0.7) return { kind: 'deletePod', podFraction: random.next() };
   if (choice < 0.8) return { kind: 'drain', node: nodes[random.int(nodes.length)] ?? '' };
   if (choice < 0.9) {
     const deleteAfterMs = random.next() < 0.4 ? random.next() * 15_000 : undefined;
@@ -147,7 +147,7 @@ export class SimulatedUser {
           spec: { template: { metadata: { annotations: { roll: String(id) } } } },
         });
       case 'deletePod':
-        return this.#deletePod(kind.at);
+        return this.#deletePod(kind.podFraction);
       case 'drain':
         return this.#drain(kind.node);
       case 'job':

@@ -59,10 +59,10 @@ Object.assign(Buffer.prototype, {
   indexOf(this: Buffer, value: string | number | Uint8Array, offset?: number, encoding?: string): number {
     return indexOf.call(this, typeof value === 'object' ? viewOf(value) : value, offset, encoding);
   },
-  copy(this: Buffer, target: Uint8Array, at = 0, start = 0, end = this.length): number {
-    const length = Math.min(Math.min(end, this.length) - start, target.length - at);
+  copy(this: Buffer, target: Uint8Array, targetStart = 0, start = 0, end = this.length): number {
+    const length = Math.min(Math.min(end, this.length) - start, target.length - targetStart);
     if (length <= 0) return 0;
-    target.set(new Uint8Array(this.buffer, this.byteOffset + start, length), at);
+    target.set(new Uint8Array(this.buffer, this.byteOffset + start, length), targetStart);
     return length;
   },
 });

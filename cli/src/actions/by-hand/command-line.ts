@@ -56,5 +56,5 @@ export function shellLines(root: string, { description }: Instance, flags: reado
     `cd ${shellQuote(root)} && node ${programOf(description.kind)}`,
     ...flags.map((flag) => `  ${shellQuote(formatFlag(flag))}`),
   ];
-  return lines.map((line, at) => (at === lines.length - 1 ? line : `${line} \\`));
+  return lines.map((line, index) => (index === lines.length - 1 ? line : `${line} \\`));
 }

@@ -10,10 +10,10 @@ import { runBuiltInKubectl } from '../access/kubectl.js';
 export async function suiteKubectl(host: CommandHost, args: readonly string[]): Promise<number> {
   const rest = [...args];
   // Also matches "--", so that arguments after that separator are left alone.
-  const at = rest.findIndex((word) => /^--(kubeconfig(=.*)?)?$/s.test(word));
+  const flagIndex = rest.findIndex((word) => /^--(kubeconfig(=.*)?)?$/s.test(word));
   let path = host.env.KUBECONFIG;
-  if (rest[at] === '--kubeconfig') path = rest.splice(at, 2)[1];
-  else if (rest[at]?.includes('=')) path = rest.splice(at, 1)[0]?.slice('--kubeconfig='.length);
+  if (rest[flagIndex] === '--kubeconfig') path = rest.splice(flagIndex, 2)[1];
+  else if (rest[flagIndex]?.includes('=')) path = rest.splice(flagIndex, 1)[0]?.slice('--kubeconfig='.length);
   if (path === undefined || path === '') throw new UsageError('kubectl needs --kubeconfig or KUBECONFIG', 2);
   const { server, tls, contexts } = await readKubeconfig(host, path);
   if (contexts > 1)

@@ -41,7 +41,7 @@ function excerptOf(output: readonly string[]): string[] {
         : all,
     )
     .map((characters) => characters.join(''));
-  return lines.filter((line, at) => !lines.includes(line, at + 1)).slice(-outputLinesMax);
+  return lines.filter((line, index) => !lines.includes(line, index + 1)).slice(-outputLinesMax);
 }
 
 function findingLines(finding: Finding, results: readonly PlanResult[]): string[] {

@@ -16,7 +16,7 @@ export function historyLines(
   const dayOf = (timeMs: number) => new Date(timeMs).toISOString().slice(0, 10);
   const lines: string[] = [];
   let day = dayOf(nowMs);
-  for (const [at, revision] of revisions.entries()) {
+  for (const [index, revision] of revisions.entries()) {
     const { timeMs, because, firstCause, user } = revision;
     if (timeMs !== null && dayOf(timeMs) !== day) {
       day = dayOf(timeMs);
@@ -25,10 +25,10 @@ export function historyLines(
     if (revision.followsGap) lines.push(`${indent}(writes are missing here: no apiserver has reported them)`);
     const author = styled(terminal, 'bold', authorOf(revision).padEnd(width));
     const lead = `${String(revision.revision).padStart(7)}  ${dim(timeText(timeMs).padEnd(12))}`;
-    lines.push(`${lead}  ${author}  ${summaryOf(revision, at === 0)}`);
+    lines.push(`${lead}  ${author}  ${summaryOf(revision, index === 0)}`);
     const reason = because ?? (user === undefined ? undefined : `by ${user}`);
     if (reason !== undefined) lines.push(`${indent}${dim(reason)}`);
-    const isNewCause = firstCause !== because && revision.traceId !== revisions[at - 1]?.traceId;
+    const isNewCause = firstCause !== because && revision.traceId !== revisions[index - 1]?.traceId;
     if (firstCause !== undefined && isNewCause) lines.push(`${indent}${dim(`root cause: ${firstCause}`)}`);
   }
   return lines;

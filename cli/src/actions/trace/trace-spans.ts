@@ -56,8 +56,8 @@ export function treeLines(terminal: Terminal, { spans, silent }: CollectedSpans,
   const lines: string[] = [];
   const visit = (node: TraceNode, lead: string, branch: string, childIndent: string) => {
     lines.push(spanLine(terminal, node.span, { startMs, width, lead: `${lead}${branch}`, all }));
-    node.children.forEach((child, at) => {
-      const last = at === node.children.length - 1;
+    node.children.forEach((child, index) => {
+      const last = index === node.children.length - 1;
       visit(child, `${lead}${childIndent}`, last ? '└ ' : '├ ', last ? '  ' : '│ ');
     });
   };
@@ -96,7 +96,7 @@ function spanLine(
     all,
   }: { readonly startMs: number; readonly width: number; readonly lead: string; readonly all: boolean },
 ): string {
-  const at = `${(span.startMs - startMs).toFixed(1)}`.padStart(8);
+  const offsetText = `${(span.startMs - startMs).toFixed(1)}`.padStart(8);
   const took = `${(span.endMs - span.startMs).toFixed(1)}`.padStart(8);
   const subject = all ? fullSubject(span) : spanSubject(span);
   const links =
@@ -104,7 +104,7 @@ function spanLine(
       ? ''
       : ` (and ${span.links.length} more ${span.links.length === 1 ? 'cause' : 'causes'})`;
   const error = errorText(terminal, span.error, all);
-  const times = styled(terminal, 'dim', `${at} +${took} ms`);
+  const times = styled(terminal, 'dim', `${offsetText} +${took} ms`);
   const name = styled(terminal, 'bold', span.name);
   return `${times}  ${componentName(terminal, span.instance, width)}  ${lead}${name} ${styled(terminal, 'dim', subject)}${links}${error}`.trimEnd();
 }

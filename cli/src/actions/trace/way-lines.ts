@@ -13,9 +13,9 @@ export function causalPathLines(terminal: Terminal, title: string, path: readonl
   const width = Math.max(...path.map(({ span }) => span.instance.length));
   const longestMs = Math.max(...path.map(({ tookMs }) => tookMs), 1);
   const lines = path.map(({ span, tookMs }) => {
-    const at = (span.startMs - first.span.startMs).toFixed(1).padStart(9);
+    const offsetText = (span.startMs - first.span.startMs).toFixed(1).padStart(9);
     const bar = '█'.repeat(Math.round((tookMs / longestMs) * barWidth)).padEnd(barWidth);
-    const times = `${styled(terminal, 'dim', at)} ${tookMs.toFixed(1).padStart(8)} ms`;
+    const times = `${styled(terminal, 'dim', offsetText)} ${tookMs.toFixed(1).padStart(8)} ms`;
     const name = styled(terminal, 'bold', span.name);
     const subject = styled(terminal, 'dim', spanSubject(span));
     return `${times}  ${bar}  ${componentName(terminal, span.instance, width)}  ${name} ${subject}`.trimEnd();

@@ -27,13 +27,13 @@ const styles = {
  */
 export function diagnosisLines(terminal: Terminal, diagnosis: Diagnosis): string[] {
   const { works, findings, lastChange, failures, notes, lastKnown, configurationChanges } = diagnosis;
-  const lines = findings.flatMap((finding, at) => {
+  const lines = findings.flatMap((finding, index) => {
     const [symptom = '', ...rest] = findingLines(finding, lastKnown === undefined).map(printable);
-    if (failures && at === 0 && !works)
+    if (failures && index === 0 && !works)
       rest.unshift(
         `  failed connections: at least ${failures.count}, most recently at ${timeText(failures.toMs)}`,
       );
-    return [...(at > 0 ? [''] : []), styled(terminal, styles[finding.state], symptom), ...rest];
+    return [...(index > 0 ? [''] : []), styled(terminal, styles[finding.state], symptom), ...rest];
   });
   const isIrrelevant = findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
   for (const change of configurationChanges)
@@ -62,8 +62,8 @@ export function noteLines(notes: readonly string[]): string[] {
 
 function findingLines(finding: Finding, isCurrent: boolean): string[] {
   const { state, links, changes, lastLogLine } = finding;
-  const lines = links.map((link, at) => {
-    const prefix = at === 0 ? '' : `  ${link.isInferred ? 'probably ' : ''}because `;
+  const lines = links.map((link, index) => {
+    const prefix = index === 0 ? '' : `  ${link.isInferred ? 'probably ' : ''}because `;
     return `${prefix}${nameOf(link)} ${link.text}`;
   });
   if (lastLogLine !== undefined) lines.push(`Last log line: ${lastLogLine}`);

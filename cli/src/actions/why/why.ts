@@ -140,8 +140,8 @@ function scoreLines(terminal: Terminal, { scores, node }: DecisionRecord): strin
     ...score.plugins.map(({ score: points, weight }) => String(points * weight)),
   ]);
   const [head = '', ...lines] = columns([['NODE', 'TOTAL', ...heads], ...rows]);
-  const painted = lines.map((line, at) =>
-    scores[at]?.node === node ? styled(terminal, 'green', line) : line,
+  const painted = lines.map((line, index) =>
+    scores[index]?.node === node ? styled(terminal, 'green', line) : line,
   );
   return ['', styled(terminal, 'bold', head), ...painted];
 }

@@ -28,7 +28,7 @@ const trailerBytes = 4 * blockBytes;
  * The magic number that follows the first page header of a bbolt database. It identifies a plain etcdctl
  * snapshot.
  */
-const boltMagic = { at: 16, value: 0xed0cdaed };
+const boltMagic = { offset: 16, value: 0xed0cdaed };
 
 export interface BackupManifest {
   /** The version of kubelab that made the backup. */
@@ -97,7 +97,7 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
   if (bytes === 0) throw new UsageError(`${path} is empty`);
   const head = Buffer.from(await file.read(0, blockBytes));
   try {
-    if (head.length >= boltMagic.at + 4 && head.readUInt32LE(boltMagic.at) === boltMagic.value)
+    if (head.length >= boltMagic.offset + 4 && head.readUInt32LE(boltMagic.offset) === boltMagic.value)
       return {
         manifest: undefined,
         snapshot: snapshotAt(file, { from: 0, to: bytes }),
@@ -122,10 +122,10 @@ interface ByteRange {
 }
 
 export async function* readChunks(file: OpenFile, { from, to }: ByteRange): AsyncGenerator<Uint8Array> {
-  for (let at = from; at < to; ) {
-    const chunk = await file.read(at, Math.min(chunkBytes, to - at));
+  for (let offset = from; offset < to; ) {
+    const chunk = await file.read(offset, Math.min(chunkBytes, to - offset));
     if (chunk.byteLength === 0) throw new UsageError(`${file.path} was truncated while it was being read`);
-    at += chunk.byteLength;
+    offset += chunk.byteLength;
     yield chunk;
   }
 }

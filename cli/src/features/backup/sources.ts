@@ -116,5 +116,5 @@ export async function listVolumes(
 export async function respondingNodes({ known, calls }: BackupSource): Promise<string[]> {
   const nodes = namesIn(known.cluster, 'kubelet');
   const responses = await Promise.all(nodes.map((node) => calls.query(node, 'debug.ready')));
-  return nodes.filter((_, at) => responses[at] !== undefined);
+  return nodes.filter((_, index) => responses[index] !== undefined);
 }

@@ -96,9 +96,9 @@ export function progressOf(facts: Facts): {
 } {
   const commands = steps.map(({ due }) => due(facts));
   const lastDone = commands.lastIndexOf(undefined) + 1;
-  const pending = steps.flatMap((step, at) => {
-    const command = commands[at];
-    return command === undefined ? [] : [{ ...step, number: at + 1, command }];
+  const pending = steps.flatMap((step, index) => {
+    const command = commands[index];
+    return command === undefined ? [] : [{ ...step, number: index + 1, command }];
   });
   return {
     next: pending.find(({ number }) => number > lastDone),

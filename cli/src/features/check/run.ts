@@ -209,11 +209,11 @@ export class Check {
         deadlineMs: workload.deadlineMs,
       });
     return [
-      ...Array.from({ length: request.clients }, (_, at) => client(`client-${at}`)),
+      ...Array.from({ length: request.clients }, (_, index) => client(`client-${index}`)),
       // Each of these clients is pinned to one member, so that a partitioned leader and its successor get
       // requests at the same time.
       ...members.map((member) => client(`client-of-${member.name}`, member)),
-      ...Array.from({ length: leaseClientCount }, (_, at) => lease(`lease-client-${at}`)),
+      ...Array.from({ length: leaseClientCount }, (_, index) => lease(`lease-client-${index}`)),
     ];
   }
 

@@ -75,9 +75,9 @@ function remoteImageManager(client: WireClient): ImageManager {
 async function sendFile(stream: WireStream, file: ImageFile, entryPath: string): Promise<void> {
   try {
     for await (const chunk of file.read(entryPath))
-      for (let at = 0; at < chunk.length; at += chunkBytesMax) {
+      for (let offset = 0; offset < chunk.length; offset += chunkBytesMax) {
         // The kubelet may respond and close the stream before the whole file is sent.
-        if (!stream.send({ head: {}, payload: chunk.subarray(at, at + chunkBytesMax) })) return;
+        if (!stream.send({ head: {}, payload: chunk.subarray(offset, offset + chunkBytesMax) })) return;
         await stream.writable();
       }
     stream.send({ head: { end: true }, payload: noBytes });

@@ -52,7 +52,7 @@ export function additionOf(
 }
 
 function parseLabel(text: string): [string, string] {
-  const at = text.indexOf('=');
-  if (at < 0) throw new UsageError(`--label must be KEY=VALUE, not '${text}'`, 2);
-  return [text.slice(0, at), text.slice(at + 1)];
+  const equalsIndex = text.indexOf('=');
+  if (equalsIndex < 0) throw new UsageError(`--label must be KEY=VALUE, not '${text}'`, 2);
+  return [text.slice(0, equalsIndex), text.slice(equalsIndex + 1)];
 }

@@ -44,8 +44,8 @@ function withInstances<T extends TopologyOptions>(
   const name = (number: number) => nameOf(descriptionOf(kind), number);
   let next = withNumbers(cluster, kind, [...numbers, ...leaving]);
   for (const number of leaving) next = withPhase(next, name(number), 'leaving');
-  for (const [at, number] of numbers.entries()) {
-    const [old = {}, settings = {}] = [cluster.own?.[name(number)], wanted[at]];
+  for (const [index, number] of numbers.entries()) {
+    const [old = {}, settings = {}] = [cluster.own?.[name(number)], wanted[index]];
     const joins =
       kind === 'kubelet'
         ? [old, settings].some(({ labels, taints }) => labels !== undefined || taints !== undefined)

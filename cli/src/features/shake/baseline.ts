@@ -68,8 +68,8 @@ export class Baseline {
    * `step`.
    */
   isRestored(label: string, { step, until }: { readonly step: number; readonly until: number }): boolean {
-    const desired = (at: number) =>
-      [...(this.state(at)?.fields(label) ?? [])]
+    const desired = (stageStep: number) =>
+      [...(this.state(stageStep)?.fields(label) ?? [])]
         .filter(([path]) => !/^\.(status|metadata\.annotations)\./.test(path))
         .sort()
         .join('\n');
@@ -111,7 +111,7 @@ export class Baseline {
   }
 
   #checkpoint(entries: readonly Entry[], step: number): Checkpoint {
-    const stateAt = (at: number) => new State(entries, at, this.names, this.#ignores);
+    const stateAt = (stageStep: number) => new State(entries, stageStep, this.names, this.#ignores);
     return { now: stateAt(step), before: stateAt(step - 1) };
   }
 }

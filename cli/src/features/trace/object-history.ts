@@ -48,10 +48,10 @@ export function historyOf(
   hideValues: boolean,
 ): ObjectRevision[] {
   const byId = new Map(spans.map((span) => [span.spanId, span]));
-  return states.map((state, at) => {
+  return states.map((state, index) => {
     const { revision, version, trace, change, followsGap = false } = state;
     const type = change?.type ?? (version === 1 ? 'created' : 'updated');
-    const before = type === 'created' ? undefined : states[at - 1];
+    const before = type === 'created' ? undefined : states[index - 1];
     const write = writeSpanOf(state, spans);
     const causes = write === undefined ? [] : causesOf(write, byId);
     const guess = inferWriter(state, followsGap ? undefined : before);
@@ -128,9 +128,9 @@ function managerText({ manager, subresource }: Pick<ManagedFieldsEntry, 'manager
 /** Returns the span's ancestors, nearest first. */
 function causesOf(write: SpanRecord, byId: ReadonlyMap<string, SpanRecord>): SpanRecord[] {
   const causes: SpanRecord[] = [];
-  for (let at = byId.get(write.parentSpanId); at !== undefined && !causes.includes(at); ) {
-    causes.push(at);
-    at = byId.get(at.parentSpanId);
+  for (let ancestor = byId.get(write.parentSpanId); ancestor !== undefined && !causes.includes(ancestor); ) {
+    causes.push(ancestor);
+    ancestor = byId.get(ancestor.parentSpanId);
   }
   return causes;
 }

@@ -101,8 +101,8 @@ export async function statesOf(sources: Sources): Promise<ObjectStates> {
   countVersions(links);
   const states: StoredState[] = [];
   let followsGap = false;
-  for (const [at, link] of links.entries()) {
-    followsGap ||= at > 0 && !follows(link, links[at - 1]);
+  for (const [index, link] of links.entries()) {
+    followsGap ||= index > 0 && !follows(link, links[index - 1]);
     if (link.record?.heartbeats !== undefined) continue;
     states.push({ ...stateOf(link), followsGap: followsGap && states.length > 0 });
     followsGap = false;
@@ -145,7 +145,7 @@ async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[
    * Inserts the revision `first` and its predecessors from etcd, until it reaches a revision that is already
    * in `links`.
    */
-  const insert = async (first: KeyValue | null | undefined, at: number) => {
+  const insert = async (first: KeyValue | null | undefined, index: number) => {
     for (let kv = first; kv && remainingReads > 0; remainingReads -= 1) {
       const { modRevision: revision, version } = kv;
       const known = links.findLast((link) => link.revision === revision);
@@ -155,14 +155,14 @@ async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[
       }
       const earlier: KeyValue | null | undefined = version === 1 ? null : await store.read(revision - 1);
       const previous = earlier === null ? 0 : (earlier?.modRevision ?? 'unknown');
-      links.splice(at, 0, { revision, previous, version, kv });
+      links.splice(index, 0, { revision, previous, version, kv });
       kv = earlier;
     }
   };
   const reported = [...links];
   await insert(current, links.findLastIndex(({ revision }) => revision < (current?.modRevision ?? 0)) + 1);
-  for (const [at, link] of [...reported.entries()].reverse()) {
-    const isWanted = at > 0 ? !follows(link, reported[at - 1]) : !kept.hasOlder;
+  for (const [index, link] of [...reported.entries()].reverse()) {
+    const isWanted = index > 0 ? !follows(link, reported[index - 1]) : !kept.hasOlder;
     if (isWanted && typeof link.previous === 'number' && link.previous > 0)
       await insert(await store.read(link.previous), links.indexOf(link));
   }
@@ -176,8 +176,8 @@ function follows({ previous }: RevisionLink, before: RevisionLink | undefined): 
 
 /** Fills in unknown versions, by counting writes forwards and backwards from the known ones. */
 function countVersions(links: readonly RevisionLink[]): void {
-  const pairs = links.flatMap((link, at) => {
-    const before = links[at - 1];
+  const pairs = links.flatMap((link, index) => {
+    const before = links[index - 1];
     return link.previous === before?.revision ? [{ before, link, writes: link.record?.heartbeats ?? 1 }] : [];
   });
   for (const { before, link, writes } of pairs) if (before.version) link.version ??= before.version + writes;

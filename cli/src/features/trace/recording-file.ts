@@ -107,7 +107,7 @@ async function* readContent(disk: Disk, path: string): AsyncIterable<Uint8Array>
 }
 
 async function* readChunks(file: DiskFile, size: number): AsyncIterable<Uint8Array> {
-  for (let at = 0; at < size; at += chunkBytes) yield await file.read(at, chunkBytes);
+  for (let offset = 0; offset < size; offset += chunkBytes) yield await file.read(offset, chunkBytes);
 }
 
 async function* unzipped(path: string, parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {

@@ -42,21 +42,21 @@ function isWrite({ name, attributes }: SpanRecord): boolean {
 export function causalPathTo(spans: readonly SpanRecord[], effect: SpanRecord): PathStep[] {
   const byId = new Map(spans.map((span) => [span.spanId, span]));
   const causes: SpanRecord[] = [];
-  for (let at: SpanRecord | undefined = effect; at !== undefined && !causes.includes(at); ) {
-    causes.unshift(at);
-    at = byId.get(at.parentSpanId);
+  for (let ancestor: SpanRecord | undefined = effect; ancestor !== undefined && !causes.includes(ancestor); ) {
+    causes.unshift(ancestor);
+    ancestor = byId.get(ancestor.parentSpanId);
   }
   const startMs = causes[0]?.startMs ?? 0;
   const stepMsMin = (effect.endMs - startMs) * stepShareMin;
-  const steps = causes.flatMap((span, at) => {
-    const next = causes[at + 1];
+  const steps = causes.flatMap((span, index) => {
+    const next = causes[index + 1];
     if (next === undefined) return [span];
     return isContinued(next)
       ? [span, untracedClientStep(span, next)]
       : [span, ...stepsBetween(spans, span, next, stepMsMin)];
   });
-  return steps.map((span, at) => {
-    const untilMs = steps[at + 1]?.startMs ?? span.endMs;
+  return steps.map((span, index) => {
+    const untilMs = steps[index + 1]?.startMs ?? span.endMs;
     return { span, tookMs: Math.max(0, untilMs - span.startMs) };
   });
 }

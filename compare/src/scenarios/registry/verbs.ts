@@ -53,8 +53,8 @@ const nonCanonicalObjects = [
 const applyAll = (query: string) =>
   lines([
     ...nonCanonicalObjects.map(
-      ([apiVersion = '', kind = '', resource, fields], at) =>
-        `APPLY ${apiVersion}/${resource}/a${at}?fieldManager=${query} {${head(apiVersion, kind, `a${at}`)}, ${fields}}`,
+      ([apiVersion = '', kind = '', resource, fields], index) =>
+        `APPLY ${apiVersion}/${resource}/a${index}?fieldManager=${query} {${head(apiVersion, kind, `a${index}`)}, ${fields}}`,
     ),
     'settle',
   ]);

@@ -126,7 +126,7 @@ function changesAt(
     ),
   ];
   return all.filter(
-    ({ value }, at) =>
-      !deepEqual(value, current) && all.findIndex((first) => deepEqual(first.value, value)) === at,
+    ({ value }, index) =>
+      !deepEqual(value, current) && all.findIndex((first) => deepEqual(first.value, value)) === index,
   );
 }

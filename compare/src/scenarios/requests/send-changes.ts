@@ -19,10 +19,10 @@ interface Verb {
  * update or status update. The session records the responses for comparison.
  */
 export async function sendChanges(session: Session, samples: readonly Sample[], stride = 1): Promise<void> {
-  const subjects = samples.map((sample, at) => subjectOf(sample, session.namespace, at));
+  const subjects = samples.map((sample, subjectIndex) => subjectOf(sample, session.namespace, subjectIndex));
   const all = changesOf(subjects);
-  for (const [at, subject] of subjects.entries()) {
-    const changes = (all[at] ?? []).filter((_, index) => index % stride === 0);
+  for (const [subjectIndex, subject] of subjects.entries()) {
+    const changes = (all[subjectIndex] ?? []).filter((_, index) => index % stride === 0);
     const { kind, object, sample } = subject;
     const collection = objectPath(kind, session.namespace);
     const path = objectPath(kind, session.namespace, object.metadata.name);

@@ -25,10 +25,10 @@ const ignoreFailedScheduling = { random: ['Event:FailedScheduling'] };
 
 /** Returns a ResourceSlice of GPUs. Device N has N + 1 GiB of memory, and its `bus` attribute is N % 2. */
 function slice(name: string, count: number, nodeSelection: object = { nodeName: name }) {
-  const devices = Array.from({ length: count }, (_, at) => ({
-    name: `gpu-${at}`,
-    attributes: { bus: { int: at % 2 }, firmware: { version: `1.${at}.0` } },
-    capacity: { memory: { value: `${at + 1}Gi` } },
+  const devices = Array.from({ length: count }, (_, index) => ({
+    name: `gpu-${index}`,
+    attributes: { bus: { int: index % 2 }, firmware: { version: `1.${index}.0` } },
+    capacity: { memory: { value: `${index + 1}Gi` } },
   }));
   const pool = { name, generation: 1, resourceSliceCount: 1 };
   return manifest(version, 'ResourceSlice', name, { spec: { driver, pool, devices, ...nodeSelection } });

@@ -42,8 +42,8 @@ export const scoreScenarios: readonly Scenario[] = [
       ];
       await schedule(
         session,
-        ...requests.map(([cpu, gibibytes], at) =>
-          pod(`web-${at}`, requesting({ cpu, memory: `${gibibytes}Gi` })),
+        ...requests.map(([cpu, gibibytes], index) =>
+          pod(`web-${index}`, requesting({ cpu, memory: `${gibibytes}Gi` })),
         ),
       );
       await session.snapshot('placed');

@@ -29,10 +29,10 @@ function averageSuffix(type: string, target: unknown): string {
 
 /** Formats the Targets column, for example `cpu: <unknown>/80%, memory: 12Mi/50Mi + 1 more...` */
 function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
-  const all = (spec?.metrics ?? []).map((metric, at) => {
+  const all = (spec?.metrics ?? []).map((metric, index) => {
     const field = metric.type.charAt(0).toLowerCase() + metric.type.slice(1);
     const source = propertiesOf(metric)[field];
-    const found = status?.currentMetrics?.[at];
+    const found = status?.currentMetrics?.[index];
     const sourceStatus: unknown = found === undefined ? undefined : propertiesOf(found)[field];
     const { name, target } = isObject(source) ? source : {};
     const current = isObject(sourceStatus) ? sourceStatus.current : undefined;

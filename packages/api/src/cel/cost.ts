@@ -54,7 +54,7 @@ export interface CostRule {
 const perCharacter = 0.1;
 const perPattern = 0.25;
 const readCost = (size: number) => Math.ceil(size * perCharacter);
-const sizeAt = (args: readonly Operand[], at: number) => args[at]?.size ?? unknownSize;
+const sizeAt = (args: readonly Operand[], index: number) => args[index]?.size ?? unknownSize;
 const valueSizeAt = (args: readonly Value[], index: number) => sizeOf(args[index] ?? null);
 
 export const constantCost = (units: number): CostRule => ({

@@ -157,7 +157,7 @@ class Estimator {
         entries: unionEntries(second.entries, third.entries),
       };
     if (overloads.length === 0) return { cost: sum(accessCost, total) };
-    const operands = estimates.map((estimate, at) => this.#operand(all[at], estimate));
+    const operands = estimates.map((estimate, index) => this.#operand(all[index], estimate));
     const found = overloads.map(({ cost }) => cost.estimate(operands));
     const sizes = found.flatMap(({ size }) => size ?? []);
     const callEstimate = {

@@ -27,8 +27,8 @@ interface ConversionContext {
 export function otherVersion(kind: KindInfo, apiVersion: string): KindInfo | undefined {
   if (apiVersion === groupVersionOf(kind)) return undefined;
   if (kind.custom !== undefined) return kind.custom.version?.(apiVersion);
-  const at = apiVersion.indexOf('/');
-  const [group, version] = [apiVersion.slice(0, Math.max(0, at)), apiVersion.slice(at + 1)];
+  const slashIndex = apiVersion.indexOf('/');
+  const [group, version] = [apiVersion.slice(0, Math.max(0, slashIndex)), apiVersion.slice(slashIndex + 1)];
   const other = findKind({ group, version, kind: kind.kind });
   return other?.storedAs === undefined && kind.storedAs === undefined ? undefined : other;
 }

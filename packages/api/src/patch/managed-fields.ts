@@ -423,7 +423,7 @@ function mergeTypedList(of: FieldType, field: Field | undefined, live: unknown, 
   const keys = live.map(keyOf);
   // If several items have the same key, the first item wins.
   const known = new Map(live.map((item, at) => [keys[at], item] as const).reverse());
-  return mergeOrder(keys, intent.map(keyOf)).map(({ key, from, at }) =>
-    from === 'live' ? live[at] : mergeTyped(of, undefined, known.get(key), intent[at]),
+  return mergeOrder(keys, intent.map(keyOf)).map(({ key, from, index }) =>
+    from === 'live' ? live[index] : mergeTyped(of, undefined, known.get(key), intent[index]),
   );
 }

@@ -6,7 +6,7 @@ export interface MergedItem {
   readonly key: string;
   readonly from: 'live' | 'intent';
   /** The item's index in the list that `from` names. */
-  readonly at: number;
+  readonly index: number;
 }
 
 /**
@@ -26,7 +26,7 @@ export function mergeOrder(live: readonly string[], intent: readonly string[]): 
     const liveKey = live[liveIndex];
     const intentKey = intent[intentIndex];
     if (liveKey !== undefined && !intentKeys.has(liveKey)) {
-      result.push({ key: liveKey, from: 'live', at: liveIndex });
+      result.push({ key: liveKey, from: 'live', index: liveIndex });
       liveIndex += 1;
     } else if (
       liveKey !== undefined &&
@@ -36,7 +36,7 @@ export function mergeOrder(live: readonly string[], intent: readonly string[]): 
       // Both lists contain this item, but it belongs to another position in the intent's order.
       liveIndex += 1;
     } else if (intentKey !== undefined) {
-      result.push({ key: intentKey, from: 'intent', at: intentIndex });
+      result.push({ key: intentKey, from: 'intent', index: intentIndex });
       intentIndex += 1;
       if (liveKey === intentKey) liveIndex += 1;
       if (intentKey === nextShared) nextShared = shared.shift();

@@ -214,25 +214,25 @@ function nestedCompleteness(
   nested: Schema,
   structure: Schema | undefined,
   path: string,
-  at: string,
+  branchPath: string,
 ): FieldError[] {
-  if (structure === undefined) return [fieldErrors.required(path, `because it is defined in ${at}`)];
+  if (structure === undefined) return [fieldErrors.required(path, `because it is defined in ${branchPath}`)];
   const errors: FieldError[] = [];
   const items = itemsOf(nested);
   if (items !== undefined)
-    errors.push(...nestedCompleteness(items, itemsOf(structure), `${path}.items`, `${at}.items`));
+    errors.push(...nestedCompleteness(items, itemsOf(structure), `${path}.items`, `${branchPath}.items`));
   for (const [name, property] of propertiesOf(nested))
     errors.push(
       ...nestedCompleteness(
         property,
         propertyOf(structure, name) ?? undefined,
         `${path}.properties[${name}]`,
-        `${at}.properties[${name}]`,
+        `${branchPath}.properties[${name}]`,
       ),
     );
   for (const name of ['allOf', 'anyOf', 'oneOf'] as const)
     for (const [index, branch] of (nested[name] ?? []).entries())
-      errors.push(...nestedCompleteness(branch, structure, path, `${at}.${name}[${index}]`));
-  if (nested.not !== undefined) errors.push(...nestedCompleteness(nested.not, structure, path, `${at}.not`));
+      errors.push(...nestedCompleteness(branch, structure, path, `${branchPath}.${name}[${index}]`));
+  if (nested.not !== undefined) errors.push(...nestedCompleteness(nested.not, structure, path, `${branchPath}.not`));
   return errors;
 }

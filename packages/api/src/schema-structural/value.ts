@@ -230,20 +230,20 @@ function checkObject(schema: Schema, object: JsonObject, path: string, old: unkn
     errors.push(invalid(path, count, `should have at least ${minProperties} properties`));
   if (maxProperties !== undefined && count > maxProperties)
     errors.push(fieldErrors.tooMany(displayPath(path), count, maxProperties));
-  const at = (name: string) => (path === '' ? name : `${path}.${name}`);
+  const fieldPath = (name: string) => (path === '' ? name : `${path}.${name}`);
   const additional = additionalOf(schema);
   const before = isObject(old) ? old : {};
   if (schema.additionalProperties === false && !preservesUnknown(schema))
     for (const name of Object.keys(object))
       if (propertyOf(schema, name) === undefined)
         errors.push(
-          fieldErrors.invalid(displayPath(path), name, `${at(name)} in body is a forbidden property`),
+          fieldErrors.invalid(displayPath(path), name, `${fieldPath(name)} in body is a forbidden property`),
         );
   for (const [name, property] of propertiesOf(schema))
-    if (Object.hasOwn(object, name)) add(result, check(property, object[name], at(name), before[name]));
+    if (Object.hasOwn(object, name)) add(result, check(property, object[name], fieldPath(name), before[name]));
   if (additional !== undefined)
     for (const [name, value] of Object.entries(object))
       if (propertyOf(schema, name) === undefined)
-        add(result, check(additional, value, at(name), before[name]));
-  for (const name of required) if (!Object.hasOwn(object, name)) errors.push(fieldErrors.required(at(name)));
+        add(result, check(additional, value, fieldPath(name), before[name]));
+  for (const name of required) if (!Object.hasOwn(object, name)) errors.push(fieldErrors.required(fieldPath(name)));
 }

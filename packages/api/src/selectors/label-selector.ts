@@ -69,7 +69,7 @@ function parseError(why: string): Error {
 
 class Parser {
   readonly #tokens: readonly Token[];
-  #at = 0;
+  #tokenIndex = 0;
 
   constructor(text: string) {
     this.#tokens = tokenize(text);
@@ -77,14 +77,14 @@ class Parser {
 
   /** `in` and `notin` are operators only after a key. Elsewhere they are ordinary words. */
   peek(afterKey = false): Token {
-    const token = this.#tokens[this.#at] ?? endToken;
+    const token = this.#tokens[this.#tokenIndex] ?? endToken;
     const isWord = token.type === 'in' || token.type === 'notin';
     return isWord && !afterKey ? { type: 'identifier', text: token.text } : token;
   }
 
   take(afterKey = false): Token {
     const token = this.peek(afterKey);
-    this.#at += 1;
+    this.#tokenIndex += 1;
     return token;
   }
 
@@ -110,7 +110,7 @@ class Parser {
   #value(): string {
     const next = this.peek();
     if (next.type === 'end' || next.type === ',') return '';
-    this.#at += 1;
+    this.#tokenIndex += 1;
     if (next.type !== 'identifier') throw parseError(`${foundText(next)}, expected: identifier`);
     return next.text;
   }

@@ -35,14 +35,14 @@ function urlErrors(text: string, field: string): FieldError[] {
     text,
   );
   const [, scheme = '', authority = '', query = '', fragment = ''] = parts ?? [];
-  const at = authority.lastIndexOf('@');
+  const atSignIndex = authority.lastIndexOf('@');
   const invalid = (value: string, why: string) => fieldErrors.invalid(field, value, why);
   return [
     ...(scheme.toLowerCase() === 'https'
       ? []
       : [invalid(scheme, `'https' is the only allowed URL scheme${formatHint}`)]),
-    ...(authority.slice(at + 1) === '' ? [invalid('', `host must be specified${formatHint}`)] : []),
-    ...(at < 0 ? [] : [invalid(authority.slice(0, at), 'user information is not permitted in the URL')]),
+    ...(authority.slice(atSignIndex + 1) === '' ? [invalid('', `host must be specified${formatHint}`)] : []),
+    ...(atSignIndex < 0 ? [] : [invalid(authority.slice(0, atSignIndex), 'user information is not permitted in the URL')]),
     ...(fragment === '' ? [] : [invalid(fragment, 'fragments are not permitted in the URL')]),
     ...(query === '' ? [] : [invalid(query, 'query parameters are not permitted in the URL')]),
   ];

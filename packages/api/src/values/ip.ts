@@ -48,9 +48,9 @@ function ipv4Bits(text: string): bigint {
 }
 
 function ipv6Bits(text: string): bigint {
-  const at = text.lastIndexOf(':') + 1;
-  const tail = text.slice(at);
-  if (tail.includes('.')) return ipv6Bits(`${text.slice(0, at)}0:0`) + ipv4Bits(tail);
+  const lastGroupStart = text.lastIndexOf(':') + 1;
+  const tail = text.slice(lastGroupStart);
+  if (tail.includes('.')) return ipv6Bits(`${text.slice(0, lastGroupStart)}0:0`) + ipv4Bits(tail);
   const [first = [], last = []] = text.split('::').map((half) => (half === '' ? [] : half.split(':')));
   const zeros = Array.from({ length: 8 - first.length - last.length }, () => '0');
   return [...first, ...zeros, ...last].reduce((all, group) => all * 65_536n + BigInt(`0x${group}`), 0n);

@@ -84,12 +84,12 @@ function binaryQuantity(exact: bigint): Quantity {
   const isSmall = exact > -1024n * nano && exact < 1024n * nano;
   if (isSmall || exact % nano !== 0n) return { nanos: exact, text: decimalText(exact) };
   let value = exact / nano;
-  let at = -1;
-  while (value % 1024n === 0n && at < binary.length - 1) {
+  let suffixIndex = -1;
+  while (value % 1024n === 0n && suffixIndex < binary.length - 1) {
     value /= 1024n;
-    at += 1;
+    suffixIndex += 1;
   }
-  return { nanos: exact, text: `${value}${at < 0 ? '' : binary[at]}` };
+  return { nanos: exact, text: `${value}${suffixIndex < 0 ? '' : binary[suffixIndex]}` };
 }
 
 /** Formats with an exponent that is a multiple of three: `12e6`. */
@@ -108,12 +108,12 @@ function decimalText(nanos: bigint): string {
   if (nanos === 0n) return '0';
   const suffixes = ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E'];
   let value = nanos;
-  let at = 0;
-  while (value % 1000n === 0n && at < suffixes.length - 1) {
+  let suffixIndex = 0;
+  while (value % 1000n === 0n && suffixIndex < suffixes.length - 1) {
     value /= 1000n;
-    at += 1;
+    suffixIndex += 1;
   }
-  return `${value}${suffixes[at]}`;
+  return `${value}${suffixes[suffixIndex]}`;
 }
 
 /**

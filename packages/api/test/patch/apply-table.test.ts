@@ -62,11 +62,11 @@ for (const row of [...leafRows, ...listRows, ...orderRows]) t.test(row.name, asy
 function run(t: Test, row: Row): void {
   const { kind = configMapKind, steps, becomes, owners } = row;
   let live: KubeObject | undefined;
-  for (const [at, step] of steps.entries()) {
+  for (const [stepIndex, step] of steps.entries()) {
     const conflicts = conflictsOf(() => {
-      live = performStep(kind, live, step, at);
+      live = performStep(kind, live, step, stepIndex);
     });
-    t.strictSame(conflicts, [...(step.conflicts ?? [])].sort(), `conflicts of step ${at + 1}`);
+    t.strictSame(conflicts, [...(step.conflicts ?? [])].sort(), `conflicts of step ${stepIndex + 1}`);
   }
   if (live === undefined) throw new Error('nothing was written');
   const { managedFields = [], ...metadata } = live.metadata;
@@ -88,12 +88,12 @@ function run(t: Test, row: Row): void {
   t.strictSame(Object.fromEntries(found), owners);
 }
 
-function performStep(kind: KindInfo, live: KubeObject | undefined, step: Step, at: number): KubeObject {
+function performStep(kind: KindInfo, live: KubeObject | undefined, step: Step, stepIndex: number): KubeObject {
   const body = { ...(step.apply ?? step.update) };
   const given = propertiesOf(body).metadata;
   const metadata = { name: 'x', ...(typeof given === 'object' ? given : {}) };
   const { object } = decodeObject(kind, { ...body, metadata });
-  const nowMs = Date.parse('2026-01-01T00:00:00Z') + at * 1_000;
+  const nowMs = Date.parse('2026-01-01T00:00:00Z') + stepIndex * 1_000;
   const context = { kind, manager: step.by, subresource: step.subresource ?? '', nowMs };
   if (step.apply !== undefined) return applyIntent({ ...context, force: step.force === true }, live, object);
   if (live !== undefined) object.metadata.managedFields = structuredClone(live.metadata.managedFields ?? []);

@@ -46,18 +46,18 @@ t.test('expressions of a selector are validated', async (t) => {
     deploymentErrors({ selector: { matchExpressions: [requirement] } }).filter(
       (text) => !text.endsWith('invalid label selector'),
     );
-  const at = 'spec.selector.matchExpressions[0]';
+  const path = 'spec.selector.matchExpressions[0]';
   t.strictSame(expressionErrors({ key: 'app', operator: 'Like' }), [
-    `${at}.operator: Invalid value: "Like": not a valid selector operator`,
+    `${path}.operator: Invalid value: "Like": not a valid selector operator`,
   ]);
   t.strictSame(expressionErrors({ key: 'app', operator: 'Gt', values: ['1'] }), [
-    `${at}.operator: Invalid value: "Gt": not a valid selector operator`,
+    `${path}.operator: Invalid value: "Gt": not a valid selector operator`,
   ]);
   t.strictSame(expressionErrors({ key: 'app', operator: 'In' }), [
-    `${at}.values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
+    `${path}.values: Required value: must be specified when \`operator\` is 'In' or 'NotIn'`,
   ]);
   t.strictSame(expressionErrors({ key: 'app', operator: 'Exists', values: ['x'] }), [
-    `${at}.values: Forbidden: may not be specified when \`operator\` is 'Exists' or 'DoesNotExist'`,
+    `${path}.values: Forbidden: may not be specified when \`operator\` is 'Exists' or 'DoesNotExist'`,
   ]);
   t.match(expressionErrors({ operator: 'Exists' }), [
     /\.key: Invalid value: "": name part must be non-empty/,

@@ -80,8 +80,8 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
     'variable names with "=" or non-ASCII characters',
     { env: [{ name: 'a=b' }, { name: 'ä' }, { name: 'my.var-1 x' }] },
     ['a=b', 'ä'].map(
-      (name, at) =>
-        `env[${at}].name: Invalid value: "${name}": a valid environment variable name must consist only of printable ASCII characters other than '='`,
+      (name, index) =>
+        `env[${index}].name: Invalid value: "${name}": a valid environment variable name must consist only of printable ASCII characters other than '='`,
     ),
   ],
   [
@@ -375,14 +375,14 @@ t.test('containers of a pod cannot be added or removed', async (t) => {
 });
 
 t.test('validation of a pod with very long lists takes linear time', async (t) => {
-  const list = <T>(item: (at: number) => T) => Array.from({ length: 20_000 }, (_, at) => item(at));
+  const list = <T>(item: (index: number) => T) => Array.from({ length: 20_000 }, (_, index) => item(index));
   const pod = podWith(
     {
-      tolerations: list((at) => ({ key: `a${at}`, operator: 'Exists' })),
-      schedulingGates: list((at) => ({ name: `a/${at}` })),
+      tolerations: list((index) => ({ key: `a${index}`, operator: 'Exists' })),
+      schedulingGates: list((index) => ({ name: `a/${index}` })),
       volumes: [{ name: 'v', emptyDir: {} }],
     },
-    { volumeMounts: list((at) => ({ name: 'v', mountPath: `/${at}` })) },
+    { volumeMounts: list((index) => ({ name: 'v', mountPath: `/${index}` })) },
   );
   const before = process.cpuUsage();
   t.strictSame(findings(podKind, pod, pod), []);

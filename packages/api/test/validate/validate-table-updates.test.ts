@@ -158,7 +158,7 @@ for (const [name, resource, before, after, ...expectedErrors] of rows)
     if (kind === undefined) throw new Error(`no kind ${resource}`);
     // A row that expects a status error is validated as an update of the status subresource.
     const found = findings(kind, after, before, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
-      (text, at) => text.slice(0, expectedErrors[at]?.length),
+      (text, index) => text.slice(0, expectedErrors[index]?.length),
     );
     t.strictSame(found, expectedErrors);
   });

@@ -15,7 +15,7 @@ export const certificate: FaultType<CertificateFault> = {
   kind: 'certificate',
   parse: (fields) => ({ kind: 'certificate', target: fields.target('target') }),
   describe: ({ target }) => `certificate of ${target}: expired`,
-  effects: ({ kind, target }, cluster) => cluster.healable(target).map((at) => ({ kind, at })),
+  effects: ({ kind, target }, cluster) => cluster.healable(target).map((instance) => ({ kind, at: instance })),
   command: {
     examples: ['certificate apiserver-0'],
     // This fault does not support --whole-node. The flag is passed to the parser, which rejects it instead of

@@ -35,7 +35,7 @@ export const clock: FaultType<ClockFault> = {
     return `clock of ${fault.target}: ${offset} ${fault.skewMs < 0 ? 'behind' : 'ahead'}`;
   },
   effects: ({ kind, target, skewMs }, cluster) =>
-    cluster.healable(target).map((at) => ({ kind, at, skewMs })),
+    cluster.healable(target).map((instance) => ({ kind, at: instance, skewMs })),
   warnings: ({ target }) =>
     (kindOf(target) ?? target) === 'kubelet'
       ? ["only the kubelet's clock is wrong: pods keep the correct time"]

@@ -31,7 +31,7 @@ export const disk: FaultType<DiskFault> = {
     return `disk of ${fault.target}: ${[...slow, ...(fault.full === true ? ['full'] : [])].join(', ')}`;
   },
   effects: ({ kind, target, durationMs, ...fault }, cluster) =>
-    cluster.healable(target).map((at) => ({ kind, at, fault })),
+    cluster.healable(target).map((instance) => ({ kind, at: instance, fault })),
   warnings: ({ target }) =>
     (kindOf(target) ?? target) === 'kubelet'
       ? ["only the kubelet's own writes are affected: disk faults do not reach pod volumes"]

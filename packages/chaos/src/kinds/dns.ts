@@ -60,7 +60,7 @@ export const dns: FaultType<DnsFault> = {
     return `answers of ${target}${forNames}: ${effects.join(', ')}`;
   },
   effects: ({ kind, target, durationMs, ...fault }, cluster) =>
-    cluster.healable(target).map((at) => ({ kind, at, fault })),
+    cluster.healable(target).map((instance) => ({ kind, at: instance, fault })),
   properties: {
     answer: {
       type: 'string',

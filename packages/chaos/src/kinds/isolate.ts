@@ -78,7 +78,7 @@ function podEffects(
   const byNode = podsByNode(cluster, selected, 'cut');
   const ends = { from: { uids: selected.map(({ uid }) => uid) }, to: allAddresses };
   return [
-    ...byNode.map(([at, pods]): Effect => ({ kind: 'node', at, fault: { ...cut, pods } })),
+    ...byNode.map(([instance, pods]): Effect => ({ kind: 'node', at: instance, fault: { ...cut, pods } })),
     ...(from === undefined ? proxyCuts(cluster, ends, oneWay) : []),
   ];
 }
@@ -94,14 +94,14 @@ function nodeEffects(
   // faults therefore block the messages of those components.
   const peerKinds = from === undefined ? ['apiserver', 'load-balancer'] : ['apiserver'];
   const peers = cluster.names.filter((name) => peerKinds.includes(kindOf(name) ?? ''));
-  const block = (at: string, to: string): Effect => ({ kind: 'link', at, to, fault: { blocked: true } });
+  const block = (instance: string, to: string): Effect => ({ kind: 'link', at: instance, to, fault: { blocked: true } });
   const links = nodes
     .flatMap((node) => componentsOnNodeNetwork(cluster, node))
     .flatMap((member) =>
       peers.flatMap((peer) => [block(member, peer), ...(oneWay ? [] : [block(peer, member)])]),
     );
   return [
-    ...nodes.map((at): Effect => ({ kind: 'node', at, fault: cut })),
+    ...nodes.map((instance): Effect => ({ kind: 'node', at: instance, fault: cut })),
     ...links,
     ...(from === undefined ? nodes.flatMap((node) => nodeControllerCuts(cluster, node)) : []),
     ...(from === undefined ? proxyCuts(cluster, { from: { ranges }, to: allAddresses }, oneWay) : []),

@@ -29,7 +29,7 @@ export function podCuts(groups: Groups, oneWay: boolean, cluster: Resolver): Eff
     const from = { ranges: rangesOf(group, cluster) };
     const to = { ranges: oneWay && index > 0 ? [] : rangesOf(groups.slice(index + 1).flat(), cluster) };
     return [
-      ...capableNodes.map((at): Effect => ({ kind: 'node', at, fault })),
+      ...capableNodes.map((node): Effect => ({ kind: 'node', at: node, fault })),
       ...(from.ranges.length > 0 && to.ranges.length > 0 ? proxyCuts(cluster, { from, to }, oneWay) : []),
     ];
   });

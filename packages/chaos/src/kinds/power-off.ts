@@ -36,7 +36,7 @@ export const powerOff: FaultType<PowerOffFault> = {
       { kind: 'node', at: node, fault: { action: 'powerOff' } },
       ...nodeControllerCuts(cluster, node),
       ...componentsOnNodeNetwork(cluster, node).map(
-        (at): Effect => ({ kind: 'down', at, wholeNode: at === node, killed: true, silencedBy: node }),
+        (component): Effect => ({ kind: 'down', at: component, wholeNode: component === node, killed: true, silencedBy: node }),
       ),
     ];
     return [

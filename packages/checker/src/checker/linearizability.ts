@@ -111,7 +111,7 @@ export function searchOrder<State, Operation>(
 }
 
 interface Frame<State> {
-  readonly at: number;
+  readonly entryIndex: number;
   /** The state before the operation was placed. */
   readonly state: State;
   readonly highest: number;
@@ -174,9 +174,9 @@ class Search<State, Operation> {
   #link(): void {
     const count = this.#entries.length;
     const events: { readonly node: number; readonly atMs: number; readonly isReturn: boolean }[] = [];
-    this.#entries.forEach((entry, at) => {
-      events.push({ node: 1 + at, atMs: entry.calledAtMs, isReturn: false });
-      if (hasResponse(entry)) events.push({ node: 1 + count + at, atMs: entry.returnedAtMs, isReturn: true });
+    this.#entries.forEach((entry, index) => {
+      events.push({ node: 1 + index, atMs: entry.calledAtMs, isReturn: false });
+      if (hasResponse(entry)) events.push({ node: 1 + count + index, atMs: entry.returnedAtMs, isReturn: true });
     });
     // At equal times calls sort before returns: an operation called at the moment of
     // another's return may precede it.
@@ -221,19 +221,19 @@ class Search<State, Operation> {
    * Tries to place an operation next in the order. The result `dead` means that placing the operation leads
    * to a known failure and that no alternative at this point can succeed.
    */
-  #place(at: number): 'yes' | 'no' | 'dead' {
-    const entry = this.#entries[at];
-    if (entry === undefined) throw new Error(`no entry ${at}`);
+  #place(entryIndex: number): 'yes' | 'no' | 'dead' {
+    const entry = this.#entries[entryIndex];
+    if (entry === undefined) throw new Error(`no entry ${entryIndex}`);
     const after = this.#model.step(this.#state, entry.operation);
     if (after === undefined) return 'no';
     const key = this.#model.stateKey(after);
     const unchanged = key === this.#model.stateKey(this.#state);
-    const isKnown = at < this.#completed;
+    const isKnown = entryIndex < this.#completed;
     if (unchanged && !isKnown) return 'no';
     // A read that fits now can be placed now. A write that changes nothing here may still have to come later.
     const forced = unchanged && !this.#model.changes(entry.operation);
-    const frame = { at, state: this.#state, highest: this.#highest, forced };
-    this.#lift(at);
+    const frame = { entryIndex, state: this.#state, highest: this.#highest, forced };
+    this.#lift(entryIndex);
     const configuration = `${this.#placedKey()}|${key}`;
     if (this.#seen.has(configuration)) {
       this.#unlift(frame);
@@ -253,27 +253,27 @@ class Search<State, Operation> {
     for (let frame = this.#frames.pop(); frame !== undefined; frame = this.#frames.pop()) {
       this.#unlift(frame);
       this.#state = frame.state;
-      if (!frame.forced) return this.#next[1 + frame.at] ?? -1;
+      if (!frame.forced) return this.#next[1 + frame.entryIndex] ?? -1;
     }
     return undefined;
   }
 
-  #recordFailure(at: number): void {
-    const { returnedAtMs = 0 } = this.#entries[at] ?? {};
+  #recordFailure(index: number): void {
+    const { returnedAtMs = 0 } = this.#entries[index] ?? {};
     if (this.#best !== undefined && returnedAtMs < this.#failsAtMs) return;
     if (returnedAtMs === this.#failsAtMs && this.#frames.length <= (this.#best?.placed.length ?? -1)) return;
     this.#failsAtMs = returnedAtMs;
-    this.#best = { placed: this.#frames.map((frame) => frame.at), stuck: at };
+    this.#best = { placed: this.#frames.map((frame) => frame.entryIndex), stuck: index };
   }
 
-  #lift(at: number): void {
-    this.#unlink(1 + at);
-    const word = at >>> 5;
-    this.#placedBits[word] = (this.#placedBits[word] ?? 0) | (1 << (at & 31));
-    if (at >= this.#completed) return;
-    this.#unlink(1 + this.#entries.length + at);
+  #lift(index: number): void {
+    this.#unlink(1 + index);
+    const word = index >>> 5;
+    this.#placedBits[word] = (this.#placedBits[word] ?? 0) | (1 << (index & 31));
+    if (index >= this.#completed) return;
+    this.#unlink(1 + this.#entries.length + index);
     this.#remaining -= 1;
-    this.#highest = Math.max(this.#highest, at);
+    this.#highest = Math.max(this.#highest, index);
     while (this.#lowest < this.#completed && this.#isPlaced(this.#lowest)) this.#lowest += 1;
   }
 
@@ -281,16 +281,16 @@ class Search<State, Operation> {
    * Must be called in the reverse order of `#lift`, so that each node finds the neighbours it had when it was
    * removed.
    */
-  #unlift({ at, highest }: Frame<State>): void {
-    const word = at >>> 5;
-    this.#placedBits[word] = (this.#placedBits[word] ?? 0) & ~(1 << (at & 31));
-    if (at < this.#completed) {
-      this.#relink(1 + this.#entries.length + at);
+  #unlift({ entryIndex, highest }: Frame<State>): void {
+    const word = entryIndex >>> 5;
+    this.#placedBits[word] = (this.#placedBits[word] ?? 0) & ~(1 << (entryIndex & 31));
+    if (entryIndex < this.#completed) {
+      this.#relink(1 + this.#entries.length + entryIndex);
       this.#remaining += 1;
       this.#highest = highest;
-      this.#lowest = Math.min(this.#lowest, at);
+      this.#lowest = Math.min(this.#lowest, entryIndex);
     }
-    this.#relink(1 + at);
+    this.#relink(1 + entryIndex);
   }
 
   #unlink(node: number): void {
@@ -307,8 +307,8 @@ class Search<State, Operation> {
     if (next !== -1) this.#previous[next] = node;
   }
 
-  #isPlaced(at: number): boolean {
-    return ((this.#placedBits[at >>> 5] ?? 0) & (1 << (at & 31))) !== 0;
+  #isPlaced(index: number): boolean {
+    return ((this.#placedBits[index >>> 5] ?? 0) & (1 << (index & 31))) !== 0;
   }
 
   /**
@@ -330,10 +330,10 @@ class Search<State, Operation> {
 
   #result(verdict: Verdict): Order<State, Operation> {
     const order =
-      verdict === 'violation' ? (this.#best?.placed ?? []) : this.#frames.map((frame) => frame.at);
+      verdict === 'violation' ? (this.#best?.placed ?? []) : this.#frames.map((frame) => frame.entryIndex);
     let state = this.#model.initial;
-    const placed = order.flatMap((at) => {
-      const entry = this.#entries[at];
+    const placed = order.flatMap((index) => {
+      const entry = this.#entries[index];
       if (entry === undefined) return [];
       state = this.#model.step(state, entry.operation) ?? state;
       return [{ entry, state }];

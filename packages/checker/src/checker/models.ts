@@ -112,7 +112,7 @@ export const setModel: Model<readonly string[], SetOperation> = {
   step: (state, operation) => {
     if (operation.type === 'list')
       return operation.found.length === state.length &&
-        [...operation.found].sort().every((e, at) => e === state[at])
+        [...operation.found].sort().every((e, index) => e === state[index])
         ? state
         : undefined;
     const has = state.includes(operation.element);

@@ -149,13 +149,13 @@ function columnEdges(bars: readonly Bar[], left: number): number[] {
 }
 
 function ticks(bars: readonly Bar[], x: (column: number) => number, height: number, startMs: number): string {
-  const at = new Map<number, number>();
+  const timeByColumn = new Map<number, number>();
   for (const { entry, from, to } of bars) {
-    at.set(from, entry.calledAtMs);
-    if (Number.isFinite(entry.returnedAtMs)) at.set(to, entry.returnedAtMs);
+    timeByColumn.set(from, entry.calledAtMs);
+    if (Number.isFinite(entry.returnedAtMs)) timeByColumn.set(to, entry.returnedAtMs);
   }
   let nextFreeX = 0;
-  return [...at]
+  return [...timeByColumn]
     .sort(([a], [b]) => a - b)
     .map(([column, ms]) => {
       const line = `<line class="tick" x1="${x(column)}" x2="${x(column)}" y1="${topMargin - 8}" y2="${height - 30}"/>`;
@@ -195,13 +195,13 @@ function steps<State, Operation>(
   x: (column: number) => number,
   y: (row: number) => number,
 ): Step[] {
-  let at = 0;
+  let stepX = 0;
   return found.order.placed.flatMap(({ entry, state }) => {
     const bar = bars.find((candidate) => candidate.entry === entry);
     if (bar === undefined) return [];
-    at = Math.max(at + 16, x(bar.from) + 13);
+    stepX = Math.max(stepX + 16, x(bar.from) + 13);
     return [
-      { x: at, y: y(bar.row) + barHeight / 2, place: bar.place, state: found.model.describeState(state) },
+      { x: stepX, y: y(bar.row) + barHeight / 2, place: bar.place, state: found.model.describeState(state) },
     ];
   });
 }

@@ -22,13 +22,13 @@ export function checkReads(
 ): string | undefined {
   const state = new Map<string, WatchedEvent>();
   const { events, completeTo } = history;
-  let at = 0;
+  let nextEventIndex = 0;
   for (const read of [...reads].sort((a, b) => a.revision - b.revision)) {
     if (read.revision > completeTo) return undefined;
-    for (let event = events[at]; event !== undefined && event.revision <= read.revision; event = events[at]) {
+    for (let event = events[nextEventIndex]; event !== undefined && event.revision <= read.revision; event = events[nextEventIndex]) {
       if (event.type === 'put') state.set(event.key, event);
       else state.delete(event.key);
-      at += 1;
+      nextEventIndex += 1;
     }
     const mismatch = findMismatch(read, state);
     if (mismatch !== undefined) return `${read.client} read at revision ${read.revision} ${mismatch}`;

@@ -306,8 +306,8 @@ class Client {
   #recordWrites(outcome: Attempt<TxnResponse>, writes: readonly (readonly [string, Value])[]): void {
     if (typeof outcome === 'string' || !outcome.answer.succeeded) return;
     const { header, responses } = outcome.answer;
-    writes.forEach(([key, value], at) => {
-      const response = responses[at];
+    writes.forEach(([key, value], index) => {
+      const response = responses[index];
       if (response?.type === 'put' || (response?.type === 'deleteRange' && response.deleted > 0))
         this.#dependencies.recorder.writes.push({ key, value, revision: header.revision });
     });

@@ -104,7 +104,7 @@ function notStarted(error: NodeJS.ErrnoException): Child {
 function readLines(stream: Readable, output: (line: string) => void): void {
   let rest = '';
   const emit = (line: string) => {
-    for (let at = 0; at < line.length; at += lineLengthMax) output(line.slice(at, at + lineLengthMax));
+    for (let offset = 0; offset < line.length; offset += lineLengthMax) output(line.slice(offset, offset + lineLengthMax));
   };
   stream.setEncoding('utf8').on('data', (text: string) => {
     const lines = `${rest}${text}`.split(/\r?\n/);

@@ -82,7 +82,7 @@ class EtcdStore implements Store {
       // Reconnects the watches of an unresponsive member to another member immediately. Keep-alives would
       // detect the hang only later.
       hung: (endpoint) => {
-        for (const [watch, at] of [...this.#watches]) if (at === endpoint) watch.leave();
+        for (const [watch, watchEndpoint] of [...this.#watches]) if (watchEndpoint === endpoint) watch.leave();
       },
     });
   }

@@ -2,7 +2,7 @@
 export function bodyLines(body: unknown): string[] {
   if (!isNonEmptyCollection(body)) return [scalar(body)];
   if (Array.isArray(body))
-    return body.flatMap((item) => bodyLines(item).map((line, at) => `${at === 0 ? '-' : ' '} ${line}`));
+    return body.flatMap((item) => bodyLines(item).map((line, index) => `${index === 0 ? '-' : ' '} ${line}`));
   return Object.entries(body).flatMap(([name, value]) => {
     if (!isNonEmptyCollection(value)) return `${scalar(name)}: ${scalar(value)}`;
     const indent = Array.isArray(value) ? '' : '  ';

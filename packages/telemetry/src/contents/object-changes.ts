@@ -77,9 +77,9 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> | undefined
   if (isRecord(value)) return value;
   if (!Array.isArray(value) || !value.every(isRecord)) return undefined;
   return Object.fromEntries(
-    value.map((item, at) => {
+    value.map((item, index) => {
       const key = identifyingFields.find((name) => typeof item[name] === 'string');
-      return [`[${key === undefined ? at : item[key]}]`, item];
+      return [`[${key === undefined ? index : item[key]}]`, item];
     }),
   );
 }

@@ -62,7 +62,7 @@ export function withoutSecrets({ group, resource }: Resource, object: unknown, b
   const copy = (value: unknown, path: FieldPath, parent: Fields, showsValues: boolean): unknown => {
     if (path.length > depthMax || value instanceof Uint8Array) return hidden;
     if (Array.isArray(value))
-      return value.map((item, at) => copy(item, [...path, String(at)], parent, showsValues));
+      return value.map((item, index) => copy(item, [...path, String(index)], parent, showsValues));
     if (isRecord(value)) {
       // A Secret may be sent to the wrong path, or be wrapped in another object.
       const stillShowsValues = showsValues && !(value.kind === 'Secret' && 'data' in value);

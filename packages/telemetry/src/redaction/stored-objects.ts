@@ -61,7 +61,7 @@ export function redactSetting(name: string, value: string): string {
 function redactValue(value: unknown, path: FieldPath, label: string): unknown {
   if (path.length > depthMax) return hiddenValue;
   if (Array.isArray(value)) {
-    return value.map((item, at) => redactValue(item, [...path, String(at)], flagBefore(value, at)));
+    return value.map((item, index) => redactValue(item, [...path, String(index)], flagBefore(value, index)));
   }
   if (isRecord(value)) {
     const entries = Object.entries(value).map(([key, part]) => {
@@ -80,9 +80,9 @@ function redactValue(value: unknown, path: FieldPath, label: string): unknown {
   return isSetting ? redactSetting(label, value) : redactText(value);
 }
 
-function flagBefore(items: readonly unknown[], at: number): string {
-  const previous = items[at - 1];
-  const item = items[at];
+function flagBefore(items: readonly unknown[], index: number): string {
+  const previous = items[index - 1];
+  const item = items[index];
   const isValue = typeof item === 'string' && !/^(-|\$\()/.test(item);
   return isValue && typeof previous === 'string' && /^--[\w.-]+$/.test(previous) ? previous : '';
 }

@@ -51,7 +51,7 @@ export class ValueIndex {
     const pieces = new Set<string>();
     for (const form of new Set(values.flatMap(formsOf))) {
       if (form.length < pieceLength) this.shortValues.add(form);
-      for (let at = 0; at < form.length; at += 1) pieces.add(form.slice(at, at + pieceLength));
+      for (let offset = 0; offset < form.length; offset += 1) pieces.add(form.slice(offset, offset + pieceLength));
       for (let length = fragmentLengthMin; length < pieceLength; length += 1) {
         this.prefixes.add(form.slice(0, length));
         this.suffixes.add(form.slice(-length));

@@ -51,14 +51,14 @@ class Search {
     const startsByEnd = new Map<number, number>();
     // For each later position: the partial matches that reach it, and where each of them started.
     const pending = new Map<number, Map<string, number>>();
-    for (let at = 0; at < text.length && this.stepsLeft >= 0; at += 1) {
-      if (!pending.has(at) && !escapes.has(at) && !this.#index.start.test(text.charAt(at))) continue;
-      const arrived = [...(pending.get(at) ?? [])];
-      pending.delete(at);
-      for (const { bytes, end } of this.#readingsAt(text, at, escapes.get(at))) {
+    for (let position = 0; position < text.length && this.stepsLeft >= 0; position += 1) {
+      if (!pending.has(position) && !escapes.has(position) && !this.#index.start.test(text.charAt(position))) continue;
+      const arrived = [...(pending.get(position) ?? [])];
+      pending.delete(position);
+      for (const { bytes, end } of this.#readingsAt(text, position, escapes.get(position))) {
         let partials = arrived;
         for (const byte of bytes) {
-          partials = this.#extend([...partials, ['', at]], byte);
+          partials = this.#extend([...partials, ['', position]], byte);
           for (const [matched, start] of partials) {
             if (matched.length >= lengthMin && this.#isMatch(matched, text, { start, end }))
               keepEarliest(startsByEnd, end, start);
@@ -95,14 +95,14 @@ class Search {
     );
   }
 
-  #readingsAt(text: string, at: number, escaped: Escape | undefined): Reading[] {
-    const literal = String.fromCodePoint(text.codePointAt(at) ?? 0);
-    if (alphanumeric.test(literal)) return [{ bytes: literal, end: at + 1 }];
+  #readingsAt(text: string, position: number, escaped: Escape | undefined): Reading[] {
+    const literal = String.fromCodePoint(text.codePointAt(position) ?? 0);
+    if (alphanumeric.test(literal)) return [{ bytes: literal, end: position + 1 }];
     const readings = [
-      { character: literal, end: at + literal.length },
+      { character: literal, end: position + literal.length },
       ...(escaped ? [escaped] : []),
     ].flatMap(({ character, end }) => this.#meaningsOf(character).map((bytes) => ({ bytes, end })));
-    filler.lastIndex = at;
+    filler.lastIndex = position;
     return filler.test(text) ? [...readings, { bytes: '', end: filler.lastIndex }] : readings;
   }
 

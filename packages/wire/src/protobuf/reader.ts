@@ -18,8 +18,8 @@ const depthMax = 64;
 export class ProtobufReader extends ByteReader {
   readonly #depth: number;
 
-  constructor(buffer: Uint8Array, at?: number, end?: number, depth = 0) {
-    super(buffer, at, end);
+  constructor(buffer: Uint8Array, offset?: number, end?: number, depth = 0) {
+    super(buffer, offset, end);
     this.#depth = depth;
     if (depth > depthMax) throw this.error(`messages nested deeper than ${depthMax}`);
   }
@@ -39,9 +39,9 @@ export class ProtobufReader extends ByteReader {
   /** Returns a reader for the content of a length-delimited field; this reader continues after it. */
   inner(): ProtobufReader {
     const length = this.uint();
-    const start = this.at;
+    const start = this.offset;
     this.pass(length);
-    return new ProtobufReader(this.buffer, start, this.at, this.#depth + 1);
+    return new ProtobufReader(this.buffer, start, this.offset, this.#depth + 1);
   }
 
   /** Skips a field's value. */

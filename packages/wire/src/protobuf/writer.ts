@@ -19,62 +19,62 @@ const headroomBytes = 256;
  */
 export class ProtobufWriter {
   #buffer = Buffer.allocUnsafe(initialBytes);
-  #at = initialBytes;
+  #contentStart = initialBytes;
 
   /** Number of written bytes. */
   get size(): number {
-    return this.#buffer.length - this.#at;
+    return this.#buffer.length - this.#contentStart;
   }
 
   byte(value: number): void {
-    const at = this.#reserve(1);
-    this.#buffer[at] = value;
+    const offset = this.#reserve(1);
+    this.#buffer[offset] = value;
   }
 
   bytes(value: Uint8Array): void {
-    const at = this.#reserve(value.byteLength);
-    this.#buffer.set(value, at);
+    const offset = this.#reserve(value.byteLength);
+    this.#buffer.set(value, offset);
   }
 
   /** Like bytes(), for a part of `source`. */
   range(source: Uint8Array, start: number, end: number): void {
-    let at = this.#reserve(end - start);
+    let offset = this.#reserve(end - start);
     const buffer = this.#buffer;
-    if (end - start > shortTextMax) buffer.set(source.subarray(start, end), at);
-    else for (let from = start; from < end; from += 1) buffer[at++] = source[from] ?? 0;
+    if (end - start > shortTextMax) buffer.set(source.subarray(start, end), offset);
+    else for (let from = start; from < end; from += 1) buffer[offset++] = source[from] ?? 0;
   }
 
   text(value: string): void {
     if (value.length <= shortTextMax && this.#tryWriteAscii(value)) return;
-    const at = this.#reserve(Buffer.byteLength(value));
-    this.#buffer.write(value, at);
+    const offset = this.#reserve(Buffer.byteLength(value));
+    this.#buffer.write(value, offset);
   }
 
   /** A whole number between -2^53 and 2^53. Negative numbers take 10 bytes (64-bit two's complement). */
   varint(value: number): void {
     // Most tags and lengths have one byte.
-    if (value >= 0 && value < 0x80 && this.#at > 0) {
-      this.#at -= 1;
-      this.#buffer[this.#at] = value;
+    if (value >= 0 && value < 0x80 && this.#contentStart > 0) {
+      this.#contentStart -= 1;
+      this.#buffer[this.#contentStart] = value;
       return;
     }
     if (value < 0) {
       this.bigVarint(BigInt.asUintN(64, BigInt(value)));
       return;
     }
-    const at = this.#reserve(varintBytes(value));
-    writeVarint(this.#buffer, at, value);
+    const offset = this.#reserve(varintBytes(value));
+    writeVarint(this.#buffer, offset, value);
   }
 
   /** A whole number from 0 to 2^64 - 1. */
   bigVarint(value: bigint): void {
-    const at = this.#reserve(bigVarintBytes(value));
-    writeBigVarint(this.#buffer, at, value);
+    const offset = this.#reserve(bigVarintBytes(value));
+    writeBigVarint(this.#buffer, offset, value);
   }
 
   double(value: number): void {
-    const at = this.#reserve(8);
-    this.#buffer.writeDoubleLE(value, at);
+    const offset = this.#reserve(8);
+    this.#buffer.writeDoubleLE(value, offset);
   }
 
   tag(field: number, wireType: number): void {
@@ -89,14 +89,14 @@ export class ProtobufWriter {
 
   /** Returns the written bytes. The writer must not be used afterwards. */
   finish(): Buffer {
-    return this.#buffer.subarray(this.#at);
+    return this.#buffer.subarray(this.#contentStart);
   }
 
   /** Returns a copy of the written bytes and empties the writer. */
   take(): Uint8Array {
-    const taken = new Uint8Array(this.#buffer.subarray(this.#at));
+    const taken = new Uint8Array(this.#buffer.subarray(this.#contentStart));
     if (this.#buffer.length > retainedBytesMax) this.#buffer = Buffer.allocUnsafe(initialBytes);
-    this.#at = this.#buffer.length;
+    this.#contentStart = this.#buffer.length;
     return taken;
   }
 
@@ -105,25 +105,25 @@ export class ProtobufWriter {
     const start = this.#reserve(value.length);
     const buffer = this.#buffer;
     let allBits = 0;
-    for (let at = 0; at < value.length; at += 1) {
-      const code = value.charCodeAt(at);
+    for (let offset = 0; offset < value.length; offset += 1) {
+      const code = value.charCodeAt(offset);
       allBits |= code;
-      buffer[start + at] = code;
+      buffer[start + offset] = code;
     }
-    if (allBits >= 0x80) this.#at += value.length;
+    if (allBits >= 0x80) this.#contentStart += value.length;
     return allBits < 0x80;
   }
 
   /** Moves the front of the content by `size` bytes and returns its new position. May replace the buffer. */
   #reserve(size: number): number {
-    if (size > this.#at) {
+    if (size > this.#contentStart) {
       const used = this.size;
       const grown = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, used + size + headroomBytes));
-      this.#buffer.copy(grown, grown.length - used, this.#at);
-      this.#at = grown.length - used;
+      this.#buffer.copy(grown, grown.length - used, this.#contentStart);
+      this.#contentStart = grown.length - used;
       this.#buffer = grown;
     }
-    this.#at -= size;
-    return this.#at;
+    this.#contentStart -= size;
+    return this.#contentStart;
   }
 }

@@ -109,8 +109,8 @@ export function pingFrame(id: number): Uint8Array {
 /** Splits a payload into frames. */
 export function dataFrames(stream: number, payload: Uint8Array): Uint8Array {
   const parts: Uint8Array[] = [];
-  for (let at = 0; at < payload.length; at += payloadBytesMax) {
-    const piece = payload.subarray(at, at + payloadBytesMax);
+  for (let offset = 0; offset < payload.length; offset += payloadBytesMax) {
+    const piece = payload.subarray(offset, offset + payloadBytesMax);
     parts.push(encodeUint32s(stream, piece.length), piece);
   }
   return concatBytes(parts);
@@ -141,10 +141,10 @@ function viewOf(bytes: Uint8Array): DataView {
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
-  let at = 0;
+  let offset = 0;
   for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
+    whole.set(part, offset);
+    offset += part.length;
   }
   return whole;
 }

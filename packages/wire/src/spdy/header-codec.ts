@@ -24,12 +24,12 @@ export class HeaderCodec {
     const data = await processBlock(this.#inflate, block);
     const view = new DataView(data.buffer, data.byteOffset, data.byteLength);
     const headers = new Map<string, string>();
-    let at = 4;
+    let offset = 4;
     const readText = (): string => {
-      const length = at + 4 <= data.length ? view.getUint32(at) : data.length;
-      if (at + 4 + length > data.length) throw new SpdyError('a header block is truncated');
-      at += 4 + length;
-      return Buffer.from(data.subarray(at - length, at)).toString('utf8');
+      const length = offset + 4 <= data.length ? view.getUint32(offset) : data.length;
+      if (offset + 4 + length > data.length) throw new SpdyError('a header block is truncated');
+      offset += 4 + length;
+      return Buffer.from(data.subarray(offset - length, offset)).toString('utf8');
     };
     const count = data.length >= 4 ? view.getUint32(0) : 0;
     for (let index = 0; index < count; index += 1) headers.set(readText().toLowerCase(), readText());

@@ -159,10 +159,10 @@ class RealFile implements DiskFile {
       if (written === bytes) return;
       const whole = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
       while (written < whole.byteLength) {
-        const [left, at] = [whole.byteLength - written, position + written];
+        const [left, filePosition] = [whole.byteLength - written, position + written];
         written += small
-          ? writeSync(this.#handle.fd, whole, written, left, at)
-          : (await this.#handle.write(whole, written, left, at)).bytesWritten;
+          ? writeSync(this.#handle.fd, whole, written, left, filePosition)
+          : (await this.#handle.write(whole, written, left, filePosition)).bytesWritten;
       }
     });
   }

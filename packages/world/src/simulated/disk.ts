@@ -66,18 +66,18 @@ export class SimulatedDisk {
 
   /**
    * Flips a bit in the first half of a synced file below the folder. Small files, and zeros at a file's
-   * end, do not count. `at` in [0, 1) chooses the file and the position. Returns the place, or
+   * end, do not count. `selector` in [0, 1) chooses the file and the position. Returns the place, or
    * undefined if there is no suitable file.
    */
-  rot(folder: string, at: number): { readonly path: string; readonly position: number } | undefined {
+  rot(folder: string, selector: number): { readonly path: string; readonly position: number } | undefined {
     const files = [...this.#names]
       .map(([path, file]) => ({ path, file, bytes: file.synced.findLastIndex((byte) => byte !== 0) + 1 }))
       .filter(({ path, bytes }) => path.startsWith(`${folder}/`) && bytes >= rotBytesMin)
       .sort((a, b) => (a.path < b.path ? -1 : 1));
-    const chosen = files[Math.floor(at * files.length)];
+    const chosen = files[Math.floor(selector * files.length)];
     if (chosen === undefined) return undefined;
     const { path, file, bytes: written } = chosen;
-    const within = (at * files.length) % 1;
+    const within = (selector * files.length) % 1;
     const position = Math.floor((within * written) / 2);
     for (const bytes of new Set([file.content, file.synced]))
       bytes[position] = (bytes[position] ?? 0) ^ (1 << Math.floor(within * 8));

@@ -105,9 +105,9 @@ export class Simulation {
   rot(
     name: string,
     folder: string,
-    at: number,
+    selector: number,
   ): { readonly path: string; readonly position: number } | undefined {
-    return this.#host(name).disk.rot(folder, at);
+    return this.#host(name).disk.rot(folder, selector);
   }
 
   processes(name: string): SimulatedProcesses {

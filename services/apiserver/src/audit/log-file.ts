@@ -79,9 +79,9 @@ export class AuditLogFile implements AuditSink {
     const isBackup = (name: string) =>
       name.replace(/-\d{4}-\d\d-\d\dT[\d-]{8}\.\d{3}/, '/') === `${stem}/${extension}`;
     const newestFirst = (await disk.list(folder)).filter(isBackup).reverse();
-    for (const [at, name] of newestFirst.entries()) {
+    for (const [index, name] of newestFirst.entries()) {
       const isExpired = ageMsMax > 0 && name < nameAt(this.#rotatedMs - ageMsMax);
-      if (isExpired || (backupsMax > 0 && at >= backupsMax)) await disk.remove(`${folder}${name}`);
+      if (isExpired || (backupsMax > 0 && index >= backupsMax)) await disk.remove(`${folder}${name}`);
     }
   }
 }

@@ -69,8 +69,8 @@ export function webhookConverter(
       });
       if (received.length !== part.length)
         throw failure(`${errorPrefix} returned ${received.length} objects, expected ${part.length}`);
-      for (const [at, object] of part.entries())
-        converted.push(validateConverted(object, received[at], { apiVersion, about: errorPrefix, at }));
+      for (const [index, object] of part.entries())
+        converted.push(validateConverted(object, received[index], { apiVersion, about: errorPrefix, index }));
     }
     for (const object of converted) prune(schemas.get(apiVersion) ?? {}, object, true);
     return converted;
@@ -127,18 +127,18 @@ function convertedObjects(text: string, { uid, version }: { uid: string; version
 function validateConverted(
   original: KubeObject,
   received: unknown,
-  { apiVersion, about, at }: { readonly apiVersion: string; readonly about: string; readonly at: number },
+  { apiVersion, about, index }: { readonly apiVersion: string; readonly about: string; readonly index: number },
 ): KubeObject {
   const invalidError = (what: string, why: string) => failure(`${about} returned invalid ${what}: ${why}`);
   const object = isObject(received) ? received : {};
   if (object.apiVersion !== apiVersion)
     throw invalidError(
-      `object at index ${at}`,
+      `object at index ${index}`,
       `invalid groupVersion (expected ${apiVersion}, received ${String(object.apiVersion ?? '')})`,
     );
   if (object.kind !== original.kind)
     throw invalidError(
-      `object at index ${at}`,
+      `object at index ${index}`,
       `invalid kind (expected ${original.kind}, received ${String(object.kind ?? '')})`,
     );
   const metadata = isObject(object.metadata) ? object.metadata : {};

@@ -172,11 +172,11 @@ function operationFindings(operations: readonly unknown[], duplicates: readonly 
     statusErrors.badRequest(
       `error decoding patch: json: cannot unmarshal ${jsonKindOf(value)} into Go ${target}`,
     );
-  const unknown = operations.flatMap((operation, at) => {
+  const unknown = operations.flatMap((operation, index) => {
     if (operation === null) return [];
     if (!isObject(operation)) throw mistyped(operation, 'value of type handlers.jsonPatchOp');
     return Object.entries(operation).flatMap(([name, value]) => {
-      if (!['op', 'path', 'from', 'value'].includes(name)) return [`unknown field "[${at}].${name}"`];
+      if (!['op', 'path', 'from', 'value'].includes(name)) return [`unknown field "[${index}].${name}"`];
       if (name === 'value' || value === null || typeof value === 'string') return [];
       throw mistyped(value, `struct field jsonPatchOp.${name} of type string`);
     });

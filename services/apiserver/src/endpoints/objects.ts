@@ -176,8 +176,8 @@ async function removeInBatches(
   remove: (stored: StoredObject) => Promise<void>,
 ): Promise<void> {
   let failure: PromiseRejectedResult | undefined;
-  for (let at = 0; at < objects.length; at += parallelDeletions) {
-    const results = await Promise.allSettled(objects.slice(at, at + parallelDeletions).map(remove));
+  for (let batchStart = 0; batchStart < objects.length; batchStart += parallelDeletions) {
+    const results = await Promise.allSettled(objects.slice(batchStart, batchStart + parallelDeletions).map(remove));
     failure ??= results.find((result) => result.status === 'rejected');
   }
   if (failure !== undefined) throw failure.reason;

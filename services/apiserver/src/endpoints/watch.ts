@@ -207,8 +207,8 @@ async function* initialEvents(
   { selects, encode }: Pick<ActiveWatch, 'selects' | 'encode'>,
   turn: () => Promise<void>,
 ): AsyncGenerator<StreamChunk> {
-  for (const [at, stored] of initial.entries()) {
-    if ((at + 1) % initialPerTurn === 0) await turn();
+  for (const [index, stored] of initial.entries()) {
+    if ((index + 1) % initialPerTurn === 0) await turn();
     if (selects(stored)) yield { bytes: encode.event('ADDED', stored), trace: stored.trace };
   }
 }

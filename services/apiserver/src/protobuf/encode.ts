@@ -111,9 +111,9 @@ function writeWholeList(apiVersion: string, kind: string, values: Readonly<Recor
   const { items, metadata } = listNumbers(apiVersion);
   if (metadata > items) writeListMeta(apiVersion, values.metadata);
   const all = Array.isArray(values.items) ? values.items : [];
-  for (let at = all.length - 1; at >= 0; at -= 1) {
+  for (let index = all.length - 1; index >= 0; index -= 1) {
     const before = writer.size;
-    writeMessage(compiled(item), requireObject(all[at], 'items'), 0);
+    writeMessage(compiled(item), requireObject(all[index], 'items'), 0);
     writer.prefix(items, writer.size - before);
   }
   if (metadata < items) writeListMeta(apiVersion, values.metadata);

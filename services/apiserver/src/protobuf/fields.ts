@@ -116,7 +116,7 @@ export function writeField(field: FieldEncoding, value: unknown, depth: number, 
 /** Writes each element separately. Kubernetes does not pack numbers either. */
 function writeList(field: FieldEncoding, value: unknown, depth: number): void {
   if (!Array.isArray(value)) throw mismatch(field.name, 'a list');
-  for (let at = value.length - 1; at >= 0; at -= 1) writeField(field, value[at] ?? undefined, depth);
+  for (let index = value.length - 1; index >= 0; index -= 1) writeField(field, value[index] ?? undefined, depth);
 }
 
 /** Writes messages { 1 key, 2 value }, sorted by key like in Go. */
@@ -162,7 +162,7 @@ const items: Encoding = {
   wireType: 2,
   write: (value = [], name) => {
     if (!Array.isArray(value)) throw mismatch(name, 'a list');
-    for (let at = value.length - 1; at >= 0; at -= 1) writeText(1, requireString(value[at], name));
+    for (let index = value.length - 1; index >= 0; index -= 1) writeText(1, requireString(value[index], name));
   },
 };
 

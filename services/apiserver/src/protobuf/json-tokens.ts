@@ -31,25 +31,25 @@ export function tokenAt(json: Uint8Array, start: number, previous: Token | undef
   const token: Token = { start, end: start, hasEscapes: false, last: undefined, previous };
   const first = json[start];
   const { length } = json;
-  let at = start + 1;
+  let offset = start + 1;
   if (first === quote) {
-    for (; at < length; at += 1) {
-      const code = json[at];
+    for (; offset < length; offset += 1) {
+      const code = json[offset];
       if (code === quote) break;
       if (code !== backslash) continue;
       token.hasEscapes = true;
-      at += 1;
+      offset += 1;
     }
-    token.end = at + 1;
+    token.end = offset + 1;
   } else if (first === openBrace || first === openBracket) {
-    while (at < length && json[at] !== closeBrace && json[at] !== closeBracket) {
-      token.last = tokenAt(json, json[at] === comma || json[at] === colon ? at + 1 : at, token.last);
-      at = token.last.end;
+    while (offset < length && json[offset] !== closeBrace && json[offset] !== closeBracket) {
+      token.last = tokenAt(json, json[offset] === comma || json[offset] === colon ? offset + 1 : offset, token.last);
+      offset = token.last.end;
     }
-    token.end = at + 1;
+    token.end = offset + 1;
   } else {
-    while (at < length && json[at] !== comma && json[at] !== closeBrace && json[at] !== closeBracket) at += 1;
-    token.end = at;
+    while (offset < length && json[offset] !== comma && json[offset] !== closeBrace && json[offset] !== closeBracket) offset += 1;
+    token.end = offset;
   }
   return token;
 }
@@ -57,7 +57,7 @@ export function tokenAt(json: Uint8Array, start: number, previous: Token | undef
 /** Whether a string token consists of these bytes. */
 export function hasText(json: Uint8Array, { start, end }: Token, text: Uint8Array): boolean {
   if (end - start - 2 !== text.length) return false;
-  for (let at = 0; at < text.length; at += 1) if (json[start + 1 + at] !== text[at]) return false;
+  for (let offset = 0; offset < text.length; offset += 1) if (json[start + 1 + offset] !== text[offset]) return false;
   return true;
 }
 
@@ -67,8 +67,8 @@ const digitsMax = 15;
 /** Decodes a token. Most numbers are small integers, which need no call of JSON.parse. */
 export function parseToken(json: Buffer, { start, end }: Token): unknown {
   let integer = 0;
-  for (let at = start; at < end; at += 1) {
-    const digit = (json[at] ?? 0) - 0x30;
+  for (let offset = start; offset < end; offset += 1) {
+    const digit = (json[offset] ?? 0) - 0x30;
     if (digit < 0 || digit > 9 || end - start > digitsMax)
       return JSON.parse(json.toString('utf8', start, end));
     integer = integer * 10 + digit;

@@ -26,9 +26,9 @@ export async function convertValues(
   const convert = kind.custom?.convert;
   if (convert === undefined) return values;
   const wanted = groupVersionOf(kind);
-  const toConvert = values.flatMap((value, at) => {
+  const toConvert = values.flatMap((value, valueIndex) => {
     const object = tryParseObject(value);
-    return object === undefined || object.apiVersion === wanted ? [] : [{ at, object }];
+    return object === undefined || object.apiVersion === wanted ? [] : [{ valueIndex, object }];
   });
   if (toConvert.length === 0) return values;
   const converted = await convert(
@@ -36,9 +36,9 @@ export async function convertValues(
     wanted,
   );
   const all: ConvertedValue[] = [...values];
-  for (const [index, { at }] of toConvert.entries()) {
-    const [value, object] = [values[at], converted[index]];
-    if (value !== undefined && object !== undefined) all[at] = { ...value, converted: object };
+  for (const [index, { valueIndex }] of toConvert.entries()) {
+    const [value, object] = [values[valueIndex], converted[index]];
+    if (value !== undefined && object !== undefined) all[valueIndex] = { ...value, converted: object };
   }
   return all;
 }

@@ -32,11 +32,11 @@ export class SortedObjects {
   set(stored: StoredObject): void {
     this.#copy = undefined;
     const { key } = stored;
-    const at = this.#position(key);
+    const index = this.#position(key);
     const replaces = this.#byKey.has(key);
     this.#byKey.set(key, stored);
-    if (at === this.#sorted.length) this.#sorted.push(stored);
-    else this.#sorted.splice(at, replaces ? 1 : 0, stored);
+    if (index === this.#sorted.length) this.#sorted.push(stored);
+    else this.#sorted.splice(index, replaces ? 1 : 0, stored);
   }
 
   delete(key: string): boolean {

@@ -139,7 +139,7 @@ export class StoreFeed {
 
 /** Returns `/registry/apps/deployments/` for `/registry/apps/deployments/default/web`. */
 function prefixOf(key: string): string {
-  let at = 0;
-  for (let slashes = 0; slashes < 3; slashes += 1) at = key.indexOf('/', at + 1);
-  return key.slice(0, at + 1);
+  let slashIndex = 0;
+  for (let slashes = 0; slashes < 3; slashes += 1) slashIndex = key.indexOf('/', slashIndex + 1);
+  return key.slice(0, slashIndex + 1);
 }

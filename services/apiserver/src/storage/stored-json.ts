@@ -54,15 +54,15 @@ function withRevision(
 
 function insertResourceVersion(
   bytes: Buffer,
-  at: number,
+  offset: number,
   revision: number,
   allocate: (size: number) => Buffer,
 ): Buffer {
   const added = `"resourceVersion":"${revision}",`;
   const json = allocate(bytes.byteLength + added.length);
-  bytes.copy(json, 0, 0, at);
-  json.write(added, at, 'latin1');
-  bytes.copy(json, at + added.length, at);
+  bytes.copy(json, 0, 0, offset);
+  json.write(added, offset, 'latin1');
+  bytes.copy(json, offset + added.length, offset);
   return json;
 }
 

@@ -78,16 +78,16 @@ export class HtmlLinkRewriter {
     const page = this.#rest + text;
     const lower = page.toLowerCase();
     const done: string[] = [];
-    let at = 0;
+    let offset = 0;
     for (
-      let next = this.#nextToken(page, lower, at);
+      let next = this.#nextToken(page, lower, offset);
       next !== undefined;
-      next = this.#nextToken(page, lower, at)
+      next = this.#nextToken(page, lower, offset)
     ) {
       done.push(next.text);
-      at = next.end;
+      offset = next.end;
     }
-    this.#rest = page.slice(at);
+    this.#rest = page.slice(offset);
     return done.join('');
   }
 
@@ -100,29 +100,29 @@ export class HtmlLinkRewriter {
   #nextToken(
     page: string,
     lower: string,
-    at: number,
+    offset: number,
   ): { readonly text: string; readonly end: number } | undefined {
-    if (at >= page.length) return undefined;
-    const textUpTo = (end: number) => ({ text: page.slice(at, end), end });
+    if (offset >= page.length) return undefined;
+    const textUpTo = (end: number) => ({ text: page.slice(offset, end), end });
     if (this.#terminator !== '') {
-      const end = lower.indexOf(this.#terminator, at);
-      const keep = Math.max(at, page.length - this.#terminator.length + 1);
-      if (end < 0) return keep > at ? textUpTo(keep) : undefined;
+      const end = lower.indexOf(this.#terminator, offset);
+      const keep = Math.max(offset, page.length - this.#terminator.length + 1);
+      if (end < 0) return keep > offset ? textUpTo(keep) : undefined;
       this.#terminator = '';
       return textUpTo(end + 1);
     }
-    const start = page.indexOf('<', at);
-    if (start !== at) return textUpTo(start < 0 ? page.length : start);
-    if (page.startsWith('<!--', at)) {
+    const start = page.indexOf('<', offset);
+    if (start !== offset) return textUpTo(start < 0 ? page.length : start);
+    if (page.startsWith('<!--', offset)) {
       this.#terminator = '-->';
-      return textUpTo(at + 4);
+      return textUpTo(offset + 4);
     }
-    if (/^<[^a-z/!?]/i.test(page.slice(at, at + 2))) return textUpTo(at + 1);
-    const end = endOfTag(page, at);
+    if (/^<[^a-z/!?]/i.test(page.slice(offset, offset + 2))) return textUpTo(offset + 1);
+    const end = endOfTag(page, offset);
     // An overlong tag becomes text as a whole. Looking for a tag again at each `<` in it would take quadratic
     // time.
-    if (end === undefined) return page.length - at > tagLengthMax ? textUpTo(page.length) : undefined;
-    const tag = page.slice(at, end);
+    if (end === undefined) return page.length - offset > tagLengthMax ? textUpTo(page.length) : undefined;
+    const tag = page.slice(offset, end);
     const name = /^<([a-z][^\s/>]*)/i.exec(tag)?.[1]?.toLowerCase() ?? '';
     if (textElements.includes(name)) this.#terminator = `</${name}`;
     return { text: this.#rewriteTag(tag, getField(linkAttributes, name)), end };
@@ -147,11 +147,11 @@ export class HtmlLinkRewriter {
 function endOfTag(page: string, start: number): number | undefined {
   let quote = '';
   let last = '';
-  for (let at = start + 1; at < page.length; at += 1) {
-    const character = page.charAt(at);
+  for (let offset = start + 1; offset < page.length; offset += 1) {
+    const character = page.charAt(offset);
     if (quote !== '') {
       if (character === quote) quote = '';
-    } else if (character === '>') return at + 1;
+    } else if (character === '>') return offset + 1;
     else if (last === '=' && (character === '"' || character === "'")) quote = character;
     if (character.trim() !== '') last = character;
   }

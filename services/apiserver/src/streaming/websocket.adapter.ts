@@ -128,8 +128,8 @@ export async function forwardToKubelet(
   head: unknown,
   payload: Uint8Array,
 ): Promise<void> {
-  for (let at = 0; at === 0 || at < payload.length; at += pieceBytes) {
-    stream.send({ head, payload: payload.subarray(at, at + pieceBytes) });
+  for (let offset = 0; offset === 0 || offset < payload.length; offset += pieceBytes) {
+    stream.send({ head, payload: payload.subarray(offset, offset + pieceBytes) });
     if (stream.queuedBytes > pieceBytes) await stream.writable();
   }
 }

@@ -372,7 +372,7 @@ t.test('rules on list items can use oldSelf only if the list has keys', async (t
 });
 
 t.test('an expression that takes too long is interrupted', async (t) => {
-  const l = Array.from({ length: 3000 }, (_, at) => at);
+  const l = Array.from({ length: 3000 }, (_, index) => index);
   const costLimitError =
     /^spec: Invalid value: "object": 'operation cancelled: actual cost limit exceeded': no further validation rules will be run due to call cost exceeds limit for rule: /;
   for (const rule of [
@@ -401,7 +401,7 @@ t.test('all rules of an object share one cost limit', async (t) => {
     { type: 'object', properties: { all: { type: 'array', items: item } } },
     'schema',
   );
-  const l = Array.from({ length: 300 }, (_, at) => at);
+  const l = Array.from({ length: 300 }, (_, index) => index);
   const errors = compiled.validate({ all: Array.from({ length: 100 }, () => ({ l })) }, undefined);
   t.equal(errors.length, 1);
   t.match(errors[0]?.message, /running out of cost budget/);
@@ -454,7 +454,7 @@ t.test('exponentially growing expressions and long strings use bounded time and 
     environment.compile(expression).evaluate((name) => (name === 'x' ? x : undefined), { limit: 1_000_000 });
   /** Binds a0 to a short list, and each further variable to a value that contains the previous one twice. */
   const doubled = (grow: (before: string) => string, result: string) => {
-    const names = Array.from({ length: 40 }, (_, at) => `cel.bind(a${at + 1}, ${grow(`a${at}`)}, `);
+    const names = Array.from({ length: 40 }, (_, index) => `cel.bind(a${index + 1}, ${grow(`a${index}`)}, `);
     return `cel.bind(a0, [1, 1], ${names.join('')}${result}${')'.repeat(41)}`;
   };
   const before = process.cpuUsage();

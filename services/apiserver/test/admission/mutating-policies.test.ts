@@ -30,7 +30,7 @@ interface Row {
   readonly path?: string;
   readonly body?: object;
   /** The field of the created object that must equal `result`. If absent, `result` is the expected error. */
-  readonly at?: string;
+  readonly resultPath?: string;
   readonly result: unknown;
 }
 
@@ -45,7 +45,7 @@ const rows: readonly Row[] = [
       'order-b': { does: appendToSeen('b') },
       'order-a': { does: [appendToSeen('a'), appendToSeen('A')] },
     },
-    at: 'data.seen',
+    resultPath: 'data.seen',
     result: 'aAb',
   },
   {
@@ -58,7 +58,7 @@ const rows: readonly Row[] = [
       },
       'condition-c': { does: appendToSeen('c'), matchConditions: [{ name: 'never', expression: 'false' }] },
     },
-    at: 'data.seen',
+    resultPath: 'data.seen',
     result: 'b',
   },
   {
@@ -68,7 +68,7 @@ const rows: readonly Row[] = [
       'again-b': { does: appendToSeen('b') },
       'again-c': { does: label('done', '"yes"'), reinvocationPolicy: 'IfNeeded' },
     },
-    at: 'data.seen',
+    resultPath: 'data.seen',
     result: 'aba',
   },
   {
@@ -83,7 +83,7 @@ const rows: readonly Row[] = [
       },
     },
     binding: { paramRef: { name: 'params', parameterNotFoundAction: 'Deny' } },
-    at: 'data.all',
+    resultPath: 'data.all',
     result: 'pdefaultCREATEtrue',
   },
   {
@@ -112,7 +112,7 @@ const rows: readonly Row[] = [
         failurePolicy: 'Ignore',
       },
     },
-    at: 'data',
+    resultPath: 'data',
     result: { seen: 'ab' },
   },
   {
@@ -135,13 +135,13 @@ const rows: readonly Row[] = [
         metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }],
       },
     },
-    at: 'spec.metrics.0.resource.target.averageUtilization',
+    resultPath: 'spec.metrics.0.resource.target.averageUtilization',
     result: 70,
   },
   {
     name: 'the name cannot change',
     policies: { renames: { does: 'Object{metadata: Object.metadata{name: "other", labels: {"a": "b"}}}' } },
-    at: 'metadata.name',
+    resultPath: 'metadata.name',
     result: 'row-9',
   },
   {
@@ -153,7 +153,7 @@ const rows: readonly Row[] = [
       },
     },
     body: { data: { a: 'b' } },
-    at: 'data',
+    resultPath: 'data',
     result: { a: 'b', copy: 'saw none', hook: 'saw none' },
   },
 ];
@@ -177,7 +177,7 @@ t.test('mutating policies apply through their bindings', async (t) => {
     metadata: { name: 'test' },
     webhooks: [hook('copies', { objectSelector: { matchLabels: { row: '10' } } })],
   });
-  for (const [at, { policies, binding }] of rows.entries())
+  for (const [caseIndex, { policies, binding }] of rows.entries())
     for (const [name, { does, ...more }] of Object.entries(policies)) {
       const mutations = [does].flat().map((expression) => ({
         patchType: 'ApplyConfiguration',
@@ -186,22 +186,22 @@ t.test('mutating policies apply through their bindings', async (t) => {
       const matchConstraints = { resourceRules: [{ ...createRule, resources: ['configmaps'] }] };
       const spec = { matchConstraints, reinvocationPolicy: 'Never', mutations, ...more };
       await createObject(`${registration}/mutatingadmissionpolicies`, { metadata: { name }, spec });
-      const matchResources = { objectSelector: { matchLabels: { row: String(at) } } };
+      const matchResources = { objectSelector: { matchLabels: { row: String(caseIndex) } } };
       await createObject(`${registration}/mutatingadmissionpolicybindings`, {
         metadata: { name },
         spec: { policyName: name, matchResources, ...binding },
       });
     }
-  const send = (at: number, { path = maps, body = {} }: Partial<Row>) => {
-    const metadata = { name: `row-${at}`, labels: { row: String(at) } };
+  const send = (caseIndex: number, { path = maps, body = {} }: Partial<Row>) => {
+    const metadata = { name: `row-${caseIndex}`, labels: { row: String(caseIndex) } };
     return call('POST', path, { body: { metadata, ...body }, query: { dryRun: 'All' } });
   };
   await eventually('admission has seen the last policy', async () =>
     (await send(10, { body: { data: {} } })).text.includes('copy'),
   );
-  for (const [at, row] of rows.entries()) {
-    const response = await send(at, row);
-    const found = row.at === undefined ? failed(response) : response.at(row.at);
+  for (const [caseIndex, row] of rows.entries()) {
+    const response = await send(caseIndex, row);
+    const found = row.resultPath === undefined ? failed(response) : response.at(row.resultPath);
     t.strictSame(found, row.result, `${row.name}: ${response.text}`);
   }
 

@@ -131,24 +131,24 @@ t.test('a policy accepts or denies an object', async (t) => {
       ({ reason, message }) => `${reason} ${message}`,
     );
     t.equal(found.length, expected.length, `${name}: ${found.join('; ')}`);
-    for (const [at, text] of expected.entries()) t.ok(found[at]?.includes(text), `${name}: ${found[at]}`);
+    for (const [index, text] of expected.entries()) t.ok(found[index]?.includes(text), `${name}: ${found[index]}`);
   }
 });
 
 t.test('the expressions of a policy share a cost limit', async (t) => {
-  const object = { numbers: Array.from({ length: 300 }, (_, at) => at) };
+  const object = { numbers: Array.from({ length: 300 }, (_, index) => index) };
   const expression = 'object.numbers.all(a, object.numbers.all(b, a + b >= 0))';
   const message =
     'validation failed due to running out of cost budget, no further validation rules will be run';
-  const repeated = <T>(count: number, make: (at: number) => T) =>
-    Array.from({ length: count }, (_, at) => make(at));
-  const variables = repeated(40, (at) => ({ name: `v${at}`, expression }));
+  const repeated = <T>(count: number, make: (index: number) => T) =>
+    Array.from({ length: count }, (_, index) => make(index));
+  const variables = repeated(40, (index) => ({ name: `v${index}`, expression }));
   const uses = variables.map(({ name }) => ({ name, expression: `variables.${name}` }));
   const validations = [{ expression: 'true' }];
   const cases = {
     validations: { validations: repeated(40, () => ({ expression })) },
     variables: { variables, validations: uses },
-    conditions: { validations, matchConditions: repeated(10, (at) => ({ name: `c${at}`, expression })) },
+    conditions: { validations, matchConditions: repeated(10, (index) => ({ name: `c${index}`, expression })) },
     'variables of conditions': { variables, validations, matchConditions: uses.slice(0, 10) },
   };
   for (const [name, spec] of Object.entries(cases)) {
@@ -212,9 +212,9 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
   const read = async () => (await call('GET', `${policies}/typed`)).at('status');
   await eventually('the policy is type-checked', async () => pick(await read(), 'observedGeneration') === 1);
   const caretLine = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;
-  const warning = (at: number, column: number, text: string) => ({
-    fieldRef: `spec.validations[${at}].expression`,
-    warning: `apps/v1, Kind=Deployment: ERROR: <input>:1:${column}: ${text}\n | ${expressions[at]}${caretLine(column)}`,
+  const warning = (index: number, column: number, text: string) => ({
+    fieldRef: `spec.validations[${index}].expression`,
+    warning: `apps/v1, Kind=Deployment: ERROR: <input>:1:${column}: ${text}\n | ${expressions[index]}${caretLine(column)}`,
   });
   t.strictSame(await read(), {
     observedGeneration: 1,

@@ -347,8 +347,8 @@ t.test('a server responds in protobuf', async (t) => {
 
   await t.test('a streamed list has the same content', async (t) => {
     const namespaced = '/api/v1/namespaces/kube-public/configmaps';
-    for (let at = 0; at < 30; at += 1)
-      await call('POST', namespaced, { body: body(`long-${at}`, { big: 'y'.repeat(10_000) }) });
+    for (let index = 0; index < 30; index += 1)
+      await call('POST', namespaced, { body: body(`long-${index}`, { big: 'y'.repeat(10_000) }) });
     const response = await call('GET', namespaced, { headers });
     const json = await call('GET', namespaced);
     t.ok(response.bytes.byteLength > 300_000);

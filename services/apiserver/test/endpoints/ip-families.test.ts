@@ -83,8 +83,8 @@ const messageOf = (response: ApiResult) =>
   String(response.at('message')).replace(/^Service "[^"]*" is invalid: /, '');
 
 async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promise<void> {
-  for (const [at, [spec, expected]] of rows.entries()) {
-    const body = { metadata: { name: `s${at}` }, spec: { ports: [{ port: 80 }], ...spec } };
+  for (const [index, [spec, expected]] of rows.entries()) {
+    const body = { metadata: { name: `s${index}` }, spec: { ports: [{ port: 80 }], ...spec } };
     const response = await call('POST', services, { body });
     const found = response.code === 201 ? familiesOf(response) : messageOf(response);
     t.strictSame(found, expected, JSON.stringify(spec));
@@ -93,7 +93,7 @@ async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promi
     // Skip the PUT if the spec sets ipFamilies: sending a single family again would release the second
     // family.
     if ('ipFamilies' in spec) continue;
-    const again = await call('PUT', `${services}/s${at}`, { body });
+    const again = await call('PUT', `${services}/s${index}`, { body });
     t.strictSame(again.at('spec'), response.at('spec'), 'the same manifest again changes nothing');
   }
 }

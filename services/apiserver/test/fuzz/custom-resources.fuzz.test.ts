@@ -146,14 +146,14 @@ t.test('custom objects with random content cause no unexpected server error', as
       if (made.code !== 201) throw new Error(made.text);
       const collection = `/apis/fuzz.example.com/v1/${plural}`;
       await eventually('served', async () => (await server.call('GET', collection)).code === 200);
-      for (const [at, spec] of values.entries()) {
+      for (const [index, spec] of values.entries()) {
         const body = {
           apiVersion: 'fuzz.example.com/v1',
           kind: `K${plural}`,
-          metadata: { name: `o${at}` },
+          metadata: { name: `o${index}` },
           spec,
         };
-        const path = `${collection}/o${at}`;
+        const path = `${collection}/o${index}`;
         const created = await server.call('POST', collection, { body });
         const patched = await server.call('PATCH', path, { body: { spec: values[0] }, headers: merge });
         const applied = await server.call('PATCH', path, {

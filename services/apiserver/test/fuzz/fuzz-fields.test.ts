@@ -39,7 +39,7 @@ function lostFields(sent: unknown, found: unknown, path: string): string[] {
   if (Array.isArray(sent)) {
     if (sent.length === 0 && (found ?? undefined) === undefined) return [];
     if (!Array.isArray(found) || found.length !== sent.length) return [`${path}: ${JSON.stringify(found)}`];
-    return sent.flatMap((item, at) => lostFields(item, found[at], `${path}[${at}]`));
+    return sent.flatMap((item, index) => lostFields(item, found[index], `${path}[${index}]`));
   }
   if (isObject(sent)) {
     if (Object.keys(sent).length === 0 && found === undefined) return [];

@@ -9,9 +9,9 @@ const runs = 250;
 
 const server = await readyServer();
 t.teardown(() => server.stop());
-for (let at = 0; at < 12; at += 1)
+for (let index = 0; index < 12; index += 1)
   await server.call('POST', '/api/v1/namespaces/default/configmaps', {
-    body: { metadata: { name: `c${at}`, labels: { n: String(at), a: 'b' } }, data: { k: 'v'.repeat(at) } },
+    body: { metadata: { name: `c${index}`, labels: { n: String(index), a: 'b' } }, data: { k: 'v'.repeat(index) } },
   });
 const firstPage = await server.call('GET', '/api/v1/configmaps', { query: { limit: '3' } });
 const token = String(firstPage.at('metadata.continue'));
@@ -82,7 +82,7 @@ const continueToken = fc.oneof(
   fc.constant(token),
   fc
     .tuple(fc.nat({ max: token.length }), fc.constantFrom('', 'A', '=', '%'))
-    .map(([at, by]) => token.slice(0, at) + by + token.slice(at + 1)),
+    .map(([index, by]) => token.slice(0, index) + by + token.slice(index + 1)),
   fc
     .record({ v: text, rv: fc.oneof(fc.integer(), text), start: text })
     .map((parts) => Buffer.from(JSON.stringify(parts)).toString('base64url')),

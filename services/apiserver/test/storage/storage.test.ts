@@ -143,7 +143,7 @@ t.test('a write during the loading of a kind appears once, also for watchers', a
 
 t.test('a kind with many objects is read in pages of one revision', async (t) => {
   const { storage, store } = await startStorage(t);
-  for (let at = 0; at < 1_200; at += 1) await store.put('ConfigMap', `c-${at}`);
+  for (let index = 0; index < 1_200; index += 1) await store.put('ConfigMap', `c-${index}`);
   const cache = await storage.fresh(configMapKind);
   t.equal(cache.size, 1_200);
   t.equal(store.ranges.filter((key) => key.includes('configmaps')).length, 3);
@@ -171,14 +171,14 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
     });
   const expected = new Map<string, number>();
   let seed = 7;
-  for (let at = 1; at <= 2_000; at += 1) {
+  for (let index = 1; index <= 2_000; index += 1) {
     seed = (seed * 1_103_515_245 + 12_345) % 2 ** 31;
     const name = `n${seed % 97}`;
     if (seed % 3 === 0) {
       t.equal(sorted.delete(`/p/${name}`), expected.delete(name));
     } else {
-      sorted.set(stored(name, at));
-      expected.set(name, at);
+      sorted.set(stored(name, index));
+      expected.set(name, index);
     }
   }
   const names = [...expected.keys()].sort();

@@ -11,13 +11,13 @@ import { Pace } from '../../src/storage/pace.js';
 import { decodeAll } from '../../src/storage/stored-object.js';
 
 const count = 1_000;
-const values = Array.from({ length: count }, (_, at) => ({
-  key: bytesOf(`/registry/core/pods/default/p-${String(at).padStart(4, '0')}`),
+const values = Array.from({ length: count }, (_, index) => ({
+  key: bytesOf(`/registry/core/pods/default/p-${String(index).padStart(4, '0')}`),
   value: bytesOf(
     JSON.stringify({
       apiVersion: 'v1',
       kind: 'Pod',
-      metadata: { name: `p-${at}`, namespace: 'default', annotations: { long: 'x'.repeat(500) } },
+      metadata: { name: `p-${index}`, namespace: 'default', annotations: { long: 'x'.repeat(500) } },
       spec: { containers: [{ name: 'c', image: 'nginx:1' }] },
     }),
   ),

@@ -17,32 +17,32 @@ t.test('two apiservers that share a store', async (t) => {
   const second = await readyServer(first.store, 'apiserver-1');
   t.teardown(() => second.stop());
   const both = [first, second];
-  const other = (at: number) => both[(at + 1) % 2] ?? first;
-  const instance = (at: number) => both[at % 2] ?? first;
+  const other = (index: number) => both[(index + 1) % 2] ?? first;
+  const instance = (index: number) => both[index % 2] ?? first;
 
   t.test(
     'objects that one apiserver writes can be read, listed, selected and paged at the other',
     async (t) => {
-      for (let at = 0; at < 20; at += 1) {
-        const name = `w${at}`;
-        const created = await instance(at).call('POST', configMaps, {
-          body: { metadata: { name, labels: { at: `${at}` } } },
+      for (let index = 0; index < 20; index += 1) {
+        const name = `w${index}`;
+        const created = await instance(index).call('POST', configMaps, {
+          body: { metadata: { name, labels: { at: `${index}` } } },
         });
         t.equal(created.code, 201);
         const [got, listed, selected, paged] = await Promise.all([
-          other(at).call('GET', `${configMaps}/${name}`),
-          other(at).call('GET', configMaps),
-          other(at).call('GET', configMaps, { query: { labelSelector: `at=${at}` } }),
-          other(at).call('GET', configMaps, { query: { limit: '1' } }),
+          other(index).call('GET', `${configMaps}/${name}`),
+          other(index).call('GET', configMaps),
+          other(index).call('GET', configMaps, { query: { labelSelector: `at=${index}` } }),
+          other(index).call('GET', configMaps, { query: { limit: '1' } }),
         ]);
         t.equal(got.code, 200);
         t.ok(items(listed).some((item) => pick(item, 'metadata.name') === name));
         t.equal(items(selected).length, 1);
         t.ok(Number(paged.at('metadata.resourceVersion')) >= Number(created.at('metadata.resourceVersion')));
-        await instance(at).call('DELETE', `${configMaps}/${name}`);
-        t.equal((await other(at).call('GET', `${configMaps}/${name}`)).code, 404);
+        await instance(index).call('DELETE', `${configMaps}/${name}`);
+        t.equal((await other(index).call('GET', `${configMaps}/${name}`)).code, 404);
         t.notOk(
-          items(await other(at).call('GET', configMaps)).some((item) => pick(item, 'metadata.name') === name),
+          items(await other(index).call('GET', configMaps)).some((item) => pick(item, 'metadata.name') === name),
         );
       }
     },
@@ -63,8 +63,8 @@ t.test('two apiservers that share a store', async (t) => {
 
   t.test('generated names are unique', async (t) => {
     const created = await Promise.all(
-      Array.from({ length: 100 }, (_, at) =>
-        instance(at).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
+      Array.from({ length: 100 }, (_, index) =>
+        instance(index).call('POST', configMaps, { body: { metadata: { generateName: 'g-' } } }),
       ),
     );
     t.strictSame(new Set(created.map(({ code }) => code)), new Set([201]));
@@ -74,21 +74,21 @@ t.test('two apiservers that share a store', async (t) => {
   t.test('addresses and ports are unique, even with concurrent requests to both servers', async (t) => {
     const spec = { type: 'NodePort', ports: [{ port: 80 }] };
     const created = await Promise.all(
-      Array.from({ length: 40 }, (_, at) =>
-        instance(at).call('POST', services, { body: { metadata: { name: `s${at}` }, spec } }),
+      Array.from({ length: 40 }, (_, index) =>
+        instance(index).call('POST', services, { body: { metadata: { name: `s${index}` }, spec } }),
       ),
     );
     t.strictSame(new Set(created.map(({ code }) => code)), new Set([201]));
     t.equal(new Set(created.map((response) => response.at('spec.clusterIP'))).size, created.length);
     t.equal(new Set(created.map((response) => response.at('spec.ports.0.nodePort'))).size, created.length);
     const allocatedPorts = new Set(created.map((response) => response.at('spec.ports.0.nodePort')));
-    const nodePort = Array.from({ length: 41 }, (_, at) => 31_700 + at).find(
+    const nodePort = Array.from({ length: 41 }, (_, index) => 31_700 + index).find(
       (port) => !allocatedPorts.has(port),
     );
     const wanted = { ...spec, ports: [{ port: 80, nodePort }] };
     const raced = await Promise.all(
-      Array.from({ length: 10 }, (_, at) =>
-        instance(at).call('POST', services, { body: { metadata: { name: `r${at}` }, spec: wanted } }),
+      Array.from({ length: 10 }, (_, index) =>
+        instance(index).call('POST', services, { body: { metadata: { name: `r${index}` }, spec: wanted } }),
       ),
     );
     t.equal(raced.filter(({ code }) => code === 201).length, 1);
@@ -100,7 +100,7 @@ t.test('two apiservers that share a store', async (t) => {
     await first.call('POST', configMaps, { body: { metadata: { name: 'contended' } } });
     const patch = (value: string, signal: AbortSignal): Promise<ApiResult> =>
       first.call('PATCH', `${configMaps}/contended`, { body: { data: { value } }, headers: merge, signal });
-    const abandoned = Array.from({ length: 8 }, (_, at) => patch(`old-${at}`, AbortSignal.abort()));
+    const abandoned = Array.from({ length: 8 }, (_, index) => patch(`old-${index}`, AbortSignal.abort()));
     t.equal((await patch('new', new AbortController().signal)).code, 200);
     t.ok((await Promise.all(abandoned)).filter(({ code }) => code === 504).length >= 7);
     t.equal((await second.call('GET', `${configMaps}/contended`)).at('data.value'), 'new');
@@ -109,15 +109,15 @@ t.test('two apiservers that share a store', async (t) => {
   t.test('concurrent writes through both apiservers lose no acknowledged change', async (t) => {
     await first.call('POST', configMaps, { body: { metadata: { name: 'counter' } } });
     const writes = await Promise.all(
-      Array.from({ length: 30 }, (_, at) =>
-        instance(at).call('PATCH', `${configMaps}/counter`, {
-          body: { data: { [`k${at}`]: 'v' } },
+      Array.from({ length: 30 }, (_, index) =>
+        instance(index).call('PATCH', `${configMaps}/counter`, {
+          body: { data: { [`k${index}`]: 'v' } },
           headers: merge,
         }),
       ),
     );
     t.ok(writes.every(({ code }) => code === 200 || code === 409));
-    const acknowledged = writes.flatMap(({ code }, at) => (code === 200 ? [`k${at}`] : []));
+    const acknowledged = writes.flatMap(({ code }, index) => (code === 200 ? [`k${index}`] : []));
     // A write gets 409 only after it has lost several attempts, each to another write that succeeded.
     t.ok(acknowledged.length > 1, `${acknowledged.length} writes succeeded`);
     const { json } = await second.call('GET', `${configMaps}/counter`);

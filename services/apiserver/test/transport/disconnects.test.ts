@@ -25,13 +25,13 @@ t.test('an abort listener is called if and only if its response closes before it
   const request = fc.record({ listens: fc.boolean(), isComplete: fc.boolean() });
   const requests = fc.sample(request, { seed: 1, numRuns: 200 });
   const called: number[] = [];
-  for (const [at, { listens, isComplete }] of requests.entries()) {
+  for (const [index, { listens, isComplete }] of requests.entries()) {
     const { signal, close } = startRequest(connection, isComplete);
-    if (listens) signal.addEventListener('abort', () => called.push(at));
+    if (listens) signal.addEventListener('abort', () => called.push(index));
     close();
   }
   t.strictSame(
     called,
-    requests.flatMap(({ listens, isComplete }, at) => (listens && !isComplete ? [at] : [])),
+    requests.flatMap(({ listens, isComplete }, index) => (listens && !isComplete ? [index] : [])),
   );
 });

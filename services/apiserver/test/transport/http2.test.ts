@@ -45,8 +45,8 @@ async function frameTypes(socket: Socket, path: string, etag: string): Promise<n
   socket.destroy();
   const received = Buffer.concat(chunks);
   const types: number[] = [];
-  for (let at = 0; at + 9 <= received.length; at += 9 + received.readUIntBE(at, 3))
-    if (received.readUInt32BE(at + 5) === 1) types.push(received[at + 3] ?? 0);
+  for (let index = 0; index + 9 <= received.length; index += 9 + received.readUIntBE(index, 3))
+    if (received.readUInt32BE(index + 5) === 1) types.push(received[index + 3] ?? 0);
   return types;
 }
 
@@ -227,7 +227,7 @@ t.test('a stopping server closes watches and followed logs, but does not truncat
     return request;
   });
   streams.end();
-  for (const [at, [name, , , ends]] of cases.entries()) t.equal(requests[at]?.signal.aborted, ends, name);
+  for (const [index, [name, , , ends]] of cases.entries()) t.equal(requests[index]?.signal.aborted, ends, name);
 });
 
 t.test('a client that sends its body too slowly gets 504', async (t) => {

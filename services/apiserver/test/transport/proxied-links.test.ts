@@ -49,7 +49,7 @@ t.test('only link attributes are rewritten, regardless of chunk boundaries', asy
   for (const size of [1, 2, 3, 7, 50, page.length]) {
     const reader = new HtmlLinkRewriter(rewrite);
     let text = '';
-    for (let at = 0; at < page.length; at += size) text += reader.push(page.slice(at, at + size));
+    for (let offset = 0; offset < page.length; offset += size) text += reader.push(page.slice(offset, offset + size));
     t.equal(text + reader.end(), expected, `pieces of ${size}`);
   }
 });

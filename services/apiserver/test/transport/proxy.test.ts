@@ -232,7 +232,7 @@ t.test('proxy and log subresources', async (t) => {
       process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length;
     const before = countSockets();
     const client = connectHttp2(`https://127.0.0.1:${port}`, tls);
-    for (let at = 0; at < 10; at += 1) {
+    for (let round = 0; round < 10; round += 1) {
       t.equal((await sendRequest(`${pods}/box:${app.port}/proxy/a`, 'HEAD')).code, 200);
       const stream = client.request({ ':method': 'HEAD', ':path': `${pods}/box:${app.port}/proxy/a` });
       const [head] = await once(stream, 'response');

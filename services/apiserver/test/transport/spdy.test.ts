@@ -84,7 +84,7 @@ t.test('frames are reassembled regardless of chunk boundaries', (t) => {
   for (const size of [1, 3, 9, 4_096, all.length]) {
     const reader = new FrameReader();
     const frames: Frame[] = [];
-    for (let at = 0; at < all.length; at += size) frames.push(...reader.push(all.subarray(at, at + size)));
+    for (let offset = 0; offset < all.length; offset += size) frames.push(...reader.push(all.subarray(offset, offset + size)));
     t.strictSame(
       frames.map((frame) => frame.type),
       ['synStream', 'data', 'data', 'ping', 'data'],

@@ -171,7 +171,7 @@ function podMetrics(
 }
 
 function leaderText(before: string | undefined, after: readonly string[]): string {
-  const others = after.filter((name, at) => at > 0 || name !== before);
+  const others = after.filter((name, index) => index > 0 || name !== before);
   if (others.length === 0) return before === undefined ? '' : `; ${before} is still the leader`;
   return `; leaders: ${[before ?? 'none', ...others].join(', then ')}`;
 }

@@ -59,7 +59,7 @@ export class OperationLog {
       .filter((atMs) => atMs > fromMs && atMs < toMs)
       .sort((a, b) => a - b);
     const edges = [fromMs, ...within, toMs];
-    return edges.reduce((most, atMs, at) => Math.max(most, atMs - (edges[at - 1] ?? atMs)), 0);
+    return edges.reduce((most, atMs, index) => Math.max(most, atMs - (edges[index - 1] ?? atMs)), 0);
   }
 
   /** Counts the writes in the period that got no response, and so may or may not have been applied. */

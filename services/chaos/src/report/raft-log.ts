@@ -59,7 +59,7 @@ export class RaftLog {
     const names = this.#samples.flatMap(({ atMs, leader }) =>
       atMs < fromMs || atMs > toMs || leader === undefined ? [] : leader,
     );
-    return names.filter((name, at) => name !== names[at - 1]);
+    return names.filter((name, index) => name !== names[index - 1]);
   }
 
   leaderAt(atMs: number): string | undefined {
@@ -71,8 +71,8 @@ export class RaftLog {
     const within = this.#samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
     if (within.length === 0) return undefined;
     let sum = 0;
-    within.forEach(({ atMs, leader }, at) => {
-      if (leader === undefined) sum += (within[at + 1]?.atMs ?? toMs) - atMs;
+    within.forEach(({ atMs, leader }, index) => {
+      if (leader === undefined) sum += (within[index + 1]?.atMs ?? toMs) - atMs;
     });
     return Math.round(sum);
   }

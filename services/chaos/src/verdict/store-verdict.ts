@@ -129,7 +129,7 @@ export class StoreVerdict {
     const revision = await this.#revision(first);
     if (revision === undefined || this.#stopping.signal.aborted) return;
     this.#window = this.#open(1, revision + 1);
-    for (let at = 0; at < clients; at += 1) this.#startClient(`client-${at}`);
+    for (let index = 0; index < clients; index += 1) this.#startClient(`client-${index}`);
     // One client for each member, to catch stale responses: such a client keeps querying a partitioned leader
     // after the other members have elected a new leader.
     this.#memberClients = new PerEntry(members, (member, address) => {
@@ -201,12 +201,12 @@ export class StoreVerdict {
     recorder.compactedTo = Number.POSITIVE_INFINITY;
     const watching = new AbortController();
     const dependencies = { world, recorder, prefix, watched: prefix, startRevision, stop: watching.signal };
-    const watchers = this.#watchStores.map((store, at) =>
+    const watchers = this.#watchStores.map((store, index) =>
       runWatcher({
         ...dependencies,
-        name: `watcher-${at}`,
+        name: `watcher-${index}`,
         store,
-        ...(at === 0 ? {} : { leaveAfterMsMax: windowMs / 2 }),
+        ...(index === 0 ? {} : { leaveAfterMsMax: windowMs / 2 }),
       }),
     );
     return { number, prefix, recorder, watching, watchers, clients: new Set() };

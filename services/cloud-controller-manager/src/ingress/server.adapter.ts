@@ -252,8 +252,8 @@ function serveWithoutUpgrade(
 ): void {
   if (socket.destroyed) return;
   const lines = [`${method} ${url} HTTP/${httpVersion}`];
-  for (const [at, name] of rawHeaders.entries())
-    if (at % 2 === 0 && !upgradeHeaders.has(name.toLowerCase())) lines.push(`${name}: ${rawHeaders[at + 1]}`);
+  for (const [index, name] of rawHeaders.entries())
+    if (index % 2 === 0 && !upgradeHeaders.has(name.toLowerCase())) lines.push(`${name}: ${rawHeaders[index + 1]}`);
   socket.unshift(Buffer.concat([Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1'), head]));
   server.emit('encrypted' in socket ? 'secureConnection' : 'connection', socket);
 }

@@ -59,10 +59,10 @@ export class AddressPool {
     if (known !== undefined) return known;
     const count = sizeOfCidr(this.#cidr) - 2;
     for (let step = 1; step <= count; step += 1) {
-      const at = 1 + ((this.#last - 1 + step + count) % count);
-      const address = addressInCidr(this.#cidr, at);
+      const offset = 1 + ((this.#last - 1 + step + count) % count);
+      const address = addressInCidr(this.#cidr, offset);
       if (address === undefined || !this.reserve(holder, address)) continue;
-      this.#last = at;
+      this.#last = offset;
       return address;
     }
     return undefined;

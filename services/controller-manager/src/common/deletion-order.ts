@@ -32,8 +32,8 @@ export function deletionOrder(pods: readonly Pod[], costs: (pod: Pod) => number[
   ];
   const ranked = pods.map((pod) => ({ pod, rank: rankOf(pod) }));
   ranked.sort((a, b) => {
-    const at = a.rank.findIndex((value, index) => value !== b.rank[index]);
-    return at < 0 ? 0 : (a.rank[at] ?? 0) - (b.rank[at] ?? 0);
+    const firstDifference = a.rank.findIndex((value, index) => value !== b.rank[index]);
+    return firstDifference < 0 ? 0 : (a.rank[firstDifference] ?? 0) - (b.rank[firstDifference] ?? 0);
   });
   return ranked.map(({ pod }) => pod);
 }

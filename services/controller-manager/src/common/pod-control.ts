@@ -138,7 +138,7 @@ export async function slowStart<T>(
     const size = Math.min(batch, count - done);
     const calls = items
       .slice(done, done + size)
-      .map((item, at) => create(item, done + at < tracedMax ? call : untraced));
+      .map((item, index) => create(item, done + index < tracedMax ? call : untraced));
     const failures = (await Promise.all(calls)).filter((failure) => failure !== undefined);
     const [first] = failures;
     done += size;

@@ -45,8 +45,8 @@ async function revisionsOf(
       },
       { deadlineMs },
     );
-    for (const { key: at, modRevision } of kvs) {
-      const place = parseObjectKey(Buffer.from(at).toString());
+    for (const { key: objectKey, modRevision } of kvs) {
+      const place = parseObjectKey(Buffer.from(objectKey).toString());
       if (place === undefined || (namespace !== undefined && place.namespace !== namespace)) continue;
       found.set(`${place.group}/${place.resource}/${place.namespace}/${place.name}`, { place, modRevision });
     }

@@ -35,30 +35,30 @@ export function readUpstreamResponse(
   if (message.toString('latin1', headerBytes, end).toLowerCase() !== sentQuestion) return undefined;
   const lifetimes: number[] = [];
   let ttlSeconds: number | undefined;
-  let at = end;
+  let offset = end;
   // These header offsets hold the numbers of answer, authority and additional records.
   const count = [6, 8, 10].reduce((sum, position) => sum + message.readUInt16BE(position), 0);
   for (let record = 0; record < count; record += 1) {
     // Ten fixed bytes follow a record's name: type (2), class (2), TTL (4) and data length (2).
-    const fields = endOfName(message, at);
+    const fields = endOfName(message, offset);
     if (fields === undefined || fields + 10 > message.length) return undefined;
     if (message.readUInt16BE(fields) !== optionType) {
       lifetimes.push(fields + 4);
       ttlSeconds = Math.min(ttlSeconds ?? Number.POSITIVE_INFINITY, message.readUInt32BE(fields + 4));
     }
-    at = fields + 10 + message.readUInt16BE(fields + 8);
+    offset = fields + 10 + message.readUInt16BE(fields + 8);
   }
-  if (at > message.length) return undefined;
+  if (offset > message.length) return undefined;
   return { message, rcode: flags & 15, isTruncated: (flags & 0x0200) !== 0, lifetimes, ttlSeconds };
 }
 
 function endOfName(message: Buffer, start: number): number | undefined {
-  for (let at = start; ; ) {
-    const length = message[at];
+  for (let offset = start; ; ) {
+    const length = message[offset];
     if (length === undefined) return undefined;
-    if (length === 0) return at + 1;
-    if (length >= pointerBits) return at + 2;
-    at += 1 + length;
+    if (length === 0) return offset + 1;
+    if (length >= pointerBits) return offset + 2;
+    offset += 1 + length;
   }
 }
 
@@ -72,6 +72,6 @@ export function adaptResponse(
   copy.writeUInt16BE(query.id, 0);
   copy.set(query.questionBytes, headerBytes);
   if (ageSeconds > 0)
-    for (const at of lifetimes) copy.writeUInt32BE(Math.max(0, copy.readUInt32BE(at) - ageSeconds), at);
+    for (const offset of lifetimes) copy.writeUInt32BE(Math.max(0, copy.readUInt32BE(offset) - ageSeconds), offset);
   return copy;
 }

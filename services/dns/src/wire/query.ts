@@ -67,7 +67,7 @@ export function readQuery(message: Buffer): Received | undefined {
   const flags = head & (opcodeMask | RECURSION_DESIRED | CHECKING_DISABLED);
   const broken = (rcode: Rcode): Received => ({ kind: 'broken', id, flags, rcode });
   if ((head & opcodeMask) !== 0) return broken(rcodes.notImplemented);
-  const counts = [4, 6, 8, 10].map((at) => message.readUInt16BE(at));
+  const counts = [4, 6, 8, 10].map((offset) => message.readUInt16BE(offset));
   const [questions, answers, authorities, additionals = 0] = counts;
   if (questions !== 1 || answers !== 0 || authorities !== 0 || additionals > additionalsMax)
     return broken(rcodes.formatError);
@@ -103,13 +103,13 @@ function ednsOf({ udpPayloadSize, ednsVersion, flag_do: dnssecOk }: OptAnswer): 
  */
 function labelsOf(message: Buffer): string[] | undefined {
   const labels: string[] = [];
-  let at = headerBytes;
+  let offset = headerBytes;
   for (;;) {
-    const length = message[at];
+    const length = message[offset];
     if (length === undefined || length > labelLengthMax) return undefined;
     if (length === 0) return labels;
-    labels.push(message.toString('latin1', at + 1, at + 1 + length));
-    at += 1 + length;
+    labels.push(message.toString('latin1', offset + 1, offset + 1 + length));
+    offset += 1 + length;
   }
 }
 

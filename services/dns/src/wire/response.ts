@@ -145,11 +145,11 @@ class Writer {
   /** Remembers where a name and each of its suffixes begins. */
   #remember(name: Buffer, position: number): void {
     const labels: { readonly label: string; readonly position: number }[] = [];
-    for (let at = 0; ; ) {
-      const length = name[at] ?? 0;
+    for (let offset = 0; ; ) {
+      const length = name[offset] ?? 0;
       if (length === 0 || length >= 64) break;
-      labels.push({ label: name.toString('latin1', at + 1, at + 1 + length), position: position + at });
-      at += 1 + length;
+      labels.push({ label: name.toString('latin1', offset + 1, offset + 1 + length), position: position + offset });
+      offset += 1 + length;
     }
     let suffix = '';
     for (const { label, position: start } of labels.toReversed()) {

@@ -102,9 +102,9 @@ function answerAlias(
 /** Returns the labels in front of the zone, or undefined if the name is not in the zone. */
 function labelsBelow(labels: readonly string[], zone: string): readonly string[] | undefined {
   const root = zone.split('.');
-  const at = labels.length - root.length;
-  return at >= 0 && root.every((label, index) => label === labels[at + index])
-    ? labels.slice(0, at)
+  const zoneStart = labels.length - root.length;
+  return zoneStart >= 0 && root.every((label, index) => label === labels[zoneStart + index])
+    ? labels.slice(0, zoneStart)
     : undefined;
 }
 

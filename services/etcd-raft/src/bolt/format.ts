@@ -48,33 +48,33 @@ export interface PageHead {
   readonly overflow: number;
 }
 
-export function writePageHead(target: Buffer, at: number, head: PageHead): void {
-  writeUint64(target, at, head.page);
-  target.writeUInt16LE(head.kind, at + 8);
-  target.writeUInt16LE(head.elements, at + 10);
-  target.writeUInt32LE(head.overflow, at + 12);
+export function writePageHead(target: Buffer, offset: number, head: PageHead): void {
+  writeUint64(target, offset, head.page);
+  target.writeUInt16LE(head.kind, offset + 8);
+  target.writeUInt16LE(head.elements, offset + 10);
+  target.writeUInt32LE(head.overflow, offset + 12);
 }
 
-export function readPageHead(bytes: Buffer, at = 0): PageHead {
+export function readPageHead(bytes: Buffer, offset = 0): PageHead {
   return {
-    page: readUint64(bytes, at),
-    kind: bytes.readUInt16LE(at + 8),
-    elements: bytes.readUInt16LE(at + 10),
-    overflow: bytes.readUInt32LE(at + 12),
+    page: readUint64(bytes, offset),
+    kind: bytes.readUInt16LE(offset + 8),
+    elements: bytes.readUInt16LE(offset + 10),
+    overflow: bytes.readUInt32LE(offset + 12),
   };
 }
 
-export function writeMeta(target: Buffer, at: number, meta: Meta): void {
-  target.writeUInt32LE(magic, at);
-  target.writeUInt32LE(formatVersion, at + 4);
-  target.writeUInt32LE(meta.pageBytes, at + 8);
-  target.writeUInt32LE(0, at + 12);
-  writeUint64(target, at + 16, meta.root);
-  writeUint64(target, at + 24, 0);
-  writeUint64(target, at + 32, meta.freelist);
-  writeUint64(target, at + 40, meta.pages);
-  writeUint64(target, at + 48, meta.transaction);
-  target.writeBigUInt64LE(fnv64a(target.subarray(at, at + checksumAt)), at + checksumAt);
+export function writeMeta(target: Buffer, offset: number, meta: Meta): void {
+  target.writeUInt32LE(magic, offset);
+  target.writeUInt32LE(formatVersion, offset + 4);
+  target.writeUInt32LE(meta.pageBytes, offset + 8);
+  target.writeUInt32LE(0, offset + 12);
+  writeUint64(target, offset + 16, meta.root);
+  writeUint64(target, offset + 24, 0);
+  writeUint64(target, offset + 32, meta.freelist);
+  writeUint64(target, offset + 40, meta.pages);
+  writeUint64(target, offset + 48, meta.transaction);
+  target.writeBigUInt64LE(fnv64a(target.subarray(offset, offset + checksumAt)), offset + checksumAt);
 }
 
 /** Returns undefined for an invalid meta page; a file has two meta pages, so the caller can try the other. */
@@ -93,14 +93,14 @@ export function readMeta(bytes: Buffer): Meta | undefined {
   };
 }
 
-export function writeUint64(target: Buffer, at: number, value: number): void {
-  target.writeUInt32LE(value % 2 ** 32, at);
-  target.writeUInt32LE(Math.floor(value / 2 ** 32), at + 4);
+export function writeUint64(target: Buffer, offset: number, value: number): void {
+  target.writeUInt32LE(value % 2 ** 32, offset);
+  target.writeUInt32LE(Math.floor(value / 2 ** 32), offset + 4);
 }
 
-export function readUint64(bytes: Buffer, at: number): number {
-  const value = bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 2 ** 32;
-  if (!Number.isSafeInteger(value)) throw new BoltError(`a number beyond 2^53 at byte ${at}: damaged`);
+export function readUint64(bytes: Buffer, offset: number): number {
+  const value = bytes.readUInt32LE(offset) + bytes.readUInt32LE(offset + 4) * 2 ** 32;
+  if (!Number.isSafeInteger(value)) throw new BoltError(`a number beyond 2^53 at byte ${offset}: damaged`);
   return value;
 }
 

@@ -56,9 +56,9 @@ export function tracedKeyValueBytes(version: Version): number {
 
 /** `body` is the concatenation of key, value and trace context. */
 export function writeTracedKeyValue(target: Buffer, start: number, version: Version, body: Uint8Array): void {
-  const at = writeKeyValue(target, start, version, body);
+  const traceOffset = writeKeyValue(target, start, version, body);
   const { bodyLength, traceLength } = version;
-  if (traceLength > 0) writeField(target, at, traceTag, body.subarray(bodyLength - traceLength, bodyLength));
+  if (traceLength > 0) writeField(target, traceOffset, traceTag, body.subarray(bodyLength - traceLength, bodyLength));
 }
 
 /**

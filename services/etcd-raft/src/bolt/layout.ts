@@ -7,10 +7,10 @@ import { BoltError, elementBytes, keyBytesMax, pageBytes, pageHeadBytes } from '
  */
 export interface EntryPiece {
   readonly length: number;
-  keyBytes(at: number): number;
-  valueBytes(at: number): number;
+  keyBytes(index: number): number;
+  valueBytes(index: number): number;
   /** Writes key and value one after the other. */
-  write(at: number, target: Buffer, offset: number): void;
+  write(index: number, target: Buffer, offset: number): void;
 }
 
 /** Keys must be in ascending byte order across all batches. */
@@ -72,12 +72,12 @@ export class BucketPlanner {
   #keyBytes = 0;
 
   add(piece: EntryPiece): void {
-    for (let at = 0; at < piece.length; at += 1) {
-      const keyBytes = piece.keyBytes(at);
+    for (let index = 0; index < piece.length; index += 1) {
+      const keyBytes = piece.keyBytes(index);
       if (keyBytes > keyBytesMax)
         throw new BoltError(`a key of ${keyBytes} bytes: snapshots hold keys of up to ${keyBytesMax}`);
       if (keyBytes > this.#keyBytes) this.#keyBytes = keyBytes;
-      const bytes = keyBytes + piece.valueBytes(at);
+      const bytes = keyBytes + piece.valueBytes(index);
       if (!this.#packer.fits(bytes)) this.#endLeaf();
       this.#packer.add(bytes);
     }

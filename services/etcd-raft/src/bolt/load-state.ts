@@ -99,11 +99,11 @@ async function checkHash(
     );
   const bytes = hasHash ? size - hashBytes : size;
   const hash = createHash('sha256');
-  for (let at = 0; at < bytes; ) {
-    const read = await file.read(at, Math.min(readBytes, bytes - at));
+  for (let offset = 0; offset < bytes; ) {
+    const read = await file.read(offset, Math.min(readBytes, bytes - offset));
     if (read.byteLength === 0) throw new BoltError(`${file.path} became shorter while it was read`);
     hash.update(read);
-    at += read.byteLength;
+    offset += read.byteLength;
   }
   const digest = hash.digest();
   if (hasHash && !skip && !digest.equals(await file.read(bytes, hashBytes)))
@@ -116,8 +116,8 @@ async function readVersions(database: BoltReader, bump: LoadOptions['bump']): Pr
     (await readAll(database, bucketNames.meta)).map(([key, value]) => [key.toString(), value]),
   );
   const compactions = [metaKeys.scheduledCompaction, metaKeys.finishedCompaction].map((key) => {
-    const at = meta.get(key);
-    return at === undefined ? 0 : readRevisionKey(at).main;
+    const encodedRevision = meta.get(key);
+    return encodedRevision === undefined ? 0 : readRevisionKey(encodedRevision).main;
   });
   const compactRevision = Math.max(0, ...compactions);
   const backend = new LoadedBackend();

@@ -129,16 +129,16 @@ export class BoltReader {
     }
     if (head.kind !== pageKinds.branch) throw this.#damaged(`page ${page} is of kind ${head.kind}`);
     this.#checkElements(bytes, head);
-    for (let at = 0; at < head.elements; at += 1)
-      yield* this.#elements(readUint64(bytes, pageHeadBytes + at * elementBytes + 8), depth + 1);
+    for (let index = 0; index < head.elements; index += 1)
+      yield* this.#elements(readUint64(bytes, pageHeadBytes + index * elementBytes + 8), depth + 1);
   }
 
   #leafElements(bytes: Buffer, head: PageHead): readonly LeafElement[] {
     if (head.kind !== pageKinds.leaf) throw this.#damaged(`page ${head.page} is of kind ${head.kind}`);
     this.#checkElements(bytes, head);
     const elements: LeafElement[] = [];
-    for (let at = 0; at < head.elements; at += 1) {
-      const element = pageHeadBytes + at * elementBytes;
+    for (let index = 0; index < head.elements; index += 1) {
+      const element = pageHeadBytes + index * elementBytes;
       const key = element + bytes.readUInt32LE(element + 4);
       const value = key + bytes.readUInt32LE(element + 8);
       const end = value + bytes.readUInt32LE(element + 12);
@@ -169,8 +169,8 @@ export class BoltReader {
   /** Reads through a read-ahead window. Each window is a new buffer, so callers can hold on to the result. */
   async #read(position: number, bytes: number): Promise<Buffer> {
     const { position: from, bytes: window } = this.#window;
-    const at = position - from;
-    if (at >= 0 && at + bytes <= window.byteLength) return window.subarray(at, at + bytes);
+    const offset = position - from;
+    if (offset >= 0 && offset + bytes <= window.byteLength) return window.subarray(offset, offset + bytes);
     const read = asBuffer(await this.#file.read(position, Math.max(bytes, windowBytes)));
     if (read.byteLength < bytes) throw this.#damaged(`cut off at byte ${position + read.byteLength}`);
     this.#window = { position, bytes: read };

@@ -150,21 +150,21 @@ export function bucketOf(name: string, entries: readonly Entry[]): BoltBucket {
     .map(([key, value]) => [typeof key === 'string' ? Buffer.from(key) : key, value] as const)
     .sort(([a], [b]) => Buffer.compare(a, b));
   const pieces: EntryPiece[] = [];
-  for (let at = 0; at < sorted.length; at += pieceLength)
-    pieces.push(entryPiece(sorted.slice(at, at + pieceLength)));
+  for (let index = 0; index < sorted.length; index += pieceLength)
+    pieces.push(entryPiece(sorted.slice(index, index + pieceLength)));
   return { name, pieces };
 }
 
 function entryPiece(entries: readonly (readonly [Uint8Array, Uint8Array])[]): EntryPiece {
-  const bytesOf = (at: number, part: 0 | 1) => entries[at]?.[part] ?? noBytes;
+  const bytesOf = (index: number, part: 0 | 1) => entries[index]?.[part] ?? noBytes;
   return {
     length: entries.length,
-    keyBytes: (at) => bytesOf(at, 0).byteLength,
-    valueBytes: (at) => bytesOf(at, 1).byteLength,
-    write: (at, target, offset) => {
-      const key = bytesOf(at, 0);
+    keyBytes: (index) => bytesOf(index, 0).byteLength,
+    valueBytes: (index) => bytesOf(index, 1).byteLength,
+    write: (index, target, offset) => {
+      const key = bytesOf(index, 0);
       target.set(key, offset);
-      target.set(bytesOf(at, 1), offset + key.byteLength);
+      target.set(bytesOf(index, 1), offset + key.byteLength);
     },
   };
 }
@@ -187,16 +187,16 @@ class VersionPiece implements EntryPiece {
     return this.#versions.length;
   }
 
-  keyBytes(at: number): number {
-    return revisionKeyBytes(this.#version(at));
+  keyBytes(index: number): number {
+    return revisionKeyBytes(this.#version(index));
   }
 
-  valueBytes(at: number): number {
-    return tracedKeyValueBytes(this.#version(at));
+  valueBytes(index: number): number {
+    return tracedKeyValueBytes(this.#version(index));
   }
 
-  write(at: number, target: Buffer, offset: number): void {
-    const version = this.#version(at);
+  write(index: number, target: Buffer, offset: number): void {
+    const version = this.#version(index);
     writeRevisionKey(target, offset, version);
     writeTracedKeyValue(target, offset + revisionKeyBytes(version), version, this.#view.body(version));
   }
@@ -213,9 +213,9 @@ class VersionPiece implements EntryPiece {
     return this.#all.some(isCompacted) ? this.#all.filter((version) => !isCompacted(version)) : this.#all;
   }
 
-  #version(at: number): Version {
-    const version = this.#versions[at];
-    if (version === undefined) throw new RangeError(`no version ${at} of ${this.#versions.length}`);
+  #version(index: number): Version {
+    const version = this.#versions[index];
+    if (version === undefined) throw new RangeError(`no version ${index} of ${this.#versions.length}`);
     return version;
   }
 }

@@ -12,8 +12,8 @@ export async function* withHash(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
   const hash = createHash('sha256');
   for await (const chunk of chunks) {
     hash.update(chunk);
-    for (let at = 0; at < chunk.byteLength; at += pieceBytesMax)
-      yield Buffer.from(chunk.subarray(at, at + pieceBytesMax));
+    for (let offset = 0; offset < chunk.byteLength; offset += pieceBytesMax)
+      yield Buffer.from(chunk.subarray(offset, offset + pieceBytesMax));
   }
   yield hash.digest();
 }

@@ -117,9 +117,9 @@ function* bucketPages(bucket: PlannedBucket): Generator<Uint8Array, void, undefi
   const end = (): Uint8Array | undefined => {
     const { bytes } = leaf;
     const full = out.reserve(bytes);
-    const { target, at } = out;
-    leaf.write(target, at, page);
-    nodes.add(leaf.firstKey(target, at), page);
+    const { target, offset } = out;
+    leaf.write(target, offset, page);
+    nodes.add(leaf.firstKey(target, offset), page);
     out.advance(bytes);
     page += bytes / pageBytes;
     leaf.clear();
@@ -169,7 +169,7 @@ interface Branch {
 }
 
 function writeBranch(
-  { target, at: start }: Pick<ChunkBuffer, 'target' | 'at'>,
+  { target, offset: start }: Pick<ChunkBuffer, 'target' | 'offset'>,
   nodes: TreeLevel,
   { from, to, page, pages }: Branch,
 ): void {
@@ -295,14 +295,14 @@ class TreeLevel {
 class ChunkBuffer {
   #target = Buffer.alloc(0);
   #spare = Buffer.alloc(0);
-  #at = 0;
+  #offset = 0;
 
   get target(): Buffer {
     return this.#target;
   }
 
-  get at(): number {
-    return this.#at;
+  get offset(): number {
+    return this.#offset;
   }
 
   /**
@@ -310,20 +310,20 @@ class ChunkBuffer {
    * became full.
    */
   reserve(bytes: number): Uint8Array | undefined {
-    if (this.#at + bytes <= this.#target.byteLength) return undefined;
+    if (this.#offset + bytes <= this.#target.byteLength) return undefined;
     const full = this.take();
     if (this.#target.byteLength < bytes) this.#target = Buffer.allocUnsafeSlow(Math.max(chunkBytes, bytes));
     return full;
   }
 
   advance(bytes: number): void {
-    this.#at += bytes;
+    this.#offset += bytes;
   }
 
   take(): Uint8Array | undefined {
-    const taken = this.#at === 0 ? undefined : this.#target.subarray(0, this.#at);
+    const taken = this.#offset === 0 ? undefined : this.#target.subarray(0, this.#offset);
     [this.#target, this.#spare] = [this.#spare, this.#target];
-    this.#at = 0;
+    this.#offset = 0;
     return taken;
   }
 }

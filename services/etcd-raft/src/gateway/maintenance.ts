@@ -52,8 +52,8 @@ export async function sendSnapshot(
     signal.throwIfAborted();
   };
   for await (const chunk of chunks)
-    for (let at = 0; at < chunk.byteLength; at += blobBytesMax)
-      await send(chunk.subarray(at, at + blobBytesMax));
+    for (let offset = 0; offset < chunk.byteLength; offset += blobBytesMax)
+      await send(chunk.subarray(offset, offset + blobBytesMax));
   // The hash follows the database. etcdctl recognizes it by the length of the file: pages are a multiple of
   // 512 bytes, and the hash adds 32.
   output.send({ header, blob: digest.digest() });

@@ -18,9 +18,9 @@ function makeTables(): Int32Array {
       crc = (crc & 1) === 1 ? (crc >>> 1) ^ polynomialReflected : crc >>> 1;
     entries[byte] = crc;
   }
-  for (let at = 256; at < entries.length; at += 1) {
-    const before = entries[at - 256] ?? 0;
-    entries[at] = (before >>> 8) ^ (entries[before & 0xff] ?? 0);
+  for (let index = 256; index < entries.length; index += 1) {
+    const before = entries[index - 256] ?? 0;
+    entries[index] = (before >>> 8) ^ (entries[before & 0xff] ?? 0);
   }
   return entries;
 }
@@ -31,11 +31,11 @@ export function crc32c(bytes: Uint8Array, seed = 0): number {
   const end = bytes.byteLength;
   const words = new DataView(bytes.buffer, bytes.byteOffset, end);
   let crc = ~seed;
-  let at = 0;
+  let offset = 0;
   // The loop calls no helpers, because V8 would not inline them all.
-  for (const last = end - 8; at <= last; at += 8) {
-    const low = crc ^ words.getInt32(at, true);
-    const high = words.getInt32(at + 4, true);
+  for (const last = end - 8; offset <= last; offset += 8) {
+    const low = crc ^ words.getInt32(offset, true);
+    const high = words.getInt32(offset + 4, true);
     crc =
       (t[1792 + (low & 0xff)] ?? 0) ^
       (t[1536 + ((low >>> 8) & 0xff)] ?? 0) ^
@@ -46,6 +46,6 @@ export function crc32c(bytes: Uint8Array, seed = 0): number {
       (t[256 + ((high >>> 16) & 0xff)] ?? 0) ^
       (t[high >>> 24] ?? 0);
   }
-  for (; at < end; at += 1) crc = (crc >>> 8) ^ (t[(crc ^ words.getUint8(at)) & 0xff] ?? 0);
+  for (; offset < end; offset += 1) crc = (crc >>> 8) ^ (t[(crc ^ words.getUint8(offset)) & 0xff] ?? 0);
   return ~crc >>> 0;
 }

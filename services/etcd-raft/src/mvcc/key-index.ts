@@ -65,39 +65,39 @@ export class KeyIndex {
       this.#keyCount += 1;
       return;
     }
-    const at = lowerBound(leaf.names, version.name);
-    const versions = leaf.versions[at];
-    if (versions === undefined || leaf.names[at] !== version.name) {
-      leaf.names.splice(at, 0, version.name);
-      leaf.versions.splice(at, 0, version);
+    const position = lowerBound(leaf.names, version.name);
+    const versions = leaf.versions[position];
+    if (versions === undefined || leaf.names[position] !== version.name) {
+      leaf.names.splice(position, 0, version.name);
+      leaf.versions.splice(position, 0, version);
       leaf.live += version.deleted ? 0 : 1;
       this.#keyCount += 1;
-      if (at === 0) this.#firstNames[leafIndex] = version.name;
-      if (leaf.names.length > leafLengthMax) this.#split(leafIndex, leaf, at);
+      if (position === 0) this.#firstNames[leafIndex] = version.name;
+      if (leaf.names.length > leafLengthMax) this.#split(leafIndex, leaf, position);
       return;
     }
     const before = newestOf(versions);
     before.supersededAt = version.main;
     leaf.live += (version.deleted ? 0 : 1) - (before.deleted ? 0 : 1);
     if (Array.isArray(versions)) versions.push(version);
-    else leaf.versions[at] = [versions, version];
+    else leaf.versions[position] = [versions, version];
   }
 
   /** The key's version at `revision`; undefined if the key did not exist. */
-  at(name: KeyName, revision: number): Version | undefined {
+  versionAt(name: KeyName, revision: number): Version | undefined {
     const leaf = this.#leaves[this.#leafIndexOf(name)];
     if (leaf === undefined) return undefined;
-    const at = lowerBound(leaf.names, name);
-    return leaf.names[at] === name ? liveVersion(leaf.versions[at], revision) : undefined;
+    const position = lowerBound(leaf.names, name);
+    return leaf.names[position] === name ? liveVersion(leaf.versions[position], revision) : undefined;
   }
 
   /** All stored versions of a key, oldest first. */
   versionsOf(name: KeyName): readonly Version[] {
     const leaf = this.#leaves[this.#leafIndexOf(name)];
     if (leaf === undefined) return [];
-    const at = lowerBound(leaf.names, name);
-    const versions = leaf.versions[at];
-    if (versions === undefined || leaf.names[at] !== name) return [];
+    const position = lowerBound(leaf.names, name);
+    const versions = leaf.versions[position];
+    if (versions === undefined || leaf.names[position] !== name) return [];
     return Array.isArray(versions) ? versions : [versions];
   }
 
@@ -110,8 +110,8 @@ export class KeyIndex {
       if (leaf === undefined) return;
       const start = leafIndex === first ? lowerBound(leaf.names, low) : 0;
       const end = this.#endIndexIn(leafIndex, leaf, high);
-      for (let at = start; at < end; at += 1) {
-        const version = liveVersion(leaf.versions[at], revision);
+      for (let position = start; position < end; position += 1) {
+        const version = liveVersion(leaf.versions[position], revision);
         if (version !== undefined && !visitor(version)) return;
       }
       if (end < leaf.names.length) return;
@@ -147,8 +147,8 @@ export class KeyIndex {
       const end = this.#endIndexIn(leafIndex, leaf, high);
       if (start === 0 && end === leaf.names.length) count += leaf.live;
       else
-        for (let at = start; at < end; at += 1)
-          if (liveVersion(leaf.versions[at], now) !== undefined) count += 1;
+        for (let position = start; position < end; position += 1)
+          if (liveVersion(leaf.versions[position], now) !== undefined) count += 1;
       if (end < leaf.names.length) break;
     }
     return count;
@@ -159,17 +159,17 @@ export class KeyIndex {
     const leafIndex = this.#leafIndexOf(name);
     const leaf = this.#leaves[leafIndex];
     if (leaf === undefined) return;
-    const at = lowerBound(leaf.names, name);
-    const versions = leaf.versions[at];
-    if (versions === undefined || leaf.names[at] !== name) return;
+    const position = lowerBound(leaf.names, name);
+    const versions = leaf.versions[position];
+    if (versions === undefined || leaf.names[position] !== name) return;
     if (!Array.isArray(versions)) {
-      if (versions.compactedBy(revision)) this.#remove(leafIndex, leaf, at);
+      if (versions.compactedBy(revision)) this.#remove(leafIndex, leaf, position);
       return;
     }
     const retained = versions.filter((version) => !version.compactedBy(revision));
     const [only] = retained;
-    if (only === undefined) this.#remove(leafIndex, leaf, at);
-    else leaf.versions[at] = retained.length === 1 ? only : retained;
+    if (only === undefined) this.#remove(leafIndex, leaf, position);
+    else leaf.versions[position] = retained.length === 1 ? only : retained;
   }
 
   clear(): void {
@@ -220,12 +220,12 @@ export class KeyIndex {
   }
 
   /** Only deleted keys are removed, so `live` does not change. */
-  #remove(leafIndex: number, leaf: Leaf, at: number): void {
-    leaf.names.splice(at, 1);
-    leaf.versions.splice(at, 1);
+  #remove(leafIndex: number, leaf: Leaf, position: number): void {
+    leaf.names.splice(position, 1);
+    leaf.versions.splice(position, 1);
     this.#keyCount -= 1;
     if (leaf.names.length > 0) {
-      if (at === 0) this.#firstNames[leafIndex] = leaf.names[0] ?? '';
+      if (position === 0) this.#firstNames[leafIndex] = leaf.names[0] ?? '';
       this.#mergeIfSmall(leafIndex, leaf);
       return;
     }

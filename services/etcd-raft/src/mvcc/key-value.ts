@@ -23,13 +23,13 @@ export function revisionKeyBytes({ deleted }: RevisionKey): number {
   return deleted ? tombstoneBytes : revisionBytes;
 }
 
-export function writeRevisionKey(target: Buffer, at: number, { main, sub, deleted }: RevisionKey): void {
-  target.writeUInt32BE(Math.floor(main / 2 ** 32), at);
-  target.writeUInt32BE(main % 2 ** 32, at + 4);
-  target[at + 8] = separator;
-  target.writeUInt32BE(0, at + 9);
-  target.writeUInt32BE(sub, at + 13);
-  if (deleted) target[at + revisionBytes] = tombstoneMark;
+export function writeRevisionKey(target: Buffer, offset: number, { main, sub, deleted }: RevisionKey): void {
+  target.writeUInt32BE(Math.floor(main / 2 ** 32), offset);
+  target.writeUInt32BE(main % 2 ** 32, offset + 4);
+  target[offset + 8] = separator;
+  target.writeUInt32BE(0, offset + 9);
+  target.writeUInt32BE(sub, offset + 13);
+  if (deleted) target[offset + revisionBytes] = tombstoneMark;
 }
 
 /**
@@ -50,16 +50,16 @@ export function keyValueBytes(version: Version): number {
 export function writeKeyValue(target: Buffer, start: number, version: Version, body: Uint8Array): number {
   const { createRevision, main, valueLength, lease } = version;
   const keyLength = version.name.length;
-  let at = writeField(target, start, tags.key, body.subarray(0, keyLength));
-  if (version.deleted) return at;
-  at = writeNumber(target, at, tags.createRevision, createRevision);
-  at = writeNumber(target, at, tags.modRevision, main);
-  at = writeNumber(target, at, tags.version, version.version);
+  let offset = writeField(target, start, tags.key, body.subarray(0, keyLength));
+  if (version.deleted) return offset;
+  offset = writeNumber(target, offset, tags.createRevision, createRevision);
+  offset = writeNumber(target, offset, tags.modRevision, main);
+  offset = writeNumber(target, offset, tags.version, version.version);
   if (valueLength > 0)
-    at = writeField(target, at, tags.value, body.subarray(keyLength, keyLength + valueLength));
-  if (lease === 0n) return at;
-  target[at] = tags.lease;
-  return writeBigVarint(target, at + 1, unsigned(lease));
+    offset = writeField(target, offset, tags.value, body.subarray(keyLength, keyLength + valueLength));
+  if (lease === 0n) return offset;
+  target[offset] = tags.lease;
+  return writeBigVarint(target, offset + 1, unsigned(lease));
 }
 
 /** The encoded size of a length prefix plus `length` bytes. */
@@ -69,14 +69,14 @@ export function fieldBytes(length: number): number {
 
 /** Writes a field of bytes, whose tag may be longer than one byte. */
 export function writeField(target: Buffer, start: number, tag: number, value: Uint8Array): number {
-  const at = writeVarint(target, writeVarint(target, start, tag), value.byteLength);
-  target.set(value, at);
-  return at + value.byteLength;
+  const offset = writeVarint(target, writeVarint(target, start, tag), value.byteLength);
+  target.set(value, offset);
+  return offset + value.byteLength;
 }
 
-function writeNumber(target: Buffer, at: number, tag: number, value: number): number {
-  target[at] = tag;
-  return writeVarint(target, at + 1, value);
+function writeNumber(target: Buffer, offset: number, tag: number, value: number): number {
+  target[offset] = tag;
+  return writeVarint(target, offset + 1, value);
 }
 
 function unsigned(lease: LeaseId): bigint {

@@ -319,15 +319,15 @@ export class LmdbBackend implements Backend {
     // Allocate a new buffer, because the library holds on to it until it is written.
     const records = Buffer.allocUnsafeSlow(bytes);
     return database.batch(() => {
-      let at = 0;
+      let offset = 0;
       for (const version of added) {
         const { slab, bodyLength } = version;
         // A compaction has removed this version meanwhile.
         if (slab === undefined) continue;
-        writeRecord(records, at, version, slab.bytes.subarray(version.at, version.at + bodyLength));
-        const end = at + recordBytes(version);
-        database.put(versionKey(version), records.subarray(at, end));
-        at = end;
+        writeRecord(records, offset, version, slab.bytes.subarray(version.offset, version.offset + bodyLength));
+        const end = offset + recordBytes(version);
+        database.put(versionKey(version), records.subarray(offset, end));
+        offset = end;
       }
       for (const version of removed) database.remove(versionKey(version));
       for (const [key, value] of meta)
@@ -404,8 +404,8 @@ async function sync(path: string): Promise<void> {
 
 function encodeState({ revision, compactRevision, appliedIndex }: BackendState): Buffer {
   const bytes = Buffer.alloc(25, formatVersion);
-  for (const [at, value] of [revision, compactRevision, appliedIndex].entries())
-    bytes.writeDoubleBE(value, 1 + 8 * at);
+  for (const [index, value] of [revision, compactRevision, appliedIndex].entries())
+    bytes.writeDoubleBE(value, 1 + 8 * index);
   return bytes;
 }
 

@@ -90,7 +90,7 @@ export class MvccStore {
       isPaused: () => this.#closed || this.#restoring,
     });
     this.#target = {
-      at: (name) => this.#index.at(name, now),
+      currentVersion: (name) => this.#index.versionAt(name, now),
       visit: (range, visitor) => this.#index.visit(range, now, visitor),
       toKv: this.#toKv,
       leases: options.leases,
@@ -409,20 +409,20 @@ export class MvccStore {
   }
 
   #body(version: Version): Uint8Array {
-    const { slab, at, bodyLength } = version;
-    return slab === undefined ? this.#backend.body(version) : slab.bytes.subarray(at, at + bodyLength);
+    const { slab, offset, bodyLength } = version;
+    return slab === undefined ? this.#backend.body(version) : slab.bytes.subarray(offset, offset + bodyLength);
   }
 
   readonly #toKv = (version: Version): KeyValue => {
     const { slab } = version;
-    if (slab !== undefined) return toKeyValue(version, slab.bytes, version.at);
+    if (slab !== undefined) return toKeyValue(version, slab.bytes, version.offset);
     return toKeyValue(version, this.#backend.body(version), 0);
   };
 
   /** `prevKv` is omitted if a compaction removed it. */
   readonly #toEvent = (version: Version, prevKv: boolean): StoreEvent => {
     const type = version.deleted ? 'delete' : 'put';
-    const before = prevKv ? this.#index.at(version.name, version.main - 1) : undefined;
+    const before = prevKv ? this.#index.versionAt(version.name, version.main - 1) : undefined;
     const kv = this.#toKv(version);
     return before === undefined ? { type, kv } : { type, kv, prevKv: this.#toKv(before) };
   };

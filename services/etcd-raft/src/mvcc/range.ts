@@ -51,7 +51,7 @@ function readKey(
   revision: number,
   toKv: (version: Version) => KeyValue,
 ): RangeResult {
-  const version = index.at(keyName(request.key), revision);
+  const version = index.versionAt(keyName(request.key), revision);
   if (version === undefined) return { kvs: [], more: false, count: 0 };
   if (request.countOnly === true || revisionFilter(request)?.(version) === false)
     return { kvs: [], more: false, count: 1 };

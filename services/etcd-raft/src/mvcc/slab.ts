@@ -75,7 +75,7 @@ export class Slab {
 export interface BodyLocation {
   slab: Slab | undefined;
   /** Offset of the body in the slab. */
-  at: number;
+  offset: number;
   readonly bodyLength: number;
 }
 
@@ -103,13 +103,13 @@ export class Arena {
     const { bodyLength } = location;
     const slab = this.#slabWithRoom(bodyLength);
     location.slab = slab;
-    location.at = slab.used;
-    let at = slab.used;
+    location.offset = slab.used;
+    let offset = slab.used;
     for (const part of parts) {
-      slab.bytes.set(part, at);
-      at += part.byteLength;
+      slab.bytes.set(part, offset);
+      offset += part.byteLength;
     }
-    slab.used = at;
+    slab.used = offset;
     slab.live += bodyLength;
     this.#live += bodyLength;
   }
@@ -133,9 +133,9 @@ export class Arena {
 
   /** Moves a body out of a sparse slab. */
   move(location: BodyLocation): void {
-    const { slab, at, bodyLength } = location;
+    const { slab, offset, bodyLength } = location;
     if (slab === undefined || !this.isSparse(slab)) return;
-    this.place(location, [slab.bytes.subarray(at, at + bodyLength)]);
+    this.place(location, [slab.bytes.subarray(offset, offset + bodyLength)]);
     this.free(slab, bodyLength);
   }
 

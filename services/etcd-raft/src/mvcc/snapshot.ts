@@ -88,7 +88,7 @@ export function* writeSnapshot(
 
 function encodeDoubles(...values: readonly number[]): Buffer {
   const bytes = Buffer.allocUnsafe(8 * values.length);
-  for (const [at, value] of values.entries()) bytes.writeDoubleBE(value, 8 * at);
+  for (const [index, value] of values.entries()) bytes.writeDoubleBE(value, 8 * index);
   return bytes;
 }
 
@@ -147,7 +147,7 @@ class SnapshotReader {
 
   /** Reads all complete frames. Returns the number of bytes read. */
   async read(bytes: Buffer): Promise<number> {
-    let at = 0;
+    let offset = 0;
     if (!this.#hasReadHeader) {
       if (bytes.byteLength <= magic.byteLength) return 0;
       if (!bytes.subarray(0, magic.byteLength).equals(magic))
@@ -156,23 +156,23 @@ class SnapshotReader {
       if (format > formatVersion)
         throw new NewerFormatError("the snapshot's state", { found: format, known: formatVersion });
       if (format < formatVersion) throw new SnapshotError(`the snapshot has the unknown format ${format}`);
-      at = magic.byteLength + 1;
+      offset = magic.byteLength + 1;
       this.#hasReadHeader = true;
     }
-    while (bytes.byteLength - at >= frameHeadBytes) {
-      const length = bytes.readUInt32BE(at);
+    while (bytes.byteLength - offset >= frameHeadBytes) {
+      const length = bytes.readUInt32BE(offset);
       if (length > payloadBytesMax)
         throw new SnapshotError(`a frame of ${length} bytes: the snapshot is damaged`);
-      const end = at + frameHeadBytes + length;
+      const end = offset + frameHeadBytes + length;
       if (end > bytes.byteLength) break;
-      if (crc32c(bytes.subarray(at + 8, end)) !== bytes.readUInt32BE(at + 4))
+      if (crc32c(bytes.subarray(offset + 8, end)) !== bytes.readUInt32BE(offset + 4))
         throw new SnapshotError('a checksum is wrong: the snapshot is damaged');
-      this.#readFrame(bytes.readUInt8(at + 8), bytes.subarray(at + frameHeadBytes, end));
-      this.#crc = crc32c(bytes.subarray(at + 4, at + 8), this.#crc);
-      at = end;
+      this.#readFrame(bytes.readUInt8(offset + 8), bytes.subarray(offset + frameHeadBytes, end));
+      this.#crc = crc32c(bytes.subarray(offset + 4, offset + 8), this.#crc);
+      offset = end;
       await this.#target.afterFrame();
     }
-    return at;
+    return offset;
   }
 
   end(): BackendState {
@@ -204,10 +204,10 @@ class SnapshotReader {
   }
 
   #readRecords(payload: Buffer): void {
-    for (let at = 0; at < payload.byteLength; ) {
-      const end = at + 4 + payload.readUInt32BE(at);
+    for (let offset = 0; offset < payload.byteLength; ) {
+      const end = offset + 4 + payload.readUInt32BE(offset);
       if (end > payload.byteLength) throw new SnapshotError('a version is too short');
-      const record = payload.subarray(at + 4, end);
+      const record = payload.subarray(offset + 4, end);
       const version = readRecord(record);
       const { main, sub } = version;
       if (main < this.#last.main || (main === this.#last.main && sub <= this.#last.sub))
@@ -215,7 +215,7 @@ class SnapshotReader {
       this.#last = { main, sub };
       this.#target.version(version, record.subarray(record.byteLength - version.bodyLength));
       this.#versions += 1;
-      at = end;
+      offset = end;
     }
   }
 
@@ -229,7 +229,7 @@ class SnapshotReader {
 }
 
 function readState(payload: Buffer): BackendState {
-  const [revision, compactRevision, appliedIndex] = [0, 8, 16].map((at) => payload.readDoubleBE(at));
+  const [revision, compactRevision, appliedIndex] = [0, 8, 16].map((offset) => payload.readDoubleBE(offset));
   if (revision === undefined || compactRevision === undefined || appliedIndex === undefined)
     throw new SnapshotError('the state frame is too short');
   return { revision, compactRevision, appliedIndex };

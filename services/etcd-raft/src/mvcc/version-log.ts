@@ -27,9 +27,9 @@ export class VersionLog {
   visit(from: number, visitor: (version: Version) => boolean): void {
     for (let chunk = this.#seek(from); chunk < this.#chunks.length; chunk += 1) {
       const versions = this.#chunks[chunk] ?? [];
-      let at = (versions[0]?.main ?? 0) >= from ? 0 : lowerBound(versions, from);
-      for (; at < versions.length; at += 1) {
-        const version = versions[at];
+      let index = (versions[0]?.main ?? 0) >= from ? 0 : lowerBound(versions, from);
+      for (; index < versions.length; index += 1) {
+        const version = versions[index];
         if (version !== undefined && !visitor(version)) return;
       }
     }
@@ -53,13 +53,13 @@ export class VersionLog {
     drops: (version: Version) => boolean,
   ): Generator<readonly Version[], void, undefined> {
     try {
-      for (let at = 0; at < this.#chunks.length; at += 1) {
-        const chunk = this.#chunks[at] ?? [];
+      for (let index = 0; index < this.#chunks.length; index += 1) {
+        const chunk = this.#chunks[index] ?? [];
         if ((chunk[0]?.main ?? 0) > through) break;
         const retained: Version[] = [];
         const dropped: Version[] = [];
         for (const version of chunk) (drops(version) ? dropped : retained).push(version);
-        if (dropped.length > 0) this.#chunks[at] = retained;
+        if (dropped.length > 0) this.#chunks[index] = retained;
         this.#length -= dropped.length;
         yield dropped;
       }
@@ -106,8 +106,8 @@ export class VersionLog {
   }
 
   #lastMainUpTo(chunk: number): number {
-    for (let at = chunk; at >= 0; at -= 1) {
-      const last = this.#chunks[at]?.at(-1);
+    for (let index = chunk; index >= 0; index -= 1) {
+      const last = this.#chunks[index]?.at(-1);
       if (last !== undefined) return last.main;
     }
     return 0;

@@ -42,7 +42,7 @@ export class Version implements VersionFields {
   /** Undefined if the backend has the body. */
   slab: Slab | undefined = undefined;
   /** Offset of the body in the slab. */
-  at = 0;
+  offset = 0;
 
   constructor(fields: VersionFields) {
     this.name = fields.name;
@@ -85,9 +85,9 @@ const noValue = new Uint8Array(0);
  * Builds the KeyValue of a version whose bytes start at the given offset in `body`. The key and value are not
  * copied.
  */
-export function toKeyValue(version: Version, body: Uint8Array, at: number): KeyValue {
+export function toKeyValue(version: Version, body: Uint8Array, offset: number): KeyValue {
   const { buffer } = body;
-  const keyAt = body.byteOffset + at;
+  const keyAt = body.byteOffset + offset;
   const keyLength = version.name.length;
   const key = new Uint8Array(buffer, keyAt, keyLength);
   const { valueLength, traceLength } = version;
@@ -114,17 +114,17 @@ export function recordBytes(version: Version): number {
   return recordHeadBytes + version.bodyLength;
 }
 
-export function writeRecord(target: Buffer, at: number, version: Version, body: Uint8Array): void {
-  target.writeDoubleBE(version.main, at);
-  target.writeUInt32BE(version.sub, at + 8);
-  target.writeDoubleBE(version.createRevision, at + 12);
-  target.writeDoubleBE(version.version, at + 20);
-  if (version.lease === 0n) target.fill(0, at + 28, at + 36);
-  else target.writeBigInt64BE(version.lease, at + 28);
-  target.writeUInt32BE(version.name.length, at + 36);
-  target.writeUInt32BE(version.valueLength, at + 40);
-  target.writeUInt8(version.traceLength, at + 44);
-  target.set(body, at + recordHeadBytes);
+export function writeRecord(target: Buffer, offset: number, version: Version, body: Uint8Array): void {
+  target.writeDoubleBE(version.main, offset);
+  target.writeUInt32BE(version.sub, offset + 8);
+  target.writeDoubleBE(version.createRevision, offset + 12);
+  target.writeDoubleBE(version.version, offset + 20);
+  if (version.lease === 0n) target.fill(0, offset + 28, offset + 36);
+  else target.writeBigInt64BE(version.lease, offset + 28);
+  target.writeUInt32BE(version.name.length, offset + 36);
+  target.writeUInt32BE(version.valueLength, offset + 40);
+  target.writeUInt8(version.traceLength, offset + 44);
+  target.set(body, offset + recordHeadBytes);
 }
 
 const noLease: LeaseId = 0n;

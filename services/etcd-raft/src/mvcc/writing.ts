@@ -40,7 +40,7 @@ export interface TxnResult {
 /** The state that a transaction reads and writes. */
 export interface TxnTarget {
   /** Returns the current version, including changes of this transaction. */
-  at(name: KeyName): Version | undefined;
+  currentVersion(name: KeyName): Version | undefined;
   visit(range: NameRange, visitor: (version: Version) => boolean): void;
   toKv(version: Version): KeyValue;
   write(version: Version, parts: readonly Uint8Array[]): void;
@@ -77,7 +77,7 @@ export class Transaction {
   put(put: PutOperation): KeyValue | undefined {
     const { leases } = this.#target;
     const name = keyName(put.key);
-    const before = this.#target.at(name);
+    const before = this.#target.currentVersion(name);
     const prevKv =
       before !== undefined && (put.prevKv === true || put.ignoreValue === true)
         ? this.#target.toKv(before)
@@ -107,7 +107,7 @@ export class Transaction {
     const found: Version[] = [];
     const range = nameRange(operation);
     if (range === undefined) {
-      const version = this.#target.at(keyName(operation.key));
+      const version = this.#target.currentVersion(keyName(operation.key));
       if (version !== undefined) found.push(version);
     } else
       this.#target.visit(range, (version) => {
@@ -121,7 +121,7 @@ export class Transaction {
 
   deleteKeys(keys: readonly Key[]): void {
     for (const key of keys.toSorted(compareKeys)) {
-      const version = this.#target.at(keyName(key));
+      const version = this.#target.currentVersion(keyName(key));
       if (version !== undefined) this.#delete(version);
     }
   }
@@ -129,7 +129,7 @@ export class Transaction {
   holds(compare: Compare): boolean {
     const range = nameRange(compare);
     if (range === undefined) {
-      const version = this.#target.at(keyName(compare.key));
+      const version = this.#target.currentVersion(keyName(compare.key));
       return compareHolds(compare, version === undefined ? undefined : this.#target.toKv(version));
     }
     let found = false;
@@ -151,7 +151,7 @@ export class Transaction {
   }
 
   #exists(key: Key): boolean {
-    return this.#target.at(keyName(key)) !== undefined;
+    return this.#target.currentVersion(keyName(key)) !== undefined;
   }
 
   #delete({ name, lease }: Version): void {

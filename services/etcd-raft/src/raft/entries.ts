@@ -24,17 +24,17 @@ export function makeEntries(
   // Avoid Buffer.allocUnsafe: entries stay in the log for a long time and would keep the
   // pool's large buffers in memory.
   const buffer = new Uint8Array(new ArrayBuffer(size));
-  let at = 0;
+  let position = 0;
   return data.map((item, offset) => {
-    const start = at;
-    buffer[at] = typeCodes[type];
-    at = writeVarint(buffer, at + 1, first + offset);
-    at = writeVarint(buffer, at, term);
-    at = writeVarint(buffer, at, item.byteLength);
-    const headBytes = at - start;
-    buffer.set(item, at);
-    at += item.byteLength;
-    const view = buffer.subarray(at - item.byteLength, at);
+    const start = position;
+    buffer[position] = typeCodes[type];
+    position = writeVarint(buffer, position + 1, first + offset);
+    position = writeVarint(buffer, position, term);
+    position = writeVarint(buffer, position, item.byteLength);
+    const headBytes = position - start;
+    buffer.set(item, position);
+    position += item.byteLength;
+    const view = buffer.subarray(position - item.byteLength, position);
     return { index: first + offset, term, type, data: view, headBytes };
   });
 }

@@ -41,10 +41,10 @@ export class RaftLog {
       applied >= snapshot.index && applied <= this.lastIndex,
       `applied ${applied} is not in the log`,
     );
-    entries.forEach((entry, at) => {
+    entries.forEach((entry, position) => {
       assertRaft(
-        entry.index === snapshot.index + 1 + at,
-        `entry ${entry.index} stands at ${snapshot.index + 1 + at}`,
+        entry.index === snapshot.index + 1 + position,
+        `entry ${entry.index} stands at ${snapshot.index + 1 + position}`,
       );
     });
   }
@@ -139,9 +139,9 @@ export class RaftLog {
   /** Returns an index after which the log has at most `bytes` of data. */
   indexKeeping(bytes: number): number {
     let retained = 0;
-    for (let at = this.#entries.length - 1; at >= 0; at -= 1) {
-      retained += dataBytesOf(this.#entries[at]);
-      if (retained > bytes) return this.firstIndex + at;
+    for (let position = this.#entries.length - 1; position >= 0; position -= 1) {
+      retained += dataBytesOf(this.#entries[position]);
+      if (retained > bytes) return this.firstIndex + position;
     }
     return this.#snapshot.index;
   }
@@ -152,11 +152,11 @@ export class RaftLog {
    * not remove what a newer one appended. Returns the first new index.
    */
   merge(entries: readonly Entry[]): number {
-    const at = entries.findIndex((entry) => this.termAt(entry.index) !== entry.term);
-    const first = entries[at];
+    const position = entries.findIndex((entry) => this.termAt(entry.index) !== entry.term);
+    const first = entries[position];
     if (first === undefined) return this.lastIndex + 1;
     if (first.index <= this.lastIndex) this.#truncateFrom(first.index);
-    this.append(entries.slice(at));
+    this.append(entries.slice(position));
     return first.index;
   }
 
@@ -173,9 +173,9 @@ export class RaftLog {
    * Returns the last index, at most `index`, whose term is at most `term`. Two logs cannot agree beyond it.
    */
   lastIndexNotAfter(index: number, term: number): number {
-    let at = Math.min(index, this.lastIndex);
-    while (at > this.#snapshot.index && (this.termAt(at) ?? 0) > term) at -= 1;
-    return at;
+    let candidateIndex = Math.min(index, this.lastIndex);
+    while (candidateIndex > this.#snapshot.index && (this.termAt(candidateIndex) ?? 0) > term) candidateIndex -= 1;
+    return candidateIndex;
   }
 
   /** Removes the entries up to `index`, which a snapshot contains. */

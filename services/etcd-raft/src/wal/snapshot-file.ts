@@ -128,8 +128,8 @@ export class SnapshotStore {
   async *pieces({ path, bytes }: SnapshotFile, offset: number): AsyncGenerator<Uint8Array, void, undefined> {
     const file = await this.#disk.open(path);
     try {
-      for (let at = offset; at < bytes; at += pieceBytes)
-        yield await file.read(at, Math.min(pieceBytes, bytes - at));
+      for (let position = offset; position < bytes; position += pieceBytes)
+        yield await file.read(position, Math.min(pieceBytes, bytes - position));
     } finally {
       await file.close();
     }
@@ -200,9 +200,9 @@ export class IncomingSnapshot {
   }
 
   async write(piece: Uint8Array): Promise<void> {
-    const at = this.#offset;
+    const position = this.#offset;
     this.#offset += piece.byteLength;
-    await this.#file.write(at, [piece]);
+    await this.#file.write(position, [piece]);
   }
 
   /**

@@ -123,9 +123,9 @@ export class Wal {
     const segments: Segment[] = [];
     let position = 0;
     let size = 0;
-    for (const [at, name] of names.entries()) {
+    for (const [fileIndex, name] of names.entries()) {
       const path = `${directory}/${name}`;
-      const isLast = at === names.length - 1;
+      const isLast = fileIndex === names.length - 1;
       const bytes = await disk.readFile(path);
       position = readSegment(path, bytes, isLast, replay);
       segments.push({ sequence: Number.parseInt(name, 16), path, lastIndex: replay.lastIndex });
@@ -368,8 +368,8 @@ function hasLaterHeader(bytes: Uint8Array, from: number): boolean {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const pattern = Buffer.alloc(4);
   pattern.writeUInt32LE(magic);
-  for (let at = buffer.indexOf(pattern, from); at >= 0; at = buffer.indexOf(pattern, at + 1)) {
-    if (headerAt(bytes, at) !== undefined) return true;
+  for (let offset = buffer.indexOf(pattern, from); offset >= 0; offset = buffer.indexOf(pattern, offset + 1)) {
+    if (headerAt(bytes, offset) !== undefined) return true;
   }
   return false;
 }

@@ -31,11 +31,11 @@ async function write(): Promise<never> {
 
 /** Starts to restore a snapshot, and kills this process before the last chunk. */
 async function restore(): Promise<void> {
-  for (let at = 0; at < 10_000; at += 1) commitNext();
+  for (let i = 0; i < 10_000; i += 1) commitNext();
   const chunks = [...store.snapshot()];
   async function* chunksThenCrash() {
     yield* chunks.slice(0, -1);
-    for (let at = 0; at < 200; at += 1) await nextTurn();
+    for (let i = 0; i < 200; i += 1) await nextTurn();
     process.kill(process.pid, 'SIGKILL');
   }
   await store.restore(chunksThenCrash());

@@ -53,14 +53,14 @@ export class Model {
     return this.states.length - 1;
   }
 
-  at(revision: number): State {
+  stateAt(revision: number): State {
     return this.states[revision] ?? new Map();
   }
 
   txn(request: TxnRequest): ModelResult {
     this.#begin();
     try {
-      const before = this.at(this.revision);
+      const before = this.stateAt(this.revision);
       this.#check(request, before);
       const { succeeded, responses } = this.#run(request, before);
       this.#commit();
@@ -96,7 +96,7 @@ export class Model {
   }
 
   #begin(): void {
-    this.#workingState = new Map(this.at(this.revision));
+    this.#workingState = new Map(this.stateAt(this.revision));
     this.#pendingEvents = [];
   }
 
@@ -183,14 +183,14 @@ export class Model {
   }
 
   #event(type: 'put' | 'delete', key: string, value: string): void {
-    const kv = this.at(this.revision).get(key);
+    const kv = this.stateAt(this.revision).get(key);
     const prevValue = kv === undefined ? undefined : text(kv.value);
     this.#pendingEvents.push({ type, key, value, revision: this.revision + 1, prevValue });
   }
 
   #range(request: RangeRequest): OperationResponse {
     const { revision = 0, limit = 0, countOnly = false, keysOnly = false } = request;
-    const all = sortedRange(revision > 0 ? this.at(revision) : this.#workingState, request);
+    const all = sortedRange(revision > 0 ? this.stateAt(revision) : this.#workingState, request);
     if (countOnly) return { type: 'range', kvs: [], more: false, count: all.length };
     const {
       minModRevision = 0,

@@ -8,7 +8,7 @@ import { bytes, kinds, put, remove, request } from './mvcc-stores.js';
 t.test('CRC-32C matches the RFC 3720 test vectors, and can be computed incrementally', async (t) => {
   t.equal(crc32c(new Uint8Array(32)), 0x8a9136aa);
   t.equal(crc32c(new Uint8Array(32).fill(0xff)), 0x62a8ab43);
-  t.equal(crc32c(Uint8Array.from({ length: 32 }, (_, at) => at)), 0x46dd794e);
+  t.equal(crc32c(Uint8Array.from({ length: 32 }, (_, index) => index)), 0x46dd794e);
   t.equal(crc32c(bytes('123456789')), 0xe3069283);
   t.equal(crc32c(bytes('6789'), crc32c(bytes('12345'))), 0xe3069283);
 });
@@ -22,8 +22,8 @@ async function hashKv(store: MvccStore, revision: number): Promise<number | stri
 for (const kind of kinds)
   t.test(`${kind.name}: hashKv matches etcd, also after compaction and when empty`, async (t) => {
     const { store, end } = kind.open();
-    for (let at = 0; at < 200; at += 1)
-      store.txn(request(put(`key-${at % 40}`, 'v'.repeat(at), at % 3 === 0 ? 7n : 0n)), undefined);
+    for (let index = 0; index < 200; index += 1)
+      store.txn(request(put(`key-${index % 40}`, 'v'.repeat(index), index % 3 === 0 ? 7n : 0n)), undefined);
     store.commit(1);
     t.strictSame([await hashKv(store, 0), await hashKv(store, 1)], [2240409651, 1084519789]);
     store.txn(request(remove('key-1', 'key-3'), put('key-0', '')), undefined);
@@ -56,7 +56,7 @@ t.test('hash() covers the metadata, too', async (t) => {
 
 t.test('CRC-32C of a buffer equals the byte-by-byte result, at any offset and length', async (t) => {
   const samples = fc.sample(fc.uint8Array({ maxLength: 100, size: 'max' }), { seed: 1, numRuns: 100 });
-  const views = samples.map((sample, at) => sample.subarray(at % 8));
+  const views = samples.map((sample, index) => sample.subarray(index % 8));
   t.strictSame(
     views.map((view) => crc32c(view)),
     views.map((view) => view.reduce((crc, byte) => crc32c(Uint8Array.of(byte), crc), 0)),

@@ -73,7 +73,7 @@ function assertSameHistory({ store, leases }: TestStore, model: Model): void {
     expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`),
     'events',
   );
-  const leased = [...model.at(model.revision).values()].filter((kv) => kv.lease > 0n);
+  const leased = [...model.stateAt(model.revision).values()].filter((kv) => kv.lease > 0n);
   assertSame(
     [...leases.keys].map(([key, id]) => `${key} ${id}`).sort(),
     leased.map((kv) => `${text(kv.key)} ${kv.lease}`).sort(),

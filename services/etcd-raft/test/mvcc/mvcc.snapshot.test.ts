@@ -16,7 +16,7 @@ function applyStep(store: MvccStore, action: Step): void {
 /** Splits a snapshot into chunks of another size, as a network transfer might. */
 function* rechunk(chunks: Iterable<Uint8Array>, bytesEach: number): Generator<Uint8Array> {
   const whole = Buffer.concat([...chunks]);
-  for (let at = 0; at < whole.byteLength; at += bytesEach) yield whole.subarray(at, at + bytesEach);
+  for (let index = 0; index < whole.byteLength; index += bytesEach) yield whole.subarray(index, index + bytesEach);
 }
 
 for (const from of kinds)
@@ -63,8 +63,8 @@ for (const kind of kinds)
     `${kind.name}: a snapshot comes in chunks of about 256 KiB; compaction waits for its reader`,
     async (t) => {
       const { store, end } = kind.open();
-      for (let at = 0; at < 20_000; at += 1)
-        store.txn(request(put(`k${at % 10_000}`, 'v'.repeat(100))), undefined);
+      for (let index = 0; index < 20_000; index += 1)
+        store.txn(request(put(`k${index % 10_000}`, 'v'.repeat(100))), undefined);
       store.commit(1);
       const hash = store.hashNow().hash;
       const snapshot = store.snapshot();
@@ -101,21 +101,21 @@ for (const kind of kinds)
     `${kind.name}: a damaged, truncated or foreign snapshot is refused, and leaves an empty store`,
     async (t) => {
       const source = kind.open();
-      for (let at = 0; at < 50; at += 1) source.store.txn(request(put(`k${at}`, `${at}`)), undefined);
+      for (let index = 0; index < 50; index += 1) source.store.txn(request(put(`k${index}`, `${index}`)), undefined);
       source.store.meta.put('a', bytes('b'));
       source.store.commit(1);
       const whole = Buffer.concat([...source.store.snapshot()]);
       await source.end();
-      const flipped = (at: number) => {
+      const flipped = (index: number) => {
         const bad = Buffer.from(whole);
-        bad.writeUInt8(bad.readUInt8(at) ^ 0x10, at);
+        bad.writeUInt8(bad.readUInt8(index) ^ 0x10, index);
         return bad;
       };
       const offsets = [0, 12, 20, 40, 60, 200, whole.byteLength - 3];
       const cuts = [5, 13, 50, 300, whole.byteLength - 1];
       const bad = [
         ...offsets.map(flipped),
-        ...cuts.map((at) => whole.subarray(0, at)),
+        ...cuts.map((index) => whole.subarray(0, index)),
         Buffer.concat([whole, whole]),
       ];
       for (const damaged of bad) {
@@ -142,7 +142,7 @@ for (const kind of kinds)
 for (const kind of kinds)
   t.test(`${kind.name}: defragmentation releases the space that compaction freed`, async (t) => {
     const { store, end } = kind.open();
-    for (let at = 0; at < 6000; at += 1) store.txn(request(put(`k${at % 30}`, 'v'.repeat(1000))), undefined);
+    for (let index = 0; index < 6000; index += 1) store.txn(request(put(`k${index % 30}`, 'v'.repeat(1000))), undefined);
     store.commit(1);
     store.compact(store.revision);
     store.commit(2);
@@ -160,7 +160,7 @@ for (const kind of kinds)
 for (const kind of kinds)
   t.test(`${kind.name}: reading a snapshot fails while the state is replaced`, async (t) => {
     const { store, end } = kind.open();
-    for (let at = 0; at < 50; at += 1) store.txn(request(put('k', `${at}`)), undefined);
+    for (let index = 0; index < 50; index += 1) store.txn(request(put('k', `${index}`)), undefined);
     store.commit(1);
     const chunks = [...store.snapshot()];
     const snapshot = store.snapshot();
@@ -189,8 +189,8 @@ for (const kind of kinds)
 for (const kind of kinds)
   t.test(`${kind.name}: a snapshot that reuses its memory has the same bytes`, async (t) => {
     const { store, end } = kind.open();
-    for (let at = 0; at < 400; at += 1)
-      store.txn(request(put(`k${at}`, `${at}`.repeat(at === 200 ? 100_000 : 1_000))), undefined);
+    for (let index = 0; index < 400; index += 1)
+      store.txn(request(put(`k${index}`, `${index}`.repeat(index === 200 ? 100_000 : 1_000))), undefined);
     store.commit(1);
     const copies: Buffer[] = [];
     const buffers = new Set<ArrayBufferLike>();

@@ -36,7 +36,7 @@ t.test('a transaction that changes a key twice is refused, in each branch and at
 });
 
 t.test('a transaction has at most 128 operations, including the longer nested branch', async (t) => {
-  const puts = (count: number) => Array.from({ length: count }, (_, at) => put(`k${at}`, ''));
+  const puts = (count: number) => Array.from({ length: count }, (_, index) => put(`k${index}`, ''));
   const message = 'etcdserver: too many operations in txn request';
   t.equal(validateTxn(request(...puts(128))), undefined);
   t.match(validateTxn(request(...puts(129))), { message });

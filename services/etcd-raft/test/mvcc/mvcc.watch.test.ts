@@ -144,7 +144,7 @@ t.test('each watch gets its events once and in order, however its reader pauses 
     const all: TestWatch[] = [];
     for (const [index, action] of steps.entries()) {
       if ('store' in action) storeStep(store, model, action.store, index + 1);
-      else if ('turns' in action) for (let at = 0; at < action.turns; at += 1) await nextTurn();
+      else if ('turns' in action) for (let i = 0; i < action.turns; i += 1) await nextTurn();
       else if ('watch' in action)
         all.push(...[startWatch(store, action)].flatMap((testWatch) => testWatch ?? []));
       else {
@@ -184,8 +184,8 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
     for (const event of wanted.slice(0, received.length))
       if (event.revision > reason.compactRevision)
         throw new Error('canceled although it had passed the compacted revision');
-  for (const [at, event] of reader.events.entries()) {
-    const before = wanted[at]?.prevValue;
+  for (const [i, event] of reader.events.entries()) {
+    const before = wanted[i]?.prevValue;
     const hasPrevKv = event.prevKv !== undefined;
     if (hasPrevKv && (testWatch.request.prevKv !== true || text(event.prevKv.value) !== before))
       throw new Error(`prevKv ${text(event.prevKv.value)} instead of ${before}`);
@@ -212,9 +212,9 @@ for (const kind of kinds)
     slow.room = 1;
     store.hub.watch(everything, slow);
     store.hub.watch(everything, fast);
-    for (let at = 0; at < 5000; at += 1) {
-      store.txn(request(put(`k${at % 7}`, `${at}`)), undefined);
-      store.commit(at + 1);
+    for (let i = 0; i < 5000; i += 1) {
+      store.txn(request(put(`k${i % 7}`, `${i}`)), undefined);
+      store.commit(i + 1);
     }
     t.equal(fast.events.length, 5000, 'the fast reader gets all events immediately');
     t.equal(slow.events.length, 1);
@@ -250,7 +250,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
   store.hub.watch({ ...everything, fragment: true }, parts);
   parts.room = 2;
   const value = 'v'.repeat(300_000);
-  const puts = Array.from({ length: 12 }, (_, at) => put(`k${10 + at}`, value));
+  const puts = Array.from({ length: 12 }, (_, i) => put(`k${10 + i}`, value));
   store.txn(request(...puts), undefined);
   store.txn(request(put('z', '')), undefined);
   store.commit(1);
@@ -276,8 +276,8 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
 
 t.test('a watch from before the compacted revision is cancelled with that revision', async (t) => {
   const { store, end } = memory.open();
-  for (let at = 1; at <= 9; at += 1)
-    store.txn(request(at === 5 ? remove('a') : put('a', `${at}`)), undefined);
+  for (let i = 1; i <= 9; i += 1)
+    store.txn(request(i === 5 ? remove('a') : put('a', `${i}`)), undefined);
   store.compact(6);
   store.commit(1);
   await store.physicallyCompacted();
@@ -297,7 +297,7 @@ t.test('a paused watch whose history is compacted is cancelled, and skips no eve
   const reader = new Reader();
   store.hub.watch(everything, reader);
   reader.room = 0;
-  for (let at = 0; at < 9; at += 1) store.txn(request(put('a', `${at}`)), undefined);
+  for (let i = 0; i < 9; i += 1) store.txn(request(put('a', `${i}`)), undefined);
   store.commit(1);
   store.compact(8);
   store.commit(2);
@@ -350,9 +350,9 @@ t.test('a watch from a future revision gets no earlier events', async (t) => {
   const reader = new Reader();
   const { header } = store.hub.watch({ ...everything, startRevision: 4 }, reader);
   t.equal(header.revision, 1);
-  for (let at = 1; at <= 4; at += 1) {
-    store.txn(request(put('a', `${at}`)), undefined);
-    store.commit(at);
+  for (let i = 1; i <= 4; i += 1) {
+    store.txn(request(put('a', `${i}`)), undefined);
+    store.commit(i);
   }
   await waitUntilSynced(store);
   await nextTurn();
@@ -381,13 +381,13 @@ t.test('watches continue after a restored snapshot', async (t) => {
     replica.txn(request(put('a', '1')), undefined);
     replica.commit(1);
   }
-  for (let at = 2; at < 9; at += 1) ahead.store.txn(request(put('a', `${at}`)), undefined);
+  for (let i = 2; i < 9; i += 1) ahead.store.txn(request(put('a', `${i}`)), undefined);
   ahead.store.commit(9);
   await store.restore(ahead.store.snapshot());
   await waitUntilSynced(store);
-  const all = [1, 2, 3, 4, 5, 6, 7, 8].map((at) => `put a=${at} ${at + 1}`);
+  const all = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => `put a=${i} ${i + 1}`);
   t.strictSame(reader.received, all);
-  for (let at = 9; at < 12; at += 1) ahead.store.txn(request(put('a', `${at}`)), undefined);
+  for (let i = 9; i < 12; i += 1) ahead.store.txn(request(put('a', `${i}`)), undefined);
   ahead.store.compact(11);
   ahead.store.commit(12);
   await store.restore(ahead.store.snapshot());

@@ -8,12 +8,12 @@ import { Arena, type BodyLocation } from '../../src/mvcc/slab.js';
 t.test('values stay intact when their slab is compressed, and when they move to another slab', async (t) => {
   const arena = new Arena();
   const place = (body: Buffer) => {
-    const placed: BodyLocation = { slab: undefined, at: 0, bodyLength: body.length };
+    const placed: BodyLocation = { slab: undefined, offset: 0, bodyLength: body.length };
     arena.place(placed, [body]);
     return { placed, body };
   };
-  const isIntact = ({ placed: { slab, at, bodyLength }, body }: ReturnType<typeof place>) =>
-    slab !== undefined && body.equals(slab.bytes.subarray(at, at + bodyLength));
+  const isIntact = ({ placed: { slab, offset, bodyLength }, body }: ReturnType<typeof place>) =>
+    slab !== undefined && body.equals(slab.bytes.subarray(offset, offset + bodyLength));
   const all = Array.from({ length: 4_000 }, (_, index) => place(Buffer.alloc(1_000, `${index} `)));
   const noise = place(randomBytes(300_000));
   const slabs = [all[2_000], all.at(-1), noise].map((entry) => entry?.placed.slab);

@@ -63,7 +63,7 @@ t.test("a wildcard listen address is advertised as the member's host", async (t)
 t.test('a new member joins as a learner and is promoted; then the old leader can be removed', async (t) => {
   const group = await startCluster(2);
   await group.run(async () => {
-    for (let at = 0; at < 100; at += 1) await group.leader().txn(txnOf(put(`k${at}`, 'x')), caller());
+    for (let i = 0; i < 100; i += 1) await group.leader().txn(txnOf(put(`k${i}`, 'x')), caller());
     const follower = group.follower();
     const { member, members } = await follower.memberAdd({ peerUrls: urlOf('d'), isLearner: true }, caller());
     t.match(member, { name: '', isLearner: true });

@@ -95,7 +95,7 @@ t.test('a write with too large a response is executed, and the error says so', a
   await group.run(async () => {
     await group.startAll(memberNames);
     const value = 'v'.repeat(2 ** 20);
-    for (let at = 0; at < 9; at += 1) await group.leader().txn(txnOf(put(`k${at}`, value)), caller());
+    for (let i = 0; i < 9; i += 1) await group.leader().txn(txnOf(put(`k${i}`, value)), caller());
     const all = { type: 'deleteRange', key: bytes('k'), rangeEnd: bytes('l'), prevKv: true } as const;
     const expected = { code: 'answerTooLarge', mayHaveExecuted: true, retryable: false };
     await t.rejects(group.follower().txn(txnOf(all), caller()), expected);
@@ -233,7 +233,7 @@ t.test('a full store refuses puts until space is freed and the alarm is cleared'
   await group.run(async () => {
     const full = 'etcdserver: mvcc: database space exceeded';
     let response = '';
-    for (let at = 0; at < 100 && response !== full; at += 1)
+    for (let i = 0; i < 100 && response !== full; i += 1)
       response = await refused(group.leader().txn(txnOf(put('k', 'x'.repeat(4_000))), caller()));
     t.equal(response, full);
     const { alarms } = await group
@@ -261,7 +261,7 @@ t.test('acknowledged writes survive a crash of all members', async (t) => {
     const server = group.leader();
     const { id } = await server.leaseGrant({ id: 0n, ttl: 600 }, caller());
     await server.txn(txnOf(put('leased', '1', id)), caller());
-    for (let at = 0; at < 60; at += 1) await server.txn(txnOf(put(`k${at % 7}`, `${at}`)), caller());
+    for (let i = 0; i < 60; i += 1) await server.txn(txnOf(put(`k${i % 7}`, `${i}`)), caller());
     await server.auth.roleAdd('reader', caller());
     const { members } = await server.memberList({ linearizable: true }, caller());
     const before = await server.status(caller());
@@ -338,7 +338,7 @@ t.test('old history is compacted automatically, by age or number of revisions', 
     const slow = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 1_000 };
     const group = await startCluster(10, { autoCompaction, ...slow });
     await group.run(async () => {
-      for (let at = 0; at < 20; at += 1) await group.leader().txn(txnOf(put('k', `${at}`)), caller());
+      for (let i = 0; i < 20; i += 1) await group.leader().txn(txnOf(put('k', `${i}`)), caller());
       t.equal((await group.leader().status(caller())).compactRevision, 0);
       await group.wait(autoCompaction.mode === 'revision' ? 310_000 : 25_000);
       const { compactRevision } = await group.follower().status(caller());

@@ -55,7 +55,7 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
   await write(store, put('b', '0'));
   const watch = store.watch({ ...all, startRevision: 2 });
   const big = 'x'.repeat(400 * 1024);
-  for (let at = 1; at < 40; at += 1) await write(store, put('b', `${at} ${big}`));
+  for (let index = 1; index < 40; index += 1) await write(store, put('b', `${index} ${big}`));
   const seen: number[] = [];
   for await (const { events } of watch) {
     seen.push(...events.map(({ kv }) => Number.parseInt(textOf(kv.value), 10)));
@@ -63,7 +63,7 @@ t.test('a watch delivers all events from a revision on in order, also to a slow 
   }
   t.strictSame(
     seen,
-    Array.from({ length: 40 }, (_, at) => at),
+    Array.from({ length: 40 }, (_, index) => index),
   );
 });
 

@@ -23,7 +23,7 @@ const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 const ids = ['a', 'b', 'c'].map((name) => initialMemberId('token', name, [`https://${name}:1`])).sort();
 const configuration: Configuration = { voters: ids, votersOutgoing: [], learners: [] };
 const memberInfo = encodeMemberInfo(
-  ids.map((id, at) => ({ id, name: `m${at}`, peerUrls: [`https://m${at}:1`] })),
+  ids.map((id, offset) => ({ id, name: `m${offset}`, peerUrls: [`https://m${offset}:1`] })),
 );
 
 function open(backend: Backend = new MemoryBackend()): StoreState {
@@ -52,7 +52,7 @@ function commandsOf(seed: number, count: number): readonly Command[] {
   });
   const roles = ['r', 's'];
   const role = () => roles[int(2)] ?? '';
-  const randomCommand = (at: number): Command => {
+  const randomCommand = (offset: number): Command => {
     switch (int(12)) {
       case 0:
         return { type: 'leaseGrant', id: BigInt(int(4)), ttl: 10 + int(900) };
@@ -61,7 +61,7 @@ function commandsOf(seed: number, count: number): readonly Command[] {
       case 2:
         return { type: 'leaseCheckpoint', checkpoints: [{ id: BigInt(int(4)), remainingTtl: int(100) }] };
       case 3:
-        return { type: 'compact', revision: Math.max(0, at - 20) };
+        return { type: 'compact', revision: Math.max(0, offset - 20) };
       case 4:
         return { type: 'auth', operation: { type: 'roleAdd', role: role() } };
       case 5:
@@ -77,14 +77,14 @@ function commandsOf(seed: number, count: number): readonly Command[] {
         return {
           type: 'memberPublish',
           id: ids[int(3)] ?? '',
-          name: `n${at}`,
-          clientUrls: [`https://n${at}:2`],
+          name: `n${offset}`,
+          clientUrls: [`https://n${offset}:2`],
         };
       default:
         return { type: 'txn', request: encodeTxn(txn()) };
     }
   };
-  return Array.from({ length: count }, (_, at) => randomCommand(at));
+  return Array.from({ length: count }, (_, offset) => randomCommand(offset));
 }
 
 function bootstrap(state: StoreState): void {
@@ -93,9 +93,9 @@ function bootstrap(state: StoreState): void {
 }
 
 function applyAll(state: StoreState, commands: readonly Command[], from: number, batch: number): void {
-  commands.forEach((command, at) => {
-    state.apply(from + at, encodeEntry(command, anonymous));
-    if (at % batch === batch - 1 || at === commands.length - 1) state.finishBatch(from + at);
+  commands.forEach((command, offset) => {
+    state.apply(from + offset, encodeEntry(command, anonymous));
+    if (offset % batch === batch - 1 || offset === commands.length - 1) state.finishBatch(from + offset);
   });
 }
 

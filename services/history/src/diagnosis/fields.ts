@@ -38,7 +38,7 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
 function partsOf(value: unknown = {}): Map<string, unknown> | undefined {
   if (isObject(value)) return new Map(Object.entries(value).map(([key, part]) => [`.${key}`, part]));
   if (!Array.isArray(value) || !value.every(isObject)) return undefined;
-  return new Map(value.map((item, at) => [`[${item.name || at}]`, item]));
+  return new Map(value.map((item, index) => [`[${item.name || index}]`, item]));
 }
 
 function valueText(value: unknown): string {

@@ -53,7 +53,7 @@ export function probablyBecause(symptom: Finding, cause: Finding): Finding {
     ...symptom,
     links: [
       ...symptom.links,
-      ...cause.links.map((link, at) => (at === 0 ? { ...link, isInferred: true as const } : link)),
+      ...cause.links.map((link, index) => (index === 0 ? { ...link, isInferred: true as const } : link)),
     ],
     changes: [...symptomChanges, ...cause.changes.map((change) => ({ ...change, isInferred: true }))].sort(
       (a, b) => a.timeMs - b.timeMs,

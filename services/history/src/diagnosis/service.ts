@@ -65,8 +65,8 @@ export async function diagnoseService(
   }
   const local = await diagnoseTrafficPolicy(serviceCase);
   if (local !== undefined) return [...found, await withConnectionSymptom(serviceCase, local)];
-  for (const [at, { port, protocol = 'TCP' }] of ports.entries()) {
-    const cause = portFindings[at];
+  for (const [index, { port, protocol = 'TCP' }] of ports.entries()) {
+    const cause = portFindings[index];
     if (cause === undefined) continue;
     if (fullService.spec?.ports?.length === 1) found.push(await withConnectionSymptom(serviceCase, cause));
     else

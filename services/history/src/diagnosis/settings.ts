@@ -19,8 +19,8 @@ export function configEditSuspects(pod: Pod, container: Container): (Suspect & R
       .flatMap(({ projected }) => projected?.sources ?? [])
       .map(({ configMap, secret }) => [configMap?.name, secret?.name]),
   ];
-  return ['ConfigMap', 'Secret'].flatMap((kind, at) =>
-    [...new Set(pairs.flatMap((pair) => pair[at] ?? []))].map((name): Suspect & Ref => ({
+  return ['ConfigMap', 'Secret'].flatMap((kind, kindIndex) =>
+    [...new Set(pairs.flatMap((pair) => pair[kindIndex] ?? []))].map((name): Suspect & Ref => ({
       kind,
       namespace: pod.metadata.namespace ?? '',
       name,

@@ -28,7 +28,7 @@ interface Scan {
   readonly body: Buffer;
   readonly starts: number[];
   lineStart: number;
-  at: number;
+  offset: number;
   state: number;
 }
 
@@ -50,10 +50,10 @@ export class Automaton {
 
   /** Implements Matcher (matcher.ts). */
   async search(body: Buffer, from: number, pace: Pace): Promise<number[]> {
-    const scan: Scan = { body, starts: [], lineStart: from, at: from + linePrefixBytes, state: startState };
+    const scan: Scan = { body, starts: [], lineStart: from, offset: from + linePrefixBytes, state: startState };
     for (;;) {
       run(this.#table, scan);
-      if (scan.at >= body.length) return scan.starts;
+      if (scan.offset >= body.length) return scan.starts;
       this.#step(scan);
       if (pace.isDue) await pace.pause();
     }
@@ -62,8 +62,8 @@ export class Automaton {
   /** Takes a transition that the table lacks. Only transitions for ASCII are added to the table. */
   #step(scan: Scan): void {
     const dfa = this.#dfa;
-    const byte = scan.body[scan.at] ?? newline;
-    const { rune, width } = byte < 0x80 ? { rune: byte, width: 1 } : runeAt(scan.body, scan.at);
+    const byte = scan.body[scan.offset] ?? newline;
+    const { rune, width } = byte < 0x80 ? { rune: byte, width: 1 } : runeAt(scan.body, scan.offset);
     const follow = (state: State | undefined): State | null =>
       byte === newline
         ? dfa.step(state, dfa.numClasses, endOfText, unanchored)
@@ -83,7 +83,7 @@ export class Automaton {
     else if (entry === matches) endLine(scan, true);
     else {
       scan.state = entry;
-      scan.at += width;
+      scan.offset += width;
     }
   }
 
@@ -106,18 +106,18 @@ export class Automaton {
 function run(table: Int16Array, scan: Scan): void {
   const { body } = scan;
   const { length } = body;
-  while (scan.at < length) {
-    let { at, state } = scan;
+  while (scan.offset < length) {
+    let { offset, state } = scan;
     let entry = unknown;
-    for (; at < length; at++) {
-      entry = table[(state << 8) | (body[at] ?? 0)] ?? unknown;
+    for (; offset < length; offset++) {
+      entry = table[(state << 8) | (body[offset] ?? 0)] ?? unknown;
       // Most bytes leave the state as it is. This branch looks redundant, but the CPU predicts it, and
       // starts the next lookup without waiting for this one.
       if (entry === state) continue;
       if (entry <= unknown) break;
       state = entry;
     }
-    scan.at = at;
+    scan.offset = offset;
     scan.state = state;
     if (entry >= unknown) return;
     endLine(scan, entry === matches);
@@ -125,22 +125,22 @@ function run(table: Int16Array, scan: Scan): void {
 }
 
 function endLine(scan: Scan, isMatch: boolean): void {
-  const { body, at } = scan;
+  const { body, offset } = scan;
   if (isMatch) scan.starts.push(scan.lineStart);
-  scan.lineStart = body[at] === newline ? at + 1 : body.indexOf(newline, at) + 1 || body.length;
-  scan.at = scan.lineStart + linePrefixBytes;
+  scan.lineStart = body[offset] === newline ? offset + 1 : body.indexOf(newline, offset) + 1 || body.length;
+  scan.offset = scan.lineStart + linePrefixBytes;
   scan.state = startState;
 }
 
 /** Decodes a character of several bytes. An invalid byte becomes U+FFFD. */
-function runeAt(body: Buffer, at: number): { readonly rune: number; readonly width: number } {
+function runeAt(body: Buffer, offset: number): { readonly rune: number; readonly width: number } {
   const invalid = { rune: 0xfffd, width: 1 };
-  const lead = body[at] ?? 0;
+  const lead = body[offset] ?? 0;
   if (lead < 0xc2 || lead > 0xf4) return invalid;
   const width = lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
   let rune = lead & (0x7f >> width);
   for (let index = 1; index < width; index++) {
-    const byte = body[at + index] ?? 0;
+    const byte = body[offset + index] ?? 0;
     if ((byte & 0xc0) !== 0x80) return invalid;
     rune = (rune << 6) | (byte & 0x3f);
   }

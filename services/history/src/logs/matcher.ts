@@ -58,6 +58,6 @@ function literalMatcher(literal: Buffer): Matcher {
   };
 }
 
-function nextLine(body: Buffer, at: number): number {
-  return body.indexOf(newline, at) + 1 || body.length;
+function nextLine(body: Buffer, offset: number): number {
+  return body.indexOf(newline, offset) + 1 || body.length;
 }

@@ -49,7 +49,7 @@ export class FailedConnections {
     if (this.#refresh === undefined || Math.abs(nowMs - this.#refresh.timeMs) > refreshMs) {
       const proxies = this.#context.sources.list().filter(({ name }) => name.startsWith('kube-proxy-'));
       const missing = Promise.all(proxies.map((proxy) => this.#read(proxy, nowMs))).then((wasRead) =>
-        proxies.filter((_, at) => !wasRead[at]).map(({ name }) => name),
+        proxies.filter((_, index) => !wasRead[index]).map(({ name }) => name),
       );
       this.#refresh = { timeMs: nowMs, missing };
     }

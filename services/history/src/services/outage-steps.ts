@@ -53,10 +53,10 @@ export function failingSteps({ target, title, sinceMs, finding }: Outage, isExer
     ];
   // A step can name only one change of each object. The first is used, because the failure began with it.
   const changes = finding.changes.filter(
-    (change, at, all) => all.findIndex((other) => subjectOf(other) === subjectOf(change)) === at,
+    (change, index, all) => all.findIndex((other) => subjectOf(other) === subjectOf(change)) === index,
   );
   const steps = changes.map(changeStep);
-  let causes = steps.map((step, at) => causeOf(step, changes[at]?.isInferred));
+  let causes = steps.map((step, index) => causeOf(step, changes[index]?.isInferred));
   for (const link of finding.links.slice(1).reverse()) {
     // It is unknown when each object entered its current state, so these steps get the time of the symptom.
     const step: Step = {

@@ -100,7 +100,7 @@ export class UsageStore implements LaneSink {
     // The latest samples are not summarized yet, so also read the newest blocks of the finer tiers.
     const used = this.#tiers.slice(0, this.#tiers.indexOf(tier) + 1);
     const ranges = used
-      .flatMap(({ log }, at) => rangesAfter(log, used[at + 1]?.log.cursor(finerTierSource)))
+      .flatMap(({ log }, index) => rangesAfter(log, used[index + 1]?.log.cursor(finerTierSource)))
       .filter(({ segment }) => overlaps(segment));
     async function* tables(scope: UsageScope) {
       for (const range of ranges)
@@ -154,8 +154,8 @@ export class UsageStore implements LaneSink {
   }
 
   #pairs(): (readonly [source: Tier, summary: Tier])[] {
-    return this.#tiers.flatMap((source, at) => {
-      const summary = this.#tiers[at + 1];
+    return this.#tiers.flatMap((source, index) => {
+      const summary = this.#tiers[index + 1];
       return summary === undefined ? [] : [[source, summary] as const];
     });
   }

@@ -22,8 +22,8 @@ export class MergedSamples {
     this.firstMs = Math.min(this.firstMs, firstMs);
     this.lastMs = Math.max(this.lastMs, lastMs);
     this.samples += samples;
-    for (const { figure, at } of columns) {
-      const value = row[at];
+    for (const { figure, valueIndex } of columns) {
+      const value = row[valueIndex];
       if (typeof value !== 'number') continue;
       const { merge } = usageMetrics[figure];
       const amount = merge === 'mean' ? value * samples : value;

@@ -40,7 +40,7 @@ export interface Entry {
   readonly row: SampleRow;
   readonly node: string;
   /** The metrics of the table, each with its index in the row. */
-  readonly columns: readonly { readonly figure: MetricName; readonly at: number }[];
+  readonly columns: readonly { readonly figure: MetricName; readonly valueIndex: number }[];
   readonly firstMs: number;
   readonly lastMs: number;
   readonly samples: number;
@@ -51,9 +51,9 @@ const single: Span = [0, 0, 1];
 const valuesAt = 3;
 
 export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Generator<Entry> {
-  const columns = figures.flatMap((figure, at) => (isMetric(figure) ? [{ figure, at: valuesAt + at }] : []));
-  for (const [at, row] of rows.entries()) {
-    const [first, last, samples] = spans?.[at] ?? single;
+  const columns = figures.flatMap((figure, index) => (isMetric(figure) ? [{ figure, valueIndex: valuesAt + index }] : []));
+  for (const [index, row] of rows.entries()) {
+    const [first, last, samples] = spans?.[index] ?? single;
     const firstMs = timeMs + first * sampleStepMs;
     yield { row, node, columns, firstMs, lastMs: timeMs + last * sampleStepMs, samples };
   }
@@ -77,9 +77,9 @@ export function encodeTables(tables: readonly Table[], emptyMs: number): { head:
 }
 
 export function decodeTables({ head, body }: Block<UsageHead>, scope: UsageScope): Table[] {
-  const at = usageScopes.indexOf(scope);
-  const start = head.parts.slice(0, at).reduce((sum, length) => sum + length, 0);
-  const part = body.subarray(start, start + (head.parts[at] ?? 0));
+  const index = usageScopes.indexOf(scope);
+  const start = head.parts.slice(0, index).reduce((sum, length) => sum + length, 0);
+  const part = body.subarray(start, start + (head.parts[index] ?? 0));
   if (part.length === 0) return [];
   return JSON.parse((part[0] === openingBracket ? part : inflateSync(part)).toString());
 }

@@ -16,7 +16,7 @@ export function parsePublishedPorts(entries: readonly string[]): PublishedPorts 
     const range = parsePortRange(ports);
     if (range === undefined)
       throw new FlagError(`--node-ports must be FIRST-LAST=HOST:PORT,..., not '${entry}'`);
-    return portsIn(range).map((port, at) => [port, `${host}:${Number(first) + at}`] as const);
+    return portsIn(range).map((port, index) => [port, `${host}:${Number(first) + index}`] as const);
   });
   return { addresses: new Map(addresses), range: entries[0]?.split('=')[0] ?? '' };
 }

@@ -233,7 +233,7 @@ function choiceChain(parts: TableParts, listener: DesiredListener, backends: rea
   const affinityRules = endpoints.flatMap(({ chain, affinity }) =>
     affinity === undefined ? [] : [`${parts.family.ip} saddr @${affinity} goto ${chain}`],
   );
-  const choices = endpoints.map(({ chain }, at) => `${at} : goto ${chain}`);
+  const choices = endpoints.map(({ chain }, index) => `${index} : goto ${chain}`);
   return addChain(parts, 'service', nameOf(listener), [
     ...affinityRules,
     `numgen random mod ${endpoints.length} vmap { ${choices.join(', ')} }`,

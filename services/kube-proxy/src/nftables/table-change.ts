@@ -60,7 +60,7 @@ export function tableChange(table: string, old: NftTable | undefined, next: NftT
 
 function elementCommands(command: string, elements: readonly string[]): string[] {
   const commands: string[] = [];
-  for (let at = 0; at < elements.length; at += elementsPerCommandMax)
-    commands.push(`${command} { ${elements.slice(at, at + elementsPerCommandMax).join(', ')} }`);
+  for (let offset = 0; offset < elements.length; offset += elementsPerCommandMax)
+    commands.push(`${command} { ${elements.slice(offset, offset + elementsPerCommandMax).join(', ')} }`);
   return commands;
 }

@@ -19,7 +19,7 @@ export function staleFlows(entries: string, listeners: readonly DesiredListener[
   const serving = new Map<string, ReadonlySet<string>>();
   for (const { protocol, host, port, backends, serving: all = backends } of listeners)
     if (protocol === 'UDP')
-      serving.set(`${isAnyAddress(host) ? '' : host}:${port}`, new Set(all.map(({ host: at }) => at)));
+      serving.set(`${isAnyAddress(host) ? '' : host}:${port}`, new Set(all.map(({ host: backendHost }) => backendHost)));
   const stale = new Map<string, UdpFlows>();
   for (const line of entries.split('\n')) {
     const flow = parseEntry(line);

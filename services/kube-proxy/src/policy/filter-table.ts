@@ -100,8 +100,8 @@ export function filterTable(input: FilterInput): FilterTable {
       const policies = index.selecting(pod, direction);
       if (policies.length === 0 || addresses.length === 0) continue;
       const rules = policies.flatMap((policy) =>
-        policy.rules.flatMap((rule, at) =>
-          ruleLines({ index, family, pod, direction, rule, name: `${policy.key}/${direction}/${at}`, sets }),
+        policy.rules.flatMap((rule, ruleIndex) =>
+          ruleLines({ index, family, pod, direction, rule, name: `${policy.key}/${direction}/${ruleIndex}`, sets }),
         ),
       );
       const name = `c${hashOf(rules.join('\n'))}`;

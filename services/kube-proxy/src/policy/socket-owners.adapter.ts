@@ -113,10 +113,10 @@ export class SocketOwners {
 function* holderAmong(pids: readonly string[], socket: string): Search {
   for (const pid of pids) {
     const descriptors = yield ['folder', `/proc/${pid}/fd`];
-    for (let at = 0; at < descriptors.length; at += linksMax) {
+    for (let offset = 0; offset < descriptors.length; offset += linksMax) {
       const targets = yield [
         'link',
-        ...descriptors.slice(at, at + linksMax).map((fd) => `/proc/${pid}/fd/${fd}`),
+        ...descriptors.slice(offset, offset + linksMax).map((fd) => `/proc/${pid}/fd/${fd}`),
       ];
       if (targets.includes(socket)) return pid;
     }
@@ -150,8 +150,8 @@ function* inodeOf({ client, service, protocol }: SocketEnds): Search {
   for (const [table, prefix = ''] of linePrefixes) {
     const [text = ''] = yield ['file', `/proc/net/${table}`];
     // Each line begins with its number and a colon, followed by the address.
-    const at = text.indexOf(`: ${prefix}`);
-    const inode = at < 0 ? undefined : text.slice(at + 2, text.indexOf('\n', at)).split(/\s+/)[8];
+    const offset = text.indexOf(`: ${prefix}`);
+    const inode = offset < 0 ? undefined : text.slice(offset + 2, text.indexOf('\n', offset)).split(/\s+/)[8];
     if (inode !== undefined && inode !== '0') return inode;
   }
   return undefined;

@@ -46,12 +46,12 @@ export class Balancer {
     let fallback: Backend | undefined;
     const first = this.#next;
     for (let step = 0; step < backends.length; step += 1) {
-      const at = (first + step) % backends.length;
-      const backend = backends[at];
+      const index = (first + step) % backends.length;
+      const backend = backends[index];
       if (backend === undefined || (refused.length > 0 && isRefused(backend))) continue;
       fallback ??= backend;
       if (this.#isDown(backend, nowMs)) continue;
-      this.#next = at + 1;
+      this.#next = index + 1;
       return backend;
     }
     return fallback;

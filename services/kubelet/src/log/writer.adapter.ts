@@ -48,7 +48,7 @@ class LogParts {
   append(entries: readonly Uint8Array[]): void {
     if (this.#bytes >= logPartBytesMax) this.#rotate();
     const data = Buffer.concat(entries);
-    for (let at = 0; at < data.length; ) at += writeSync(this.#fd, data, at);
+    for (let offset = 0; offset < data.length; ) offset += writeSync(this.#fd, data, offset);
     this.#bytes += data.length;
   }
 

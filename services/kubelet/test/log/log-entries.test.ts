@@ -20,7 +20,7 @@ t.test('output is decoded to the same bytes, however it is split', (t) => {
   const output = `a\n\n${'long'.repeat(contentBytesMax)}\r\n${'x'.repeat(contentBytesMax)}\nend without end`;
   for (const size of [1, 7, 1_000, output.length]) {
     let log = '';
-    for (let at = 0; at < output.length; at += size) log += text(encoded(output.slice(at, at + size)));
+    for (let offset = 0; offset < output.length; offset += size) log += text(encoded(output.slice(offset, offset + size)));
     const { entries, bytes: used } = parseEntries(bytes(log));
     t.equal(used, log.length);
     t.equal(entries.map(({ content }) => text(content)).join(''), output);

@@ -5,7 +5,7 @@ interface Entry<T> {
   readonly sequence: number;
   item: T;
   /** The entry's index in the heap. */
-  at: number;
+  index: number;
 }
 
 /**
@@ -20,8 +20,8 @@ export class KeyedHeap<T> {
   constructor(compare: (a: T, b: T) => number) {
     this.#heap = new Heap({
       isBefore: (a, b) => (compare(a.item, b.item) || a.sequence - b.sequence) < 0,
-      moved: (entry, at) => {
-        entry.at = at;
+      moved: (entry, index) => {
+        entry.index = index;
       },
     });
   }
@@ -45,11 +45,11 @@ export class KeyedHeap<T> {
     const known = this.#entries.get(key);
     if (known !== undefined) {
       known.item = item;
-      this.#heap.replaceAt(known.at, known);
+      this.#heap.replaceAt(known.index, known);
       return;
     }
     this.#sequence += 1;
-    const entry = { key, sequence: this.#sequence, item, at: 0 };
+    const entry = { key, sequence: this.#sequence, item, index: 0 };
     this.#entries.set(key, entry);
     this.#heap.push(entry);
   }
@@ -63,7 +63,7 @@ export class KeyedHeap<T> {
     const entry = this.#entries.get(key);
     if (entry === undefined) return undefined;
     this.#entries.delete(key);
-    this.#heap.removeAt(entry.at);
+    this.#heap.removeAt(entry.index);
     return entry.item;
   }
 

@@ -18,7 +18,7 @@ import type { Row } from './row.js';
 /** The time in which a change of a pod normally reaches the API and every kube-proxy. */
 export const propagationMs = 2_500;
 
-export function at<T extends Timed>(changes: readonly T[], timeMs: number): T | undefined {
+export function stateAt<T extends Timed>(changes: readonly T[], timeMs: number): T | undefined {
   return changes.findLast((change) => change.timeMs <= timeMs);
 }
 
@@ -50,7 +50,7 @@ export function isHit(fault: FaultPeriod | undefined, pod: PodRecord): boolean {
 /** Whether a fault keeps the pod from responding, whatever its status says. */
 export function isUnresponsive({ result }: Row, pod: PodRecord, timeMs: number): boolean {
   const restartsAt = (ms: number): string =>
-    String(at(pod.changes, ms)?.containers.map(({ restarts }) => restarts));
+    String(stateAt(pod.changes, ms)?.containers.map(({ restarts }) => restarts));
   return result.faults.some((fault) => {
     if (timeMs < fault.fromMs || timeMs >= (fault.healedMs ?? fault.toMs)) return false;
     if (fault.kind === 'node') return fault.node !== undefined && fault.node === pod.node;
@@ -66,11 +66,11 @@ export function isUnresponsive({ result }: Row, pod: PodRecord, timeMs: number):
  */
 export function canServe(row: Row, pod: PodRecord, timeMs: number): boolean {
   const exists = pod.removedMs === undefined || timeMs < pod.removedMs;
-  return exists && at(pod.changes, timeMs)?.isReady === true && !isUnresponsive(row, pod, timeMs);
+  return exists && stateAt(pod.changes, timeMs)?.isReady === true && !isUnresponsive(row, pod, timeMs);
 }
 
 export function isAvailable(row: Row, pod: PodRecord, timeMs: number): boolean {
-  return canServe(row, pod, timeMs) && !at(pod.changes, timeMs)?.isTerminating;
+  return canServe(row, pod, timeMs) && !stateAt(pod.changes, timeMs)?.isTerminating;
 }
 
 export function isEndpoint(

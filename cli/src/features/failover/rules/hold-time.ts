@@ -67,7 +67,7 @@ export function recoveryState(
   const sinceMs = gaps.at(-1)?.toMs ?? fault.fromMs;
   // A connection pool may retry a dead replica periodically. To avoid mistaking the pause between retries for
   // a recovery, wait for twice the longest pause.
-  const pauseMs = gaps.reduce((most, gap, at) => Math.max(most, gap.fromMs - (gaps[at - 1] ?? gap).toMs), 0);
+  const pauseMs = gaps.reduce((most, gap, index) => Math.max(most, gap.fromMs - (gaps[index - 1] ?? gap).toMs), 0);
   const neededMs = Math.max(recoveredAfterMs, Math.min(2 * pauseMs, holdMsMin));
   if (sinceMs > recoveryDeadlineMs(fault, expectations)) return 'overdue';
   const hasEnough = (operations.at(-recoveredOperationsMin)?.timeMs ?? 0) >= sinceMs;

@@ -153,11 +153,11 @@ export function heldTimes(steps: readonly Step[], endsMs: readonly number[]): nu
   return executedSteps.flatMap((step, index) => {
     if (step.do !== 'fault') return [];
     const healing = executedSteps.findIndex(
-      (later, at) => at > index && later.do === 'heal' && (later.as ?? step.as) === step.as,
+      (later, stepIndex) => stepIndex > index && later.do === 'heal' && (later.as ?? step.as) === step.as,
     );
     // After the last step, chaos-0 waits for the faults that have a duration.
     const expiries = executedSteps.map(
-      (other, at) => (endsMs[at] ?? 0) + (other.do === 'fault' ? (other.fault.durationMs ?? 0) : 0),
+      (other, stepIndex) => (endsMs[stepIndex] ?? 0) + (other.do === 'fault' ? (other.fault.durationMs ?? 0) : 0),
     );
     const releasedMs = healing < 0 ? Math.max(...expiries) : (endsMs[healing - 1] ?? 0);
     return releasedMs - (endsMs[index] ?? 0);

@@ -45,28 +45,28 @@ function checkOrder(item: Cursor<LimitRangeItem>, name: string): void {
   const [max, min, limit, request, ratio] = lists.map((list) => getField(item.fields[list], name));
   const exceeds = (a?: string, b?: string) =>
     a !== undefined && b !== undefined && compareQuantities(a, b) > 0;
-  const at = (list: (typeof lists)[number]) => item.at(list).at(name);
-  if (exceeds(min, max)) at('min').invalid(`min value ${min} is greater than max value ${max}`);
+  const cursorIn = (list: (typeof lists)[number]) => item.at(list).at(name);
+  if (exceeds(min, max)) cursorIn('min').invalid(`min value ${min} is greater than max value ${max}`);
   if (exceeds(min, request))
-    at('defaultRequest').invalid(`min value ${min} is greater than default request value ${request}`);
+    cursorIn('defaultRequest').invalid(`min value ${min} is greater than default request value ${request}`);
   if (exceeds(request, max))
-    at('defaultRequest').invalid(`default request value ${request} is greater than max value ${max}`);
+    cursorIn('defaultRequest').invalid(`default request value ${request} is greater than max value ${max}`);
   if (exceeds(request, limit))
-    at('defaultRequest').invalid(
+    cursorIn('defaultRequest').invalid(
       `default request value ${request} is greater than default limit value ${limit}`,
     );
   if (exceeds(min, limit))
-    at('default').invalid(`min value ${min} is greater than default value ${limit}`, min);
+    cursorIn('default').invalid(`min value ${min} is greater than default value ${limit}`, min);
   if (exceeds(limit, max))
-    at('default').invalid(`default value ${limit} is greater than max value ${max}`, max);
-  if (exceeds('1', ratio)) at('maxLimitRequestRatio').invalid(`ratio ${ratio} is less than 1`);
+    cursorIn('default').invalid(`default value ${limit} is greater than max value ${max}`, max);
+  if (exceeds('1', ratio)) cursorIn('maxLimitRequestRatio').invalid(`ratio ${ratio} is less than 1`);
   const maxToMinRatio = quantityValue(max) / quantityValue(min);
   if (ratio && min && max && quantityValue(ratio) > maxToMinRatio)
-    at('maxLimitRequestRatio').invalid(
+    cursorIn('maxLimitRequestRatio').invalid(
       `ratio ${ratio} is greater than max/min = ${maxToMinRatio.toFixed(6)}`,
     );
   if (!canOvercommit(name) && (exceeds(limit, request) || exceeds(request, limit)))
-    at('defaultRequest').invalid(
+    cursorIn('defaultRequest').invalid(
       `default value ${limit} must equal to defaultRequest value ${request} in ${name}`,
     );
 }

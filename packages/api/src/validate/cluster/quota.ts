@@ -66,13 +66,13 @@ function checkQuotaAmounts(amounts: Cursor<StringMap>): void {
 function checkScope(
   scope: string,
   limited: readonly string[],
-  at: Record<'name' | 'list', Cursor<unknown>>,
+  errorFields: Record<'name' | 'list', Cursor<unknown>>,
 ): void {
   const allowed = resourcesOfScope.get(scope);
-  if (allowed === undefined) at.name.invalid('unsupported scope');
+  if (allowed === undefined) errorFields.name.invalid('unsupported scope');
   else
     for (const name of limited)
-      if (!allowed.includes(name)) at.list.invalid('unsupported scope applied to resource');
+      if (!allowed.includes(name)) errorFields.list.invalid('unsupported scope applied to resource');
 }
 
 function checkConflicts(scopes: readonly string[], field: Cursor<unknown>): void {

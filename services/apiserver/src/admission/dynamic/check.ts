@@ -78,19 +78,19 @@ function policyNames(spec: PolicySpec, variables?: readonly Variable[]): CelDecl
 
 /** A policy variable may refer only to variables that are declared before it. */
 function variableErrors(spec: PolicySpec): FieldError[] {
-  return (spec?.variables ?? []).flatMap(({ expression: text }, at, all) =>
+  return (spec?.variables ?? []).flatMap(({ expression: text }, index, all) =>
     expressionErrors(policyExpressions, {
-      field: `spec.variables[${at}].expression`,
+      field: `spec.variables[${index}].expression`,
       text,
       wanted: 'dyn',
-      names: policyNames(spec, all.slice(0, at)),
+      names: policyNames(spec, all.slice(0, index)),
     }),
   );
 }
 
 function webhookErrors({ webhooks = [] }: WebhookConfiguration): FieldError[] {
-  return webhooks.flatMap(({ matchConditions = [] }, at) =>
-    conditionErrors(webhookExpressions, matchConditions, `webhooks[${at}]`, requestNames),
+  return webhooks.flatMap(({ matchConditions = [] }, index) =>
+    conditionErrors(webhookExpressions, matchConditions, `webhooks[${index}]`, requestNames),
   );
 }
 
@@ -102,8 +102,8 @@ function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
   return [
     ...conditionErrors(policyExpressions, matchConditions, 'spec', policyNames(spec)),
     ...variableErrors(spec),
-    ...validations.flatMap(({ expression, messageExpression }, at) => {
-      const field = `spec.validations[${at}]`;
+    ...validations.flatMap(({ expression, messageExpression }, index) => {
+      const field = `spec.validations[${index}]`;
       return [
         ...errorsOf(`${field}.expression`, expression, 'bool'),
         ...(messageExpression === undefined || messageExpression === ''
@@ -111,8 +111,8 @@ function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
           : errorsOf(`${field}.messageExpression`, messageExpression, 'string')),
       ];
     }),
-    ...auditAnnotations.flatMap(({ valueExpression }, at) =>
-      errorsOf(`spec.auditAnnotations[${at}].valueExpression`, valueExpression, 'one of [string null_type]'),
+    ...auditAnnotations.flatMap(({ valueExpression }, index) =>
+      errorsOf(`spec.auditAnnotations[${index}].valueExpression`, valueExpression, 'one of [string null_type]'),
     ),
   ];
 }
@@ -127,7 +127,7 @@ function mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): FieldError[] {
     ...(mutations.length > 0
       ? []
       : [fieldErrors.required('spec.mutations', 'mutations must contain at least one item')]),
-    ...mutations.flatMap((mutation, at) => mutationErrors(mutation, `spec.mutations[${at}]`, names)),
+    ...mutations.flatMap((mutation, index) => mutationErrors(mutation, `spec.mutations[${index}]`, names)),
   ];
 }
 
@@ -180,9 +180,9 @@ function conditionErrors(
   parentField: string,
   names: CelDeclarations,
 ): FieldError[] {
-  return conditions.flatMap(({ expression }, at) =>
+  return conditions.flatMap(({ expression }, index) =>
     expressionErrors(expressions, {
-      field: `${parentField}.matchConditions[${at}].expression`,
+      field: `${parentField}.matchConditions[${index}].expression`,
       text: expression,
       wanted: 'bool',
       names,

@@ -58,9 +58,9 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
     });
     return found.length === 0 ? [] : [{ fieldRef, warning: found.join('\n') }];
   };
-  return validations.flatMap(({ expression, messageExpression }, at) => [
-    ...warn(`spec.validations[${at}].expression`, expression),
-    ...warn(`spec.validations[${at}].messageExpression`, messageExpression),
+  return validations.flatMap(({ expression, messageExpression }, index) => [
+    ...warn(`spec.validations[${index}].expression`, expression),
+    ...warn(`spec.validations[${index}].messageExpression`, messageExpression),
   ]);
 }
 
@@ -93,8 +93,8 @@ function withVariables(
 }
 
 function kindOf({ customKind }: Served, apiVersion = '', kind = ''): KindInfo | undefined {
-  const at = apiVersion.indexOf('/');
-  const [group, version] = [apiVersion.slice(0, Math.max(0, at)), apiVersion.slice(at + 1)];
+  const slashIndex = apiVersion.indexOf('/');
+  const [group, version] = [apiVersion.slice(0, Math.max(0, slashIndex)), apiVersion.slice(slashIndex + 1)];
   return findKind({ group, version, kind }) ?? customKind?.(group, version, kind);
 }
 

@@ -102,9 +102,9 @@ function* unlistedSecrets(spec: PodSpec, account: ServiceAccount): Iterable<stri
   yield* unlistedInEnvironment('init container', spec.initContainers, account);
   yield* unlistedInEnvironment('container', spec.containers, account);
   const pulls = new Set(account.imagePullSecrets?.map(({ name }) => name));
-  for (const [at, { name = '' }] of (spec.imagePullSecrets ?? []).entries())
+  for (const [index, { name = '' }] of (spec.imagePullSecrets ?? []).entries())
     if (!pulls.has(name))
-      yield `imagePullSecrets[${at}].name="${name}" ${notAllowed(account, 'imagePullSecret')}`;
+      yield `imagePullSecrets[${index}].name="${name}" ${notAllowed(account, 'imagePullSecret')}`;
 }
 
 function* unlistedInEnvironment(

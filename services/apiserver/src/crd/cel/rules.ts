@@ -198,9 +198,9 @@ class Compiler {
     const environments = [type, optionalOf(type)].map(
       (oldSelf) => new CelEnvironment({ variables: { self: type, oldSelf } }),
     );
-    const rules = validations.flatMap((rule, at) => {
+    const rules = validations.flatMap((rule, index) => {
       const environment = environments[rule.optionalOldSelf === true ? 1 : 0];
-      const path = `${place.path}.x-kubernetes-validations[${at}]`;
+      const path = `${place.path}.x-kubernetes-validations[${index}]`;
       return environment === undefined
         ? []
         : this.#rule(environment, { schema, found }, rule, { ...place, path });
@@ -331,11 +331,11 @@ class RuleEvaluator {
     if (value === null || value === undefined || this.#stopped) return;
     this.#rules(node, parent);
     if (Array.isArray(value) && node.items !== undefined)
-      for (const [at, item] of value.entries())
+      for (const [index, item] of value.entries())
         this.node(node.items, {
           value: item,
           old: oldItem(node.schema, old, item),
-          path: `${path}[${at}]`,
+          path: `${path}[${index}]`,
           parent,
         });
     if (!isObject(value)) return;

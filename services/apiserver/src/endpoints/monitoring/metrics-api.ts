@@ -202,10 +202,10 @@ function commonFields(
   },
   { timeMs, windowMs }: Report,
 ) {
-  const at = timestamp(timeMs);
+  const measuredAt = timestamp(timeMs);
   return {
-    metadata: { ...metadata, creationTimestamp: at },
-    timestamp: at,
+    metadata: { ...metadata, creationTimestamp: measuredAt },
+    timestamp: measuredAt,
     window: `${windowMs / 1000}s`,
   };
 }

@@ -62,12 +62,12 @@ function orderErrors(before: PodSpec, wanted: PodSpec): FieldError[] {
     const [old = [], sent = []] = [before[list], wanted[list]];
     if (old.length !== sent.length)
       return [fieldErrors.forbidden(`spec.${list}`, `${list} may not be added or removed on resize`)];
-    return old.flatMap(({ name }, at) =>
-      name === sent[at]?.name
+    return old.flatMap(({ name }, index) =>
+      name === sent[index]?.name
         ? []
         : [
             fieldErrors.forbidden(
-              `spec.${list}[${at}].name`,
+              `spec.${list}[${index}].name`,
               `${list} may not be renamed or reordered on resize`,
             ),
           ],

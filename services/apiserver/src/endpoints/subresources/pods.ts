@@ -88,9 +88,9 @@ async function bind(request: ObjectCall, object: JsonObject): Promise<void> {
     pod.spec.nodeName = node;
     if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations };
     const conditions = pod.status?.conditions ?? [];
-    const at = conditions.findIndex(({ type }) => type === 'PodScheduled');
+    const conditionIndex = conditions.findIndex(({ type }) => type === 'PodScheduled');
     const lastTransitionTime = timestamp(world.clock.nowMs());
-    conditions[at < 0 ? conditions.length : at] = {
+    conditions[conditionIndex < 0 ? conditions.length : conditionIndex] = {
       type: 'PodScheduled',
       status: 'True',
       lastTransitionTime,

@@ -77,10 +77,10 @@ async function requestErrors(
   const exact = requests.map(({ exactly }) => exactly ?? {});
   return [
     ...(await adminErrors(object, exact, 'spec.devices.requests', findNamespace)),
-    ...requests.flatMap(({ exactly, firstAvailable = [] }, at) => [
-      ...selectorErrors(exactly?.selectors, `${field}.devices.requests[${at}].exactly`),
+    ...requests.flatMap(({ exactly, firstAvailable = [] }, requestIndex) => [
+      ...selectorErrors(exactly?.selectors, `${field}.devices.requests[${requestIndex}].exactly`),
       ...firstAvailable.flatMap(({ selectors }, index) =>
-        selectorErrors(selectors, `${field}.devices.requests[${at}].firstAvailable[${index}]`),
+        selectorErrors(selectors, `${field}.devices.requests[${requestIndex}].firstAvailable[${index}]`),
       ),
     ]),
   ];
@@ -93,17 +93,17 @@ async function adminErrors(
   field: string,
   findNamespace: FindNamespace,
 ): Promise<FieldError[]> {
-  const at = uses.findIndex(({ adminAccess }) => adminAccess);
-  if (at < 0) return [];
+  const adminIndex = uses.findIndex(({ adminAccess }) => adminAccess);
+  if (adminIndex < 0) return [];
   const namespace = await findNamespace(metadata.namespace ?? '');
   return namespace?.metadata.labels?.[adminLabel] === 'true'
     ? []
-    : [fieldErrors.forbidden(`${field}[${at}].adminAccess`, adminText)];
+    : [fieldErrors.forbidden(`${field}[${adminIndex}].adminAccess`, adminText)];
 }
 
 function selectorErrors(selectors: readonly DeviceSelector[] | undefined, field: string): FieldError[] {
-  return (selectors ?? []).flatMap(({ cel: { expression = '' } = {} }, at) =>
-    expressionErrors(expression, `${field}.selectors[${at}].cel.expression`),
+  return (selectors ?? []).flatMap(({ cel: { expression = '' } = {} }, index) =>
+    expressionErrors(expression, `${field}.selectors[${index}].cel.expression`),
   );
 }
 

@@ -90,12 +90,12 @@ function inferFamilies(spec: ServiceSpec, families: readonly IpFamily[]): FieldE
   if (clusterIPs[0] === 'None') return [];
   const inferred = clusterIPs.map(ipFamilyOf);
   spec.ipFamilies = [...ipFamilies, ...inferred.slice(ipFamilies.length)];
-  return inferred.flatMap((family, at) =>
-    at < ipFamilies.length || families.includes(family)
+  return inferred.flatMap((family, index) =>
+    index < ipFamilies.length || families.includes(family)
       ? []
       : [
           fieldErrors.invalid(
-            `spec.clusterIPs[${at}]`,
+            `spec.clusterIPs[${index}]`,
             clusterIPs,
             `${family} is not configured on this cluster`,
           ),
@@ -109,8 +109,8 @@ function missingFamilies(spec: ServiceSpec, families: readonly string[]): FieldE
     const text = 'this cluster is not configured for dual-stack services';
     errors.push(fieldErrors.invalid('spec.ipFamilyPolicy', spec.ipFamilyPolicy, text));
   }
-  for (const [at, family] of (spec.ipFamilies ?? []).entries())
+  for (const [index, family] of (spec.ipFamilies ?? []).entries())
     if (!families.includes(family))
-      errors.push(fieldErrors.invalid(`spec.ipFamilies[${at}]`, family, 'not configured on this cluster'));
+      errors.push(fieldErrors.invalid(`spec.ipFamilies[${index}]`, family, 'not configured on this cluster'));
   return errors;
 }

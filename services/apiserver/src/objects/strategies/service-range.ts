@@ -34,7 +34,7 @@ export class ServiceRange {
   }
 
   /** Returns the address at an offset. Offset 0 is the network address. */
-  at(index: number): string {
+  addressAt(index: number): string {
     return addressInCidr(this.#cidr, index) ?? '';
   }
 
@@ -43,7 +43,7 @@ export class ServiceRange {
     const parsed = parseIp(address);
     if (parsed === undefined || !containsIp(this.#cidr, parsed)) return false;
     const isNetwork = parsed.bits === networkOf(this.#cidr).bits;
-    return !isNetwork && (this.family === 'IPv6' || formatIp(parsed) !== this.at(sizeOfCidr(this.#cidr) - 1));
+    return !isNetwork && (this.family === 'IPv6' || formatIp(parsed) !== this.addressAt(sizeOfCidr(this.#cidr) - 1));
   }
 
   /** The positions from which Services get an address automatically. */

@@ -63,7 +63,7 @@ export class ServiceAllocator {
 
   /** The first address of the first range belongs to the Service `kubernetes`. */
   get firstAddress(): string {
-    return this.#ranges[0]?.at(1) ?? '';
+    return this.#ranges[0]?.addressAt(1) ?? '';
   }
 
   /** The Service CIDRs, starting with the default IP family. */
@@ -154,12 +154,12 @@ export class ServiceAllocator {
     if (spec.clusterIP === 'None') return [];
     const errors: FieldError[] = [];
     const addresses = [...(spec.clusterIPs ?? [])];
-    for (const [at, family] of (spec.ipFamilies ?? []).entries()) {
+    for (const [index, family] of (spec.ipFamilies ?? []).entries()) {
       const range = this.#ranges.find((candidate) => candidate.family === family);
-      if (addresses[at] !== undefined) errors.push(...(await this.#addressErrors(addresses, at, held)));
+      if (addresses[index] !== undefined) errors.push(...(await this.#addressErrors(addresses, index, held)));
       // If the cluster no longer has the Service's second family, the Service keeps the family but gets no
       // address.
-      else if (range !== undefined) addresses[at] = await this.#findFreeAddress(range);
+      else if (range !== undefined) addresses[index] = await this.#findFreeAddress(range);
     }
     spec.clusterIPs = addresses;
     spec.clusterIP = addresses[0];
@@ -216,10 +216,10 @@ export class ServiceAllocator {
 
   async #addressErrors(
     addresses: readonly string[],
-    at: number,
+    index: number,
     held: ReadonlySet<string>,
   ): Promise<FieldError[]> {
-    const address = addresses[at] ?? '';
+    const address = addresses[index] ?? '';
     const key = addressKey(address);
     if (held.has(key)) return [];
     const failed = (why: string) => [
@@ -293,9 +293,9 @@ export class ServiceAllocator {
     const findFreeIn = async (range: ServiceRange): Promise<string | undefined> => {
       const { first, count } = range.automatic;
       for (;;) {
-        const free = count > 0 ? this.#pick(count, (at) => !taken.has(range.at(first + at))) : undefined;
+        const free = count > 0 ? this.#pick(count, (index) => !taken.has(range.addressAt(first + index))) : undefined;
         if (free === undefined) return undefined;
-        const address = range.at(first + free);
+        const address = range.addressAt(first + free);
         if (range.serves(address) && !(await this.#isTaken(`${objectPrefix}${address}`))) return address;
         taken.add(address);
       }
@@ -318,18 +318,18 @@ export class ServiceAllocator {
     const { first: nodePortMin, last: nodePortMax } = this.#nodePorts.range ?? nodePortRangeDefault;
     const count = nodePortMax - nodePortMin + 1;
     const free =
-      this.#pick(count, (at) => isFree(nodePortMin + at) && !preferred.includes(nodePortMin + at)) ??
-      this.#pick(count, (at) => isFree(nodePortMin + at));
+      this.#pick(count, (index) => isFree(nodePortMin + index) && !preferred.includes(nodePortMin + index)) ??
+      this.#pick(count, (index) => isFree(nodePortMin + index));
     if (free === undefined) throw statusErrors.internal('failed to allocate a nodePort: range is full');
     return nodePortMin + free;
   }
 
   /** Returns the first free position after a random start. */
-  #pick(count: number, isFree: (at: number) => boolean): number | undefined {
+  #pick(count: number, isFree: (index: number) => boolean): number | undefined {
     const start = this.#world.random.int(count);
     for (let step = 0; step < count; step += 1) {
-      const at = (start + step) % count;
-      if (isFree(at)) return at;
+      const index = (start + step) % count;
+      if (isFree(index)) return index;
     }
     return undefined;
   }

@@ -13,11 +13,11 @@ export const trustBundleStrategy: Strategy = {
 
 function bundleErrors(blocks: readonly PemBlock[]): string[] {
   if (blocks.length === 0) return ['at least one trust anchor must be provided'];
-  const faults = blocks.map(anchorError).flatMap((fault, at) => (fault ? `entry ${at} ${fault}` : []));
+  const faults = blocks.map(anchorError).flatMap((fault, index) => (fault ? `entry ${index} ${fault}` : []));
   if (faults.length > 0) return faults;
   const indicesByPem = new Map<string, number[]>();
-  for (const [at, { text }] of blocks.entries())
-    indicesByPem.set(text, [...(indicesByPem.get(text) ?? []), at]);
+  for (const [index, { text }] of blocks.entries())
+    indicesByPem.set(text, [...(indicesByPem.get(text) ?? []), index]);
   const repeated = [...indicesByPem.values()].filter(({ length }) => length > 1);
   return repeated.map((indices) => `duplicate trust anchor (indices [${indices.join(' ')}])`);
 }

@@ -59,14 +59,14 @@ function zoneOf(timeZone: string): Zone {
   }
   return (ms) => {
     const parts = new Map(format.formatToParts(ms).map((part) => [part.type, Number(part.value)]));
-    const at = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? 0;
-    const wallMs = Date.UTC(at('year'), at('month') - 1, at('day'), at('hour'), at('minute'), at('second'));
+    const partOf = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? 0;
+    const wallMs = Date.UTC(partOf('year'), partOf('month') - 1, partOf('day'), partOf('hour'), partOf('minute'), partOf('second'));
     const wall = new Date(wallMs);
     return {
-      month: at('month'),
-      day: at('day'),
-      hour: at('hour'),
-      minute: at('minute'),
+      month: partOf('month'),
+      day: partOf('day'),
+      hour: partOf('hour'),
+      minute: partOf('minute'),
       weekday: wall.getUTCDay(),
       offsetMs: wallMs - Math.floor(ms / 1_000) * 1_000,
     };

@@ -76,8 +76,8 @@ async function reconcile(
     for (const [reason, message] of ended) recordEvent(context, cronJob, 'Normal', reason, message);
   }
   const nowMs = context.world.clock.nowMs();
-  const at = cronJob.spec.suspend === true ? undefined : schedule?.next(nowMs);
-  if (at !== undefined) queue.addAfter(key, at - nowMs + graceMs);
+  const nextRunMs = cronJob.spec.suspend === true ? undefined : schedule?.next(nowMs);
+  if (nextRunMs !== undefined) queue.addAfter(key, nextRunMs - nowMs + graceMs);
   return undefined;
 }
 

@@ -117,8 +117,8 @@ export async function releasePods(
   pods: readonly Pod[],
   call: CallContext,
 ): Promise<void> {
-  for (let at = 0; at < pods.length; at += concurrentPatchesMax)
-    await Promise.all(pods.slice(at, at + concurrentPatchesMax).map((pod) => releasePod(context, pod, call)));
+  for (let offset = 0; offset < pods.length; offset += concurrentPatchesMax)
+    await Promise.all(pods.slice(offset, offset + concurrentPatchesMax).map((pod) => releasePod(context, pod, call)));
 }
 
 async function releasePod(context: ControllerContext, pod: Pod, call: CallContext): Promise<void> {

@@ -35,8 +35,8 @@ export interface FailureVerdict {
  */
 export function judgeFailure(job: Job, pod: Pod): FailureVerdict {
   const rules = job.spec?.podFailurePolicy?.rules ?? [];
-  for (const [at, rule] of rules.entries()) {
-    const message = matchRule(rule, pod, at);
+  for (const [ruleIndex, rule] of rules.entries()) {
+    const message = matchRule(rule, pod, ruleIndex);
     if (message === undefined) continue;
     const { action } = rule;
     if (action === 'FailJob' || action === 'FailIndex' || action === 'Ignore') return { action, message };
@@ -45,10 +45,10 @@ export function judgeFailure(job: Job, pod: Pod): FailureVerdict {
   return { action: 'Count', message: '' };
 }
 
-function matchRule(rule: PodFailurePolicyRule, pod: Pod, at: number): string | undefined {
+function matchRule(rule: PodFailurePolicyRule, pod: Pod, ruleIndex: number): string | undefined {
   const { namespace, name } = pod.metadata;
   const { onExitCodes, onPodConditions } = rule;
-  const suffix = `matching ${rule.action} rule at index ${at}`;
+  const suffix = `matching ${rule.action} rule at index ${ruleIndex}`;
   if (onExitCodes !== undefined) {
     const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
     for (const status of statuses) {
@@ -78,7 +78,7 @@ export function meetsSuccessPolicy(
   spec: JobSpec | undefined,
   completed: ReadonlySet<number>,
 ): string | undefined {
-  for (const [at, rule] of (spec?.successPolicy?.rules ?? []).entries()) {
+  for (const [ruleIndex, rule] of (spec?.successPolicy?.rules ?? []).entries()) {
     const wanted =
       rule.succeededIndexes === undefined
         ? undefined
@@ -86,7 +86,7 @@ export function meetsSuccessPolicy(
     const done =
       wanted === undefined ? completed.size : [...wanted].filter((index) => completed.has(index)).length;
     const needed = rule.succeededCount ?? wanted?.size ?? Number.POSITIVE_INFINITY;
-    if (done >= needed) return `Matched rules at index ${at}`;
+    if (done >= needed) return `Matched rules at index ${ruleIndex}`;
   }
   return undefined;
 }

@@ -32,7 +32,7 @@ export function findFreePodCidr(range: string, taken: readonly string[], last = 
   const overlaps = (subnet: Cidr) =>
     others.some((other) => containsCidr(other, subnet) || containsCidr(subnet, other));
   const length = Math.min(subnetsMax, sizeOfCidr(whole) / nodeSize);
-  const subnets = Array.from({ length }, (_, at) => `${addressInCidr(whole, at * nodeSize)}/${nodePrefix}`);
+  const subnets = Array.from({ length }, (_, index) => `${addressInCidr(whole, index * nodeSize)}/${nodePrefix}`);
   const first = subnets.indexOf(last) + 1;
   return [...subnets.slice(first), ...subnets.slice(0, first)].find((text) => {
     const subnet = parseCidr(text);

@@ -96,7 +96,7 @@ async function reconcile(
   recordProblems(context, budget, { pods, expected }, call.trace);
   if (!sameStatus(disruptionBudgetKind, status, budget.status))
     await context.client.for<Budget>(disruptionBudgetKind).updateStatus({ ...budget, status }, call);
-  for (const at of Object.values(disrupted)) queue.addAfter(key, Date.parse(at) + deletionTimeoutMs - nowMs);
+  for (const grantedAt of Object.values(disrupted)) queue.addAfter(key, Date.parse(grantedAt) + deletionTimeoutMs - nowMs);
   return undefined;
 }
 
@@ -129,7 +129,7 @@ function stillDisrupted(budget: Budget, pods: readonly Pod[], nowMs: number): Re
   );
   return Object.fromEntries(
     Object.entries(budget.status?.disruptedPods ?? {}).filter(
-      ([name, at]) => names.has(name) && nowMs - Date.parse(at) < deletionTimeoutMs,
+      ([name, grantedAt]) => names.has(name) && nowMs - Date.parse(grantedAt) < deletionTimeoutMs,
     ),
   );
 }

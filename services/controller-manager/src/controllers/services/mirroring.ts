@@ -54,9 +54,9 @@ function isMirrored({ metadata: { labels, annotations } }: Endpoints, service: S
 
 function groupsOf({ subsets = [] }: Endpoints): EndpointGroup[] {
   return subsets.flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => {
-    const all = [...addresses, ...notReadyAddresses].slice(0, endpointsMax).map(({ ip, ...rest }, at) => ({
+    const all = [...addresses, ...notReadyAddresses].slice(0, endpointsMax).map(({ ip, ...rest }, index) => ({
       family: ipFamilyOf(ip),
-      endpoint: { addresses: [standardIp(ip)], conditions: { ready: at < addresses.length }, ...rest },
+      endpoint: { addresses: [standardIp(ip)], conditions: { ready: index < addresses.length }, ...rest },
     }));
     return [...new Set(all.map(({ family }) => family))].map((addressType) => ({
       addressType,

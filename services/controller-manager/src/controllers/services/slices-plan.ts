@@ -90,8 +90,8 @@ function recycleSlices(plan: SlicesPlan): SlicesPlan {
   const update = [...plan.update];
   const remove = [...plan.remove];
   for (const group of plan.create) {
-    const at = remove.findIndex(({ addressType }) => addressType === group.addressType);
-    const [slice] = at < 0 ? [] : remove.splice(at, 1);
+    const index = remove.findIndex(({ addressType }) => addressType === group.addressType);
+    const [slice] = index < 0 ? [] : remove.splice(index, 1);
     if (slice === undefined) create.push(group);
     else update.push({ slice, group });
   }

@@ -25,10 +25,10 @@ function withDaemonTolerations(pod: Pod): Toleration[] {
     pod.spec?.hostNetwork === true ? [['node.kubernetes.io/network-unavailable', 'NoSchedule'] as const] : [];
   const tolerations = [...(pod.spec?.tolerations ?? [])];
   for (const [key, effect] of [...tolerated, ...network]) {
-    const at = tolerations.findIndex(
+    const index = tolerations.findIndex(
       (existing) => existing.key === key && existing.effect === effect && existing.operator === 'Exists',
     );
-    tolerations[at < 0 ? tolerations.length : at] = { key, operator: 'Exists', effect };
+    tolerations[index < 0 ? tolerations.length : index] = { key, operator: 'Exists', effect };
   }
   return tolerations;
 }

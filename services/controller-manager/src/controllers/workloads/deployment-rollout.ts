@@ -101,9 +101,9 @@ export function scaleProportionally(
     added += share;
     return { set, replicas: sizeOf(set) + share };
   });
-  return steps.map(({ set, replicas }, at) => ({
+  return steps.map(({ set, replicas }, index) => ({
     set,
-    replicas: Math.max(0, at === 0 ? replicas + toAdd - added : replicas),
+    replicas: Math.max(0, index === 0 ? replicas + toAdd - added : replicas),
   }));
 }
 

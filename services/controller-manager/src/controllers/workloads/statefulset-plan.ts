@@ -36,9 +36,9 @@ export function layOut(set: StatefulSet, pods: readonly Pod[]): Layout {
     const ordinal = ordinalOf(set, pod.metadata.name);
     if (ordinal !== undefined) byOrdinal.set(ordinal, pod);
   }
-  const slots = Array.from({ length: end - start }, (_, at) => ({
-    ordinal: start + at,
-    pod: byOrdinal.get(start + at),
+  const slots = Array.from({ length: end - start }, (_, offset) => ({
+    ordinal: start + offset,
+    pod: byOrdinal.get(start + offset),
   }));
   const condemned = [...byOrdinal]
     .filter(([ordinal]) => ordinal < start || ordinal >= end)

@@ -57,11 +57,11 @@ export function Entries(props: {
         )}
       </p>
       <ol class="entries">
-        {entries.map(({ target, title, text, isDone, badges }, at) => (
+        {entries.map(({ target, title, text, isDone, badges }, index) => (
           <li key={target}>
             <a class={`card entry ${isDone ? 'entry-done' : ''}`} href={target}>
               <span class="entry-number number" aria-hidden="true">
-                {isDone ? '✓' : at + 1}
+                {isDone ? '✓' : index + 1}
               </span>
               <h2>{title}</h2>
               <p>{text}</p>

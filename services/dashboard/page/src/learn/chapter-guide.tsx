@@ -20,8 +20,8 @@ export default function ChapterGuide() {
     if (isLast) markCompleted('chapter', name);
   }, [name, isLast]);
   if (chapter === undefined || section === undefined) return <Notice title="The course has no such page" />;
-  const at = chapters.indexOf(chapter);
-  const [previous, following] = at < 0 ? [] : [chapters[at - 1], chapters[at + 1]];
+  const chapterIndex = chapters.indexOf(chapter);
+  const [previous, following] = chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
   const show =
     (target: string | undefined, number = 1) =>
     () =>

@@ -114,11 +114,11 @@ function Label({ text, action }: { readonly text: string; readonly action: strin
 function Words({ text }: { readonly text: string }) {
   return (
     <span>
-      {text.split(/(\S+)/).map((part, at) =>
-        at % 2 === 0 ? (
+      {text.split(/(\S+)/).map((part, index) =>
+        index % 2 === 0 ? (
           part
         ) : (
-          <span class="command-word" key={at}>
+          <span class="command-word" key={index}>
             {part}
           </span>
         ),

@@ -42,11 +42,11 @@ export default function ExerciseGuide() {
     <MaterialLoader method={exerciseMethods.list}>
       {(list: ExerciseList) => {
         const exercises = easiestFirst(list.exercises);
-        const at = exercises.findIndex((exercise) => exercise.name === name);
-        const next = exercises.slice(at + 1).find((exercise) => whyUnavailable(exercise) === undefined);
+        const index = exercises.findIndex((exercise) => exercise.name === name);
+        const next = exercises.slice(index + 1).find((exercise) => whyUnavailable(exercise) === undefined);
         if (openExercise.value?.name === name)
           return <StartedExercise exercise={openExercise.value} next={next} />;
-        const exercise = exercises[at];
+        const exercise = exercises[index];
         return exercise === undefined ? (
           <Notice title={`There is no exercise '${name}'`} />
         ) : (
@@ -172,7 +172,7 @@ function StartedExercise(props: {
       )}
     </>
   );
-  const commands = solution?.map((command, at) => <Command key={at} text={command} />);
+  const commands = solution?.map((command, index) => <Command key={index} text={command} />);
   if (isRepaired)
     return (
       <ExerciseSlide key="repaired" exercise={exercise} foot={foot}>
@@ -190,9 +190,9 @@ function StartedExercise(props: {
         press <strong>Check</strong>.
       </p>
       <Command text={`kubectl get all -n ${exerciseNamespace}`} />
-      {hints.map((hint, at) => (
-        <Callout key={at} class="exercise-hint">
-          <strong>Hint {at + 1}.</strong> <WithCode text={hint} run={tools.value?.run} />
+      {hints.map((hint, index) => (
+        <Callout key={index} class="exercise-hint">
+          <strong>Hint {index + 1}.</strong> <WithCode text={hint} run={tools.value?.run} />
         </Callout>
       ))}
       {solution === undefined ? null : (
@@ -212,8 +212,8 @@ function CheckResult({ check: { passed, goals } }: { readonly check: ExerciseChe
     <Callout class={`exercise-check callout-${passed ? 'good' : 'warn'}`}>
       <strong>{passed ? 'Solved.' : 'Not solved yet.'}</strong>
       <ul class="lab-steps">
-        {goals.map(({ text, met, saw }, at) => (
-          <li key={at} class={`lab-step lab-${met ? 'passed' : 'failed'}`}>
+        {goals.map(({ text, met, saw }, index) => (
+          <li key={index} class={`lab-step lab-${met ? 'passed' : 'failed'}`}>
             <span class="lab-mark" role="img" aria-label={met ? 'met' : 'not met'} />
             <span>
               <WithCode text={text} />

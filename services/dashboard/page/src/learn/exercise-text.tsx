@@ -24,7 +24,7 @@ export function WithCode(props: {
       {text
         .replaceAll('\n', ' ')
         .split(/`([^`]+)`/)
-        .map((part, at) => (at % 2 === 0 ? prose(part) : codeOf(part)))}
+        .map((part, index) => (index % 2 === 0 ? prose(part) : codeOf(part)))}
     </>
   );
 }
@@ -32,8 +32,8 @@ export function WithCode(props: {
 export function Paragraphs({ text }: { readonly text: string }) {
   return (
     <>
-      {text.split(/\n\s*\n/).map((paragraph, at) => (
-        <p key={at}>
+      {text.split(/\n\s*\n/).map((paragraph, index) => (
+        <p key={index}>
           <WithCode text={paragraph} />
         </p>
       ))}

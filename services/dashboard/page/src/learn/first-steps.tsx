@@ -15,7 +15,7 @@ const { sections } = parseChapter('first-steps', markdown);
 export default function FirstSteps() {
   const page = Math.max(
     0,
-    sections.findIndex((_, at) => String(at) === guideParts.value[1]),
+    sections.findIndex((_, index) => String(index) === guideParts.value[1]),
   );
   const { title = '', blocks = [], stage = {} } = sections[page] ?? {};
   useStage(stage, String(page));

@@ -65,8 +65,8 @@ function CodeBlock({ code: { lang, text } }: { readonly code: Tokens.Code }) {
   const lines = text.split(/(?<!\\)\n/).filter((line) => line.trim() !== '');
   return (
     <div>
-      {lines.map((line, at) => (
-        <Command key={at} text={line} copyOnly={lang === 'bash'} />
+      {lines.map((line, index) => (
+        <Command key={index} text={line} copyOnly={lang === 'bash'} />
       ))}
       {lang === 'bash' && tab.value !== undefined ? (
         <p class="prose-note">These commands need kubelab installed on your machine.</p>
@@ -93,8 +93,8 @@ function Table({ table: { header, rows } }: { readonly table: Tokens.Table }) {
       <table class="table">
         <thead>
           <tr>
-            {header.map(({ tokens }, at) => (
-              <th key={at} scope="col">
+            {header.map(({ tokens }, index) => (
+              <th key={index} scope="col">
                 {tokens.map(elementOf)}
               </th>
             ))}
@@ -103,8 +103,8 @@ function Table({ table: { header, rows } }: { readonly table: Tokens.Table }) {
         <tbody>
           {rows.map((cells, row) => (
             <tr key={row}>
-              {cells.map(({ tokens }, at) => (
-                <td key={at}>{tokens.map(elementOf)}</td>
+              {cells.map(({ tokens }, index) => (
+                <td key={index}>{tokens.map(elementOf)}</td>
               ))}
             </tr>
           ))}

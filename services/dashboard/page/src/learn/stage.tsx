@@ -52,8 +52,8 @@ export function PartName(props: { readonly part: string | undefined; readonly ch
 export function TextWithPartNames({ text }: { readonly text: string }) {
   return (
     <>
-      {withPartNames(text, scene.value).map((piece, at) => (
-        <PartName key={at} part={piece.part}>
+      {withPartNames(text, scene.value).map((piece, index) => (
+        <PartName key={index} part={piece.part}>
           {piece.text}
         </PartName>
       ))}

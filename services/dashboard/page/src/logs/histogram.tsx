@@ -13,15 +13,15 @@ export function Histogram(props: {
 }) {
   const { histogram, onSelect } = props;
   const { counts, fromMs, bucketMs } = histogram;
-  /** `at` is the bucket under the pointer, and `from` is the bucket where a drag began. */
-  const [{ at, from }, setMarked] = useState<{ at?: number; from?: number | undefined }>({});
+  /** `cursorBucket` is the bucket under the pointer, and `from` is the bucket where a drag began. */
+  const [{ cursorBucket, from }, setMarked] = useState<{ cursorBucket?: number; from?: number | undefined }>({});
   const clamp = (bucket: number) => Math.max(0, Math.min(counts.length - 1, bucket));
   const bucketOf = (event: { clientX: number; currentTarget: Element }) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
     return clamp(Math.floor(((event.clientX - left) / width) * counts.length));
   };
   const [first, last] =
-    at === undefined ? [0, counts.length - 1] : [Math.min(at, from ?? at), Math.max(at, from ?? at)];
+    cursorBucket === undefined ? [0, counts.length - 1] : [Math.min(cursorBucket, from ?? cursorBucket), Math.max(cursorBucket, from ?? cursorBucket)];
   const period = periodOf(histogram, [first, last]);
   const sum = counts.slice(first, last + 1).reduce((total, count) => total + count, 0);
   const summary = `${countText(sum)} ${sum === 1 ? 'line' : 'lines'} from ${momentText(period.sinceMs)} to ${momentText(period.untilMs)}`;
@@ -34,16 +34,16 @@ export function Histogram(props: {
         aria-label="Log lines over time. Enter selects a time range, and Shift+Arrow extends the range"
         aria-valuemin={0}
         aria-valuemax={counts.length - 1}
-        aria-valuenow={at ?? last}
+        aria-valuenow={cursorBucket ?? last}
         aria-valuetext={summary}
         onPointerDown={(event) => {
           if (event.button !== 0) return;
           event.currentTarget.setPointerCapture(event.pointerId);
-          setMarked({ at: bucketOf(event), from: bucketOf(event) });
+          setMarked({ cursorBucket: bucketOf(event), from: bucketOf(event) });
         }}
         onPointerMove={(event) => {
           const bucket = bucketOf(event);
-          setMarked((marked) => ({ ...marked, at: bucket }));
+          setMarked((marked) => ({ ...marked, cursorBucket: bucket }));
         }}
         onPointerUp={(event) => {
           if (event.button === 0) onSelect(periodOf(histogram, [from ?? bucketOf(event), bucketOf(event)]));
@@ -54,11 +54,11 @@ export function Histogram(props: {
           const step = arrowSteps[key];
           if (key === 'Enter') onSelect(period);
           if (step === undefined) return;
-          setMarked({ at: clamp((at ?? counts.length) + step), from: shiftKey ? (from ?? at) : undefined });
+          setMarked({ cursorBucket: clamp((cursorBucket ?? counts.length) + step), from: shiftKey ? (from ?? cursorBucket) : undefined });
         }}
       >
         <svg viewBox={`0 0 ${counts.length} ${height}`} preserveAspectRatio="none" aria-hidden="true">
-          {at === undefined ? null : (
+          {cursorBucket === undefined ? null : (
             <rect class="l-marked" x={first} width={last - first + 1} height={height} />
           )}
           <path d={barsPath(counts)} />
@@ -67,7 +67,7 @@ export function Histogram(props: {
       <figcaption class="muted number">
         <span>{momentText(fromMs)}</span>
         <span>
-          {at === undefined
+          {cursorBucket === undefined
             ? `${countText(sum)} in total, ${durationText(bucketMs)} per bar. Drag to select a time range`
             : summary}
         </span>
@@ -84,9 +84,9 @@ export function Histogram(props: {
 function barsPath(counts: readonly number[]): string {
   const most = Math.max(...counts);
   return counts
-    .map((count, at) => {
+    .map((count, index) => {
       if (count === 0) return '';
-      return `M${at + 0.08} ${height}v-${Math.max(4, Math.round((count / most) * (height - 6)))}h0.84V${height}z`;
+      return `M${index + 0.08} ${height}v-${Math.max(4, Math.round((count / most) * (height - 6)))}h0.84V${height}z`;
     })
     .join('');
 }

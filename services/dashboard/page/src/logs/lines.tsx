@@ -64,14 +64,14 @@ export function Lines(props: Pick<LogRows, 'rows' | 'firstNumber'> & { readonly 
       >
         <div class="o-log-all" style={{ height: `${rows.length * linePixels}px` }}>
           <div style={{ transform: `translateY(${first * linePixels}px)` }}>
-            {rows.slice(first, first + visible + 2 * overscan).map((row, at) =>
+            {rows.slice(first, first + visible + 2 * overscan).map((row, index) =>
               'gap' in row ? (
-                <div key={firstNumber + first + at} class="o-log-line l-gap">
+                <div key={firstNumber + first + index} class="o-log-line l-gap">
                   <span class="l-time">{clockText(row.gap.timeMs)}</span> {gapText(row.gap)}
                 </div>
               ) : (
                 <Row
-                  key={firstNumber + first + at}
+                  key={firstNumber + first + index}
                   line={row.line}
                   address={address}
                   isOpen={row.line === opened}
@@ -121,8 +121,8 @@ function Row(props: {
       )}
       <span class="l-text">
         {level === 'warn' || level === 'error' ? `${level}: ` : ''}
-        {splitAtMatches(start, plainTextOf(address.grep) ?? '').map((piece, at) =>
-          at % 2 === 1 ? <mark key={at}>{piece}</mark> : piece,
+        {splitAtMatches(start, plainTextOf(address.grep) ?? '').map((piece, index) =>
+          index % 2 === 1 ? <mark key={index}>{piece}</mark> : piece,
         )}
         {start.length < text.length ? ' …' : ''}
       </span>

@@ -50,14 +50,14 @@ export function chartOf(
   const heads = layout.bands.flatMap((band) => {
     const row = rows[band.row] ?? { heads: [], pods: [] };
     for (const machine of band.machines)
-      for (const [at, pod] of row.pods.filter((candidate) => machineOf(candidate) === machine.name).entries())
-        pods.set(pod.key, { pod, band, machine, ...podBox(band, machine, at) });
+      for (const [index, pod] of row.pods.filter((candidate) => machineOf(candidate) === machine.name).entries())
+        pods.set(pod.key, { pod, band, machine, ...podBox(band, machine, index) });
     const height = band.height / row.heads.length;
-    return row.heads.map((head, at) => ({
+    return row.heads.map((head, index) => ({
       head,
       band,
       x: band.x,
-      y: band.y + at * height,
+      y: band.y + index * height,
       width: headWidth,
       height,
     }));

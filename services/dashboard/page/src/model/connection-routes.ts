@@ -51,8 +51,8 @@ export function connectionRoutes(connection: Connection, chart: Chart): Connecti
   const isBroken = hasFailed(connection) || resultOf(connection) === 'stalled';
   const add = (end: Stop | undefined, isFailed: boolean) => {
     const shown = [...stops, end].filter((stop) => stop !== undefined);
-    const legs = shown.map((stop, at) =>
-      detourAround(chart.downMachines, cornersBetween(shown[at - 1], stop, chart)),
+    const legs = shown.map((stop, index) =>
+      detourAround(chart.downMachines, cornersBetween(shown[index - 1], stop, chart)),
     );
     const corners = legs.flat();
     const arrowheads = legs.map(arrowheadOf).join('');
@@ -178,7 +178,7 @@ function exitCorners(stop: Stop, gutterX: number): Point[] {
  * Returns the corners to a stop. The first corner is reached horizontally from the vertical line through
  * `at`.
  */
-function entryCorners(stop: Stop, at: Point, { from, gutterX }: { from: Stop; gutterX: number }): Point[] {
+function entryCorners(stop: Stop, origin: Point, { from, gutterX }: { from: Stop; gutterX: number }): Point[] {
   const { box } = stop;
   const middle = middleOf(box);
   const side = { x: box.x, y: middle.y };
@@ -186,7 +186,7 @@ function entryCorners(stop: Stop, at: Point, { from, gutterX }: { from: Stop; gu
     { x, y: fromY },
     { x, y: toY },
   ];
-  const isAdjacent = (machine: Machine) => Math.abs(machine.x - at.x) < railWidth;
+  const isAdjacent = (machine: Machine) => Math.abs(machine.x - origin.x) < railWidth;
   switch (stop.kind) {
     case 'entrance':
       return [middle];

@@ -30,14 +30,14 @@ export function stepsOf({ questions, hops }: Connection): ConnectionStep[] {
     actor,
     text: `connects from ${first.source} to ${first.destination}`,
   });
-  for (const [at, hop] of hops.entries()) {
+  for (const [hopIndex, hop] of hops.entries()) {
     steps.push({ afterMs: hop.startMs, actor: hop.by, text: taskOf(hop) });
     for (const attempt of hop.attempts) {
       const { result, policy, name } = attempt;
       const afterMs = hop.startMs + attempt.afterMs;
       // Skip a successful attempt if another hop follows, because that hop's step already shows who accepted
       // the connection.
-      if (result === 'connected' && hops[at + 1] !== undefined) continue;
+      if (result === 'connected' && hops[hopIndex + 1] !== undefined) continue;
       if (policy !== undefined && attempt === hop.attempts.at(-1))
         steps.push({
           afterMs,

@@ -27,7 +27,7 @@ export class ElectionTimers {
    * Returns the timer at a moment. It counts down from the previous report, or from the reset that the next
    * report shows. Returns undefined if the member has no timer at that time or there is no recent report.
    */
-  at(atMs: number): RaftElectionTimer | undefined {
+  timerAt(atMs: number): RaftElectionTimer | undefined {
     const index = this.#reports.findLastIndex((report) => report.atMs <= atMs);
     const [last, next] = [this.#reports[index], this.#reports[index + 1]];
     if (last?.timer === undefined || atMs - last.atMs > validMs) return undefined;

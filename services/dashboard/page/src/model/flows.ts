@@ -32,11 +32,11 @@ export class FlowReader {
   readonly #kinds: string[] = [];
 
   read({ edges, kinds, flow }: TrafficFrame): Flow[] {
-    for (const [at, edge] of edges.names.entries()) this.#edges[edges.first + at] = edge;
-    for (const [at, kind] of kinds.names.entries()) this.#kinds[kinds.first + at] = kind;
+    for (const [index, edge] of edges.names.entries()) this.#edges[edges.first + index] = edge;
+    for (const [index, kind] of kinds.names.entries()) this.#kinds[kinds.first + index] = kind;
     const flows: Flow[] = [];
-    for (let at = 0; at + 3 < flow.length; at += 4) {
-      const [edge = 0, kind = 0, messages = 0, bytes = 0] = flow.slice(at, at + 4);
+    for (let index = 0; index + 3 < flow.length; index += 4) {
+      const [edge = 0, kind = 0, messages = 0, bytes = 0] = flow.slice(index, index + 4);
       const [from = '', to = ''] = this.#edges[edge] ?? [];
       flows.push({ from, to, kind: this.#kinds[kind] ?? '', messages, bytes });
     }

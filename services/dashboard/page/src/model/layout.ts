@@ -225,7 +225,7 @@ function partsOf({
     hasVisitors,
     balancer,
     hasLargePods: false,
-    inZone: (zone) => above.filter((_name, at) => zones[at] === zone),
+    inZone: (zone) => above.filter((_name, index) => zones[index] === zone),
     sideCards: zones.filter((zone) => zone !== 'store' && zone !== 'api').length,
     hasControlPlane: above.length > 0,
   };
@@ -275,8 +275,8 @@ function rowOf(
   row: { readonly middle: number; readonly y: number; readonly width: number; readonly step: number },
 ): Placed[] {
   const { middle, y, width, step } = row;
-  return names.map((name, at) => {
-    const railX = middle + (at - (names.length - 1) / 2) * step;
+  return names.map((name, index) => {
+    const railX = middle + (index - (names.length - 1) / 2) * step;
     return { name, zone, railX, x: railX - width / 2, y, width, height: cardHeight };
   });
 }
@@ -294,16 +294,16 @@ function placeEtcdMembers(members: readonly string[], middle: number, room: numb
 
 function placeApiservers(
   names: readonly string[],
-  at: { middle: number; y: number },
+  position: { middle: number; y: number },
   room: number,
 ): Placed[] {
   const step = Math.min(apiWidth + 64, (room + gap) / Math.max(1, stepsOf(names.length)));
-  if (names.length <= inOneRowMax) return rowOf(names, 'api', { ...at, width: apiWidth, step });
-  return inTwoRows(rowOf(names, 'api', { ...at, width: apiWidthMin, step: step / 2 }), 8);
+  if (names.length <= inOneRowMax) return rowOf(names, 'api', { ...position, width: apiWidth, step });
+  return inTwoRows(rowOf(names, 'api', { ...position, width: apiWidthMin, step: step / 2 }), 8);
 }
 
 function inTwoRows(row: readonly Placed[], distance: number): Placed[] {
-  return row.map((place, at) => (at % 2 === 0 ? place : { ...place, y: place.y + cardHeight + distance }));
+  return row.map((place, index) => (index % 2 === 0 ? place : { ...place, y: place.y + cardHeight + distance }));
 }
 
 function placeSideColumns({ inZone }: Parts, width: number, top: number, isWide: boolean) {

@@ -137,8 +137,8 @@ export function machineLayout(contents: MachineContents, top: number, room: Size
     const ends = shapes.map((shape) => shape.y + shape.height + (isBare ? 0 : padding));
     const height =
       Math.max(ends.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tiers === 1 ? spare : 0)) - y;
-    const boxes = tierNodes.map(({ name, cards }, at): Machine => {
-      const x = left + gutterOf(contents) + at * (width + gap);
+    const boxes = tierNodes.map(({ name, cards }, index): Machine => {
+      const x = left + gutterOf(contents) + index * (width + gap);
       for (const card of cards) places.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });
       return { name, x, y, width, height, cardsHeight };
     });
@@ -226,10 +226,10 @@ function perLine(pod: Size, machineWidth: number): number {
 }
 
 /** Returns the box of the pod at index `at` in the cell where a band crosses a machine. */
-export function podBox({ pod, y }: Band, machine: Machine, at: number): Box {
+export function podBox({ pod, y }: Band, machine: Machine, index: number): Box {
   const [count, step] = [perLine(pod, machine.width), stepOf(pod)];
-  const x = machine.x + railWidth + (at % count) * step.width;
-  return { x, y: y + roomAbove(pod) + Math.floor(at / count) * step.height, ...pod };
+  const x = machine.x + railWidth + (index % count) * step.width;
+  return { x, y: y + roomAbove(pod) + Math.floor(index / count) * step.height, ...pod };
 }
 
 /** A guest is a component, such as a cloud-controller-manager, that shares a node's machine. */

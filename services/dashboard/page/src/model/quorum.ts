@@ -43,7 +43,7 @@ function votersOf(moments: readonly RaftMoment[]): readonly string[] {
  * is in the past.
  */
 export function quorumAt(history: RaftHistory, atMs: number, configured: readonly MemberState[]): Quorum {
-  const members = allMembers(history.at(atMs), configured);
+  const members = allMembers(history.membersAt(atMs), configured);
   const statuses = members.flatMap(({ status }) => status ?? []);
   const voters = votersOf(members);
   const needed = Math.floor(voters.length / 2) + 1;

@@ -105,7 +105,7 @@ export class RaftHistory {
   }
 
   /** Returns the members that the cluster had at `atMs`, with their statuses. */
-  at(atMs: number): RaftMoment[] {
+  membersAt(atMs: number): RaftMoment[] {
     return this.names.flatMap((name) => {
       const samples = this.#members.get(name) ?? [];
       const sample = latest(samples, atMs);
@@ -142,14 +142,14 @@ export class RaftHistory {
   }
 
   timerAt(name: string, atMs: number): RaftElectionTimer | undefined {
-    return this.#timers.get(name)?.at(atMs);
+    return this.#timers.get(name)?.timerAt(atMs);
   }
 
   /** Returns the time of the next change of any member after the moment, or of the previous one before it. */
   step(atMs: number, direction: 1 | -1): number | undefined {
     const times = [...this.#members.values()].flatMap((samples) => {
-      const at = indexAt(samples, direction === 1 ? atMs : atMs - 1);
-      const found = samples[direction === 1 ? at + 1 : at]?.atMs;
+      const index = indexAt(samples, direction === 1 ? atMs : atMs - 1);
+      const found = samples[direction === 1 ? index + 1 : index]?.atMs;
       return found === undefined ? [] : [found];
     });
     if (times.length === 0) return undefined;

@@ -44,7 +44,7 @@ export class Rates {
       .map(([key, slots]) => {
         const [a = '', b = ''] = key.split('|');
         // Leave out the current second, because it is not complete.
-        const done = slots.filter((_slot, at) => at !== this.#second % slots.length);
+        const done = slots.filter((_slot, index) => index !== this.#second % slots.length);
         const sum = (pick: (slot: Slot) => number) =>
           done.reduce((total, slot) => total + pick(slot), 0) / windowSeconds;
         return {

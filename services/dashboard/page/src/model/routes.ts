@@ -95,8 +95,8 @@ function laneOf(card: Placed, layout: Layout): Lane {
   const placeIn = (cards: readonly Placed[]) =>
     Math.max(0, cards.indexOf(card) + 0.5) / Math.max(1, cards.length);
   const depthIn = (cards: readonly Placed[]) => {
-    const at = cards.indexOf(card);
-    return at < 0 ? 0 : Math.min(2 * at, 2 * (cards.length - at) - 1) / cards.length;
+    const index = cards.indexOf(card);
+    return index < 0 ? 0 : Math.min(2 * index, 2 * (cards.length - index) - 1) / cards.length;
   };
   const share = placeIn(all) - 0.5;
   const y = bus.y + bus.height * depthIn(isWide ? [...left, ...right.toReversed()] : all);
@@ -205,9 +205,9 @@ function betweenMembers(a: Placed, b: Placed, layout: Layout): Route {
 
 /** Replaces each corner with an arc. */
 export function rounded(corners: Route): Route {
-  const points = corners.filter((point, at) => !isSame(point, corners[at - 1]));
-  return points.flatMap((corner, at) => {
-    const [before, after] = [points[at - 1], points[at + 1]];
+  const points = corners.filter((point, index) => !isSame(point, corners[index - 1]));
+  return points.flatMap((corner, index) => {
+    const [before, after] = [points[index - 1], points[index + 1]];
     if (before === undefined || after === undefined) return [corner];
     const towards = ({ x, y }: Point) => {
       const share = Math.min(0.5, cornerRadius / Math.hypot(x - corner.x, y - corner.y));
@@ -219,8 +219,8 @@ export function rounded(corners: Route): Route {
 
 /** Returns the points of a cubic Bézier curve. */
 function curve(start: Point, first: Point, second: Point, end: Point, steps = stepsOfCurve): Route {
-  return Array.from({ length: steps + 1 }, (_, at) => {
-    const t = at / steps;
+  return Array.from({ length: steps + 1 }, (_, index) => {
+    const t = index / steps;
     const [a, b, c, d] = [(1 - t) ** 3, 3 * (1 - t) ** 2 * t, 3 * (1 - t) * t ** 2, t ** 3];
     return {
       x: a * start.x + b * first.x + c * second.x + d * end.x,

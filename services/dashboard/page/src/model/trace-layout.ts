@@ -56,8 +56,8 @@ function depthOf({ children }: TraceNode): number {
 export function rowsOf(nodes: readonly TraceNode[], closed: ReadonlySet<string>): TraceRow[] {
   const rows: TraceRow[] = [];
   const visit = (list: readonly TraceNode[], depth: number, guides: readonly boolean[]) => {
-    list.forEach(({ span, children }, at) => {
-      const isLast = at === list.length - 1;
+    list.forEach(({ span, children }, index) => {
+      const isLast = index === list.length - 1;
       rows.push({ span, depth, hasChildren: children.length > 0, guides, isLast });
       if (!closed.has(span.spanId)) visit(children, depth + 1, depth === 0 ? [] : [...guides, !isLast]);
     });

@@ -17,8 +17,8 @@ export function trackOf(route: Route): Track {
   const points = [first];
   let length = 0;
   let untilNextPoint = spacing;
-  route.slice(1).forEach((to, at) => {
-    const from = route[at] ?? to;
+  route.slice(1).forEach((to, index) => {
+    const from = route[index] ?? to;
     const segmentLength = Math.hypot(to.x - from.x, to.y - from.y);
     for (; untilNextPoint <= segmentLength; untilNextPoint += spacing) {
       const done = untilNextPoint / segmentLength;
@@ -44,12 +44,12 @@ export function moveAlong(
     0,
     Math.min(length, position.back ? length - position.distance : position.distance),
   );
-  const at = Math.min(points.length - 2, Math.floor(distance / spacing));
-  const [from, to] = [points[at], points[at + 1]];
+  const index = Math.min(points.length - 2, Math.floor(distance / spacing));
+  const [from, to] = [points[index], points[index + 1]];
   if (from === undefined || to === undefined) return;
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const segmentLength = Math.hypot(dx, dy) || 1;
-  const rest = Math.min(segmentLength, distance - at * spacing);
+  const rest = Math.min(segmentLength, distance - index * spacing);
   const aside = position.back ? -position.aside : position.aside;
   out.x = from.x + (dx * rest - dy * aside) / segmentLength;
   out.y = from.y + (dy * rest + dx * aside) / segmentLength;

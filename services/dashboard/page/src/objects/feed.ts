@@ -299,5 +299,5 @@ export class Feed<Item extends { readonly key: string }> {
 const tableMediaType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
 function sameColumns(a: readonly Column[], b: readonly Column[]): boolean {
-  return a.length === b.length && a.every(({ name }, at) => name === b[at]?.name);
+  return a.length === b.length && a.every(({ name }, index) => name === b[index]?.name);
 }

@@ -15,7 +15,7 @@ export function KindPicker(props: {
   const input = useRef<HTMLInputElement>(null);
   const [open, setOpen] = useState(false);
   const [text, setText] = useState('');
-  const [at, setAt] = useState(0);
+  const [activeIndex, setAt] = useState(0);
   const found = open ? searchKinds(props.kinds, text) : [];
   const show = () => {
     setText('');
@@ -29,13 +29,13 @@ export function KindPicker(props: {
     input.current?.blur();
   };
   const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key === 'Enter') pick(found[at]);
+    if (event.key === 'Enter') pick(found[activeIndex]);
     else if (event.key === 'Escape') pick(undefined);
-    else if (event.key === 'ArrowDown') setAt(Math.min(found.length - 1, at + 1));
-    else if (event.key === 'ArrowUp') setAt(Math.max(0, at - 1));
+    else if (event.key === 'ArrowDown') setAt(Math.min(found.length - 1, activeIndex + 1));
+    else if (event.key === 'ArrowUp') setAt(Math.max(0, activeIndex - 1));
     else return;
     event.preventDefault();
-    document.getElementById(`${id}-${at}`)?.scrollIntoView({ block: 'nearest' });
+    document.getElementById(`${id}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' });
   };
   const title = props.current === undefined ? '' : kindKey(props.current);
   return (
@@ -48,7 +48,7 @@ export function KindPicker(props: {
         aria-expanded={open}
         aria-controls={`${id}-list`}
         aria-autocomplete="list"
-        aria-activedescendant={open && found.length > 0 ? `${id}-${at}` : undefined}
+        aria-activedescendant={open && found.length > 0 ? `${id}-${activeIndex}` : undefined}
         autocomplete="off"
         spellcheck={false}
         placeholder={title}
@@ -69,7 +69,7 @@ export function KindPicker(props: {
               key={kindKey(kind)}
               id={`${id}-${index}`}
               role="option"
-              aria-selected={index === at}
+              aria-selected={index === activeIndex}
               // A click would come too late: the input loses the focus first, which closes the list.
               onPointerDown={(event) => {
                 event.preventDefault();

@@ -194,7 +194,7 @@ export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[
 }
 
 function areSame(some: readonly PodCell[], others: readonly PodCell[]): boolean {
-  return some.length === others.length && some.every((pod, at) => pod === others[at]);
+  return some.length === others.length && some.every((pod, index) => pod === others[index]);
 }
 
 export function ToneLegend({ pods }: { readonly pods: readonly PodCell[] }) {
@@ -227,8 +227,8 @@ export function Tabs(props: {
     const step = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : 0;
     if (step === 0) return;
     event.preventDefault();
-    const at = props.tabs.findIndex(({ id }) => id === props.current);
-    const next = props.tabs[(at + step + props.tabs.length) % props.tabs.length];
+    const index = props.tabs.findIndex(({ id }) => id === props.current);
+    const next = props.tabs[(index + step + props.tabs.length) % props.tabs.length];
     if (next === undefined) return;
     props.onChange(next.id);
     row.current?.querySelector<HTMLElement>(`[data-tab="${next.id}"]`)?.focus();

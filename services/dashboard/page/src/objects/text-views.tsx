@@ -11,10 +11,10 @@ export function YamlText({ text }: { readonly text: string }) {
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys.
     <section class="o-yaml mono" tabIndex={0} aria-label="The object as YAML">
-      {lines.map((line, at) => (
-        <div key={at} class="o-line">
+      {lines.map((line, index) => (
+        <div key={index} class="o-line">
           <span class="o-number" aria-hidden="true">
-            {at + 1}
+            {index + 1}
           </span>
           <code>
             <YamlLine line={line} />
@@ -60,13 +60,13 @@ export function DiffText(props: {
       </figcaption>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so it must be reachable by keys. */}
       <section class="o-yaml mono" tabIndex={0} aria-label="Differences, line by line">
-        {lines.map((line, at) =>
+        {lines.map((line, index) =>
           line.kind === 'folded' ? (
-            <div key={at} class="o-folded">
+            <div key={index} class="o-folded">
               {counted(line.lines, 'equal line')}
             </div>
           ) : (
-            <div key={at} class={`o-line o-line-${line.kind}`}>
+            <div key={index} class={`o-line o-line-${line.kind}`}>
               <span class="o-number" aria-hidden="true">
                 {line.before ?? ''}
               </span>

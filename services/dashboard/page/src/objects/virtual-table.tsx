@@ -41,13 +41,13 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
   const last = Math.min(rows.length, Math.ceil((view.top + view.height) / rowPixels) + overscan);
   const now = nowMs.value;
   const template = useTemplate(columns, rows, now);
-  const at = rows.findIndex(({ key }) => key === active);
+  const activeIndex = rows.findIndex(({ key }) => key === active);
   const onKeyDown = (event: KeyboardEvent) => {
     // Ignore keys that are pressed on the sort buttons.
     if (event.target !== event.currentTarget) return;
     const page = Math.max(1, Math.floor(view.height / rowPixels) - 1);
-    const next = nextOf(event.key, at, rows.length, page);
-    const row = rows[next ?? at];
+    const next = nextOf(event.key, activeIndex, rows.length, page);
+    const row = rows[next ?? activeIndex];
     if (event.key === 'Enter' && row !== undefined) location.hash = linkOf(row).slice(1);
     if (next === undefined || row === undefined) return;
     event.preventDefault();
@@ -65,7 +65,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
       aria-label={label}
       aria-rowcount={rows.length + 1}
       aria-colcount={columns.length}
-      aria-activedescendant={at >= first && at < last ? `row-${active}` : undefined}
+      aria-activedescendant={activeIndex >= first && activeIndex < last ? `row-${active}` : undefined}
       tabIndex={0}
       onKeyDown={onKeyDown}
     >
@@ -87,7 +87,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
             <GridRow
               key={row.key}
               row={row}
-              at={first + index}
+              index={first + index}
               columns={columns}
               template={template}
               now={now}
@@ -104,7 +104,7 @@ export function VirtualTable({ label, columns, rows, order, onOrder, linkOf }: V
 
 function GridRow(props: {
   readonly row: Row;
-  readonly at: number;
+  readonly index: number;
   readonly columns: readonly Column[];
   readonly template: string;
   readonly now: number;
@@ -112,15 +112,15 @@ function GridRow(props: {
   readonly href: string;
   readonly onChoose: () => void;
 }) {
-  const { row, at, columns, template, now, active, href } = props;
+  const { row, index, columns, template, now, active, href } = props;
   return (
     <div
       class={`o-grid-row${row.deleting ? ' o-deleting' : ''}`}
       role="row"
       id={`row-${row.key}`}
-      aria-rowindex={at + 2}
+      aria-rowindex={index + 2}
       aria-selected={active}
-      style={{ gridTemplateColumns: template, transform: `translateY(${at * rowPixels}px)` }}
+      style={{ gridTemplateColumns: template, transform: `translateY(${index * rowPixels}px)` }}
       onClick={props.onChoose}
       onDblClick={() => {
         location.hash = href.slice(1);
@@ -167,12 +167,12 @@ function HeadCell(props: {
   );
 }
 
-function nextOf(key: string, at: number, count: number, page: number): number | undefined {
+function nextOf(key: string, index: number, count: number, page: number): number | undefined {
   const moves: Readonly<Record<string, number>> = {
-    ArrowDown: at + 1,
-    ArrowUp: at - 1,
-    PageDown: at + page,
-    PageUp: at - page,
+    ArrowDown: index + 1,
+    ArrowUp: index - 1,
+    PageDown: index + page,
+    PageUp: index - page,
     Home: 0,
     End: count - 1,
   };
@@ -203,9 +203,9 @@ function useTemplate(columns: readonly Column[], rows: readonly Row[], now: numb
   const isGrown = rows.length > 2 * cached.current.rows;
   if (cached.current.columns !== columns || cached.current.rows <= 0 || isGrown) {
     const sample = rows.slice(0, sampleRows);
-    const widths = columns.map((column, at) =>
+    const widths = columns.map((column, index) =>
       sample.reduce(
-        (most, row) => Math.max(most, cellText(row, column, at, now).length),
+        (most, row) => Math.max(most, cellText(row, column, index, now).length),
         column.name.length + 2,
       ),
     );

@@ -73,7 +73,7 @@ function Decisions({ pod }: { readonly pod: string }) {
   const [decisions, setDecisions] = useState<readonly Decision[] | undefined>(undefined);
   const [whatIf, setWhatIf] = useState<Decision | undefined>(undefined);
   const [error, setError] = useState('');
-  const [at, setAt] = useState(0);
+  const [attemptIndex, setAt] = useState(0);
   const names = schedulerNames();
   const fail = (failure: unknown) => setError(messageOf(failure));
   useEffect(() => {
@@ -102,7 +102,7 @@ function Decisions({ pod }: { readonly pod: string }) {
       </Notice>
     );
   if (decisions === undefined) return <Spinner what="decisions" />;
-  const shown = whatIf ?? decisions[at];
+  const shown = whatIf ?? decisions[attemptIndex];
   return (
     <>
       <div class="o-bar">
@@ -111,7 +111,7 @@ function Decisions({ pod }: { readonly pod: string }) {
             <span>Attempt</span>
             <select
               class="input"
-              value={at}
+              value={attemptIndex}
               onChange={(event) => {
                 setAt(Number(event.currentTarget.value));
                 setWhatIf(undefined);
@@ -258,8 +258,8 @@ function Matrix({ decision }: { readonly decision: Decision }) {
                     {row.nominated ? <span class="badge badge-warn"> nominated</span> : null}
                   </th>
                   <td class="number o-total">{row.total ?? ''}</td>
-                  {columns.map(({ plugin }, at) => (
-                    <Cell key={plugin} cell={row.cells[at] ?? { kind: 'none' }} best={best} />
+                  {columns.map(({ plugin }, index) => (
+                    <Cell key={plugin} cell={row.cells[index] ?? { kind: 'none' }} best={best} />
                   ))}
                 </tr>
               ))}

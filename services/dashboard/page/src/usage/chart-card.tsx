@@ -103,8 +103,8 @@ function usePlot(props: Props) {
   useEffect(() => plot.current?.setData(dataOf(chart, answer)), [answer]);
   useSignalEffect(() => {
     const series = highlighted.value;
-    const at = latest.current.chart.lines.findIndex((line) => line.series === series);
-    plot.current?.setSeries(at < 0 ? null : at + 1, { focus: true });
+    const index = latest.current.chart.lines.findIndex((line) => line.series === series);
+    plot.current?.setSeries(index < 0 ? null : index + 1, { focus: true });
   });
   return element;
 }
@@ -168,7 +168,7 @@ function CursorSlider({ chart, answer, cursor, label }: Props & { readonly label
   const { figure } = chart;
   const last = answer.points - 1;
   const point = pointOf(answer, cursor.value?.timeMs ?? Number.POSITIVE_INFINITY);
-  const timeOf = (at: number) => answer.startMs + Math.min(last, Math.max(0, at)) * answer.stepMs;
+  const timeOf = (index: number) => answer.startMs + Math.min(last, Math.max(0, index)) * answer.stepMs;
   const values = valuesAt(chart, point).map(
     ({ line, value }) => `${line.label} ${valueText(usageMetrics[figure].unit, value)}`,
   );

@@ -49,8 +49,8 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
     grid: { stroke: variable('--line'), width: 1 },
     ticks: { show: false },
   };
-  const series = chart.lines.map(({ series: at, label }): uPlot.Series => {
-    const stroke = variable(`--g-colour-${at % colours}`);
+  const series = chart.lines.map(({ series: seriesIndex, label }): uPlot.Series => {
+    const stroke = variable(`--g-colour-${seriesIndex % colours}`);
     const filter: uPlot.Series.Points.Filter = (plot, index) =>
       isolatedPoints(
         Array.from<number | null | undefined, number | null>(
@@ -58,7 +58,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
           (value) => value ?? null,
         ),
       );
-    const dash = dashes[Math.floor(at / colours) % dashes.length] ?? [];
+    const dash = dashes[Math.floor(seriesIndex / colours) % dashes.length] ?? [];
     return { label, stroke, dash, width: 1.5, points: { show: false, filter, size: 5, fill: stroke } };
   });
   const timeAt = (plot: uPlot, left: number) => plot.posToVal(left, 'x');

@@ -83,18 +83,18 @@ function Legend(props: { readonly usage: Usage; readonly highlighted: Signal<num
   };
   return (
     <ul class="g-legend" aria-label="Lines">
-      {answer.series.map((series, at) => (
-        <li key={labels[at]}>
+      {answer.series.map((series, seriesIndex) => (
+        <li key={labels[seriesIndex]}>
           <a
             href={linkWith(route.value.query, drillDown(address, series))}
-            onMouseEnter={highlight(at)}
-            onFocus={highlight(at)}
+            onMouseEnter={highlight(seriesIndex)}
+            onFocus={highlight(seriesIndex)}
             onMouseLeave={highlight(undefined)}
             onBlur={highlight(undefined)}
             onClick={highlight(undefined)}
           >
-            <span class={swatchOf(at)} />
-            {labels[at]}
+            <span class={swatchOf(seriesIndex)} />
+            {labels[seriesIndex]}
           </a>
         </li>
       ))}

@@ -24,8 +24,8 @@ export function CodeField(props: {
     <div class="code-field mono">
       <div class="code-sheet">
         <div class="code-lines" aria-hidden="true">
-          {props.text.split('\n').map((line, at) => (
-            <div key={at}>
+          {props.text.split('\n').map((line, index) => (
+            <div key={index}>
               <YamlLine line={line} />
             </div>
           ))}

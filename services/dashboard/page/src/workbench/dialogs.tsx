@@ -57,8 +57,8 @@ function Rewind() {
         onInput={(event) => setToMs(event.currentTarget.valueAsNumber)}
       />
       <ol class="rewind-inputs">
-        {inputs.toReversed().map(({ atMs, label }, at) => (
-          <li key={at}>
+        {inputs.toReversed().map(({ atMs, label }, index) => (
+          <li key={index}>
             <button type="button" aria-pressed={atMs >= toMs} title={label} onClick={() => setToMs(atMs)}>
               <span class="number muted">{stopwatchText(atMs)}</span> <code>{label}</code>
             </button>

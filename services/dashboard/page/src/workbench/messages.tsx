@@ -108,7 +108,7 @@ function OpenButton({ message }: { readonly message: PendingMessage }) {
 function NoMessage() {
   // Reading the signal re-renders this component whenever an etcd member reports its state.
   void raftChanges.value;
-  const leader = raftHistory.at(Number.POSITIVE_INFINITY).find(({ status }) => status?.role === 'leader');
+  const leader = raftHistory.membersAt(Number.POSITIVE_INFINITY).find(({ status }) => status?.role === 'leader');
   const isAboutElections = filter.value === 'election' && leader !== undefined;
   if (isAboutElections && passed.value.some(({ message }) => message.kind.includes('Vote')))
     return (

@@ -57,16 +57,16 @@ export function Terminal() {
           <div class="transcript-run" key={id} data-code={code}>
             <p class="transcript-line">{line}</p>
             <pre>
-              {output.map(({ stream, text }, at) => (
-                <span key={at} class={`transcript-${stream}`}>
+              {output.map(({ stream, text }, index) => (
+                <span key={index} class={`transcript-${stream}`}>
                   {text}
                 </span>
               ))}
             </pre>
           </div>
         ))}
-        {queued.value.map((line, at) => (
-          <p class="transcript-line muted" key={at}>
+        {queued.value.map((line, index) => (
+          <p class="transcript-line muted" key={index}>
             {line} (queued)
           </p>
         ))}

@@ -109,8 +109,8 @@ export class Proposals {
       return;
     }
     const appendedMs = this.#timer.nowMs();
-    proposals.forEach(({ resolve, reject }, at) => {
-      this.#appended.set(outcome.first + at, { resolve, reject, term: outcome.term, appendedMs });
+    proposals.forEach(({ resolve, reject }, offset) => {
+      this.#appended.set(outcome.first + offset, { resolve, reject, term: outcome.term, appendedMs });
     });
   }
 

@@ -62,6 +62,6 @@ function latestTerms(log: RaftLog): RaftTermStart[] {
   const first = Math.max(log.firstIndex, log.lastIndex - entriesMax + 1);
   return log
     .between(first, log.lastIndex)
-    .filter(({ term }, at, entries) => term !== entries[at - 1]?.term)
+    .filter(({ term }, position, entries) => term !== entries[position - 1]?.term)
     .map(({ index, term }) => ({ index, term }));
 }

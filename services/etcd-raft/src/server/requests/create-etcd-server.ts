@@ -326,7 +326,7 @@ class Publisher {
     if (known === undefined || this.#isPublishing || node.status().leader === undefined) return;
     const urls = this.#clientUrls;
     const same =
-      known.clientUrls.length === urls.length && known.clientUrls.every((url, at) => url === urls[at]);
+      known.clientUrls.length === urls.length && known.clientUrls.every((url, index) => url === urls[index]);
     if (known.name === name && same) {
       this.close();
       return;

@@ -251,7 +251,7 @@ async function pullSecrets({ pod, secret, event }: ImagePullerDependencies): Pro
   const names = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name]));
   const found: (PullSecretData | undefined)[] = [];
   for (const name of names) found.push(await secret(name));
-  const missing = names.filter((_, at) => found[at] === undefined);
+  const missing = names.filter((_, index) => found[index] === undefined);
   if (missing.length > 0)
     event(
       'Warning',

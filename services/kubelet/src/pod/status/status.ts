@@ -75,7 +75,7 @@ export function podStatus(pod: Pod, view: PodView): PodStatus {
     ...containerStatus(container, view.containers.get(container.name), 'ContainerCreating'),
     ready: false,
   }));
-  const sidecars = initStatuses.filter((_, at) => init[at] !== undefined && isSidecar(init[at]));
+  const sidecars = initStatuses.filter((_, index) => init[index] !== undefined && isSidecar(init[index]));
   const unready = [...sidecars, ...statuses].filter((status) => !status.ready).map((status) => status.name);
   const incomplete = init
     .filter((container) => !isInitialized(container, view.containers.get(container.name)))

@@ -24,8 +24,8 @@ function readProcFile(pid: number, name: string): string | undefined {
 export async function processDetails(pids: readonly number[]): Promise<ContainerDetails> {
   const stats: ((field: number) => number)[] = [];
   const ioTexts: (string | undefined)[] = [];
-  for (const [at, pid] of pids.entries()) {
-    if (at % readsMax === readsMax - 1) await setImmediate();
+  for (const [index, pid] of pids.entries()) {
+    if (index % readsMax === readsMax - 1) await setImmediate();
     stats.push(statFields(readProcFile(pid, 'stat') ?? ''));
     ioTexts.push(readProcFile(pid, 'io'));
   }

@@ -28,8 +28,8 @@ export async function processTable(): Promise<ProcessRow[] | undefined> {
   const pids = names?.filter((name) => /^\d+$/.test(name));
   if (pids === undefined || pids.length === 0) return undefined;
   const rows: ProcessRow[] = [];
-  for (let at = 0; at < pids.length; at += readsMax) {
-    for (const pid of pids.slice(at, at + readsMax)) {
+  for (let batchStart = 0; batchStart < pids.length; batchStart += readsMax) {
+    for (const pid of pids.slice(batchStart, batchStart + readsMax)) {
       const row = parseStat(readStat(pid));
       if (row !== undefined) rows.push(row);
     }
@@ -54,9 +54,9 @@ function readStat(pid: string): string {
  */
 export async function anonymousBytes(pids: readonly number[]): Promise<number> {
   let pages = 0;
-  for (let at = 0; at < pids.length; at += readsMax) {
+  for (let batchStart = 0; batchStart < pids.length; batchStart += readsMax) {
     const texts = pids
-      .slice(at, at + readsMax)
+      .slice(batchStart, batchStart + readsMax)
       .map((pid) => readFile(`/proc/${pid}/statm`, 'utf8').catch(() => ''));
     for (const text of await Promise.all(texts)) {
       const [, resident = 0, shared = 0] = text.split(' ').map(Number);

@@ -6,7 +6,7 @@ import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { addReplica, change, hostnameKey, spreadReplicas } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
 import { budgetsOf, hasPersistentVolume, resolveIntOrPercent } from '../settings.js';
-import { at, eventsOf, isHit, isInUse, nameOf, outagesOf, periodsWhere, podsOf } from '../timeline.js';
+import { stateAt, eventsOf, isHit, isInUse, nameOf, outagesOf, periodsWhere, podsOf } from '../timeline.js';
 
 const pendingMsMin = 10_000;
 
@@ -57,7 +57,7 @@ export function blockedRollout(row: Row, workload: WorkloadRecord): Finding[] {
     return [];
   if (resolveIntOrPercent(maxUnavailable, workload) >= 1 || !pods.some((pod) => isHit(fault, pod))) return [];
   const [obstacle] = [
-    ...pods.flatMap(({ changes }) => at(changes, fault.toMs)?.unschedulable ?? []),
+    ...pods.flatMap(({ changes }) => stateAt(changes, fault.toMs)?.unschedulable ?? []),
     ...[
       ...row.events.filter(
         ({ object, message }) =>
@@ -90,10 +90,10 @@ export function blockedReplacement(row: Row, workload: WorkloadRecord): Finding[
   const hasOutage = outagesOf(row, workload).some((outage) => symptomsIn(row, outage).length > 0);
   if (!mayBlockDrain && !hasOutage) return [];
   return podsOf(row, workload).flatMap((pod) =>
-    periodsWhere(row, [pod], (timeMs) => at(pod.changes, timeMs)?.unschedulable !== undefined)
+    periodsWhere(row, [pod], (timeMs) => stateAt(pod.changes, timeMs)?.unschedulable !== undefined)
       .filter(({ fromMs, toMs }) => toMs - fromMs >= pendingMsMin)
       .map(({ fromMs }): Finding => {
-        const message = withoutPreemption(at(pod.changes, fromMs)?.unschedulable ?? '');
+        const message = withoutPreemption(stateAt(pod.changes, fromMs)?.unschedulable ?? '');
         const isVolume = /volume/i.test(message);
         const isPinned =
           !isVolume &&

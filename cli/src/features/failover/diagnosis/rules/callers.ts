@@ -7,7 +7,7 @@ import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
 import { statefulReason } from '../settings.js';
 import {
-  at,
+  stateAt,
   isAvailable,
   isHit,
   isUnresponsive,
@@ -37,7 +37,7 @@ export function persistentErrors(row: Row, workload: WorkloadRecord): Finding[] 
   const pods = podsOf(row, workload);
   const isRoutable = (timeMs: number): boolean =>
     pods.some((pod) => isAvailable(row, pod, timeMs)) &&
-    !pods.some((pod) => isUnresponsive(row, pod, timeMs) && at(pod.changes, timeMs)?.isReady);
+    !pods.some((pod) => isUnresponsive(row, pod, timeMs) && stateAt(pod.changes, timeMs)?.isReady);
   return periodsWhere(row, pods, isRoutable).flatMap((routable): Finding[] => {
     const explains = symptomsIn(row, routable);
     const period = {

@@ -9,7 +9,7 @@ import { addReadinessProbe, containerChange, replaceHandler } from '../remedies.
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
 import { probeText, serverOf } from '../settings.js';
 import {
-  at,
+  stateAt,
   canServe,
   eventsOf,
   isHit,
@@ -38,7 +38,7 @@ function symptomsSince(row: Row, fromMs: number): Attempt[] | undefined {
 
 /** Returns the container's latest start before `timeMs`. */
 function startOf({ changes }: PodRecord, name: string, timeMs: number): number {
-  const restarts = at(changes, timeMs)?.containers.find((item) => item.name === name)?.restarts;
+  const restarts = stateAt(changes, timeMs)?.containers.find((item) => item.name === name)?.restarts;
   const first = changes.find(({ containers }) =>
     containers.some((item) => item.name === name && item.restarts === restarts && item.state === 'Running'),
   );
@@ -48,7 +48,7 @@ function startOf({ changes }: PodRecord, name: string, timeMs: number): number {
 export function exitingContainer(row: Row, workload: WorkloadRecord): Finding[] {
   return podsOf(row, workload).flatMap((pod): Finding[] => {
     if (probeKillOf(row, workload, pod) !== undefined) return [];
-    const before = at(pod.changes, row.startMs)?.containers ?? [];
+    const before = stateAt(pod.changes, row.startMs)?.containers ?? [];
     const exits = pod.changes
       .filter(({ timeMs, isTerminating }) => timeMs > row.startMs && !isTerminating)
       .flatMap(({ timeMs, containers }) =>
@@ -107,7 +107,7 @@ function probeKillOf(row: Row, { spec }: WorkloadRecord, pod: PodRecord): ProbeK
   if (event !== undefined && named !== undefined) return { pod, container: named, event };
   if (row.result.faults.some((fault) => isHit(fault, pod))) return undefined;
   for (const container of spec.containers.filter(({ livenessProbe: probe }) => probe && !probe.tcpSocket)) {
-    const before = at(pod.changes, row.startMs)?.containers.find(({ name }) => name === container.name);
+    const before = stateAt(pod.changes, row.startMs)?.containers.find(({ name }) => name === container.name);
     const restart = pod.changes.find(({ containers }) =>
       containers.some(
         ({ name, restarts, lastExit }) =>

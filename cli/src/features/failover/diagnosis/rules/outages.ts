@@ -15,7 +15,7 @@ import {
 import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
 import { budgetsOf, probeText, resolveIntOrPercent, serverOf, statefulReason } from '../settings.js';
 import {
-  at,
+  stateAt,
   canServe,
   eventsOf,
   isAvailable,
@@ -74,9 +74,9 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
     if ((fault.pods === undefined && fault.kind !== 'api') || failures.length === 0) return [];
     // Uses container statuses to check that the pods kept running, because Events are rate-limited.
     const isRunning = ({ changes }: PodRecord): boolean =>
-      !at(changes, fromMs)?.isTerminating &&
-      JSON.stringify(at(changes, fromMs)?.containers) ===
-        JSON.stringify(at(changes, fault.fromMs)?.containers);
+      !stateAt(changes, fromMs)?.isTerminating &&
+      JSON.stringify(stateAt(changes, fromMs)?.containers) ===
+        JSON.stringify(stateAt(changes, fault.fromMs)?.containers);
     if (!bystanders.every(isRunning) || failures.some((event) => event?.message.includes('refused')))
       return [];
     const before = { fromMs: Math.max(fault.fromMs, fromMs - 3_000), toMs: fromMs - marginMs };

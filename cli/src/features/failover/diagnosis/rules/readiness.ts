@@ -16,7 +16,7 @@ import {
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
 import { probeText, serverOf } from '../settings.js';
 import {
-  at,
+  stateAt,
   eventsOf,
   isEndpoint,
   isInUse,
@@ -42,7 +42,7 @@ export function unreadyEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
       periodsWhere(
         row,
         [pod],
-        (ms) => isEndpoint(row, service, pod, ms) && !at(pod.changes, ms)?.isReady,
+        (ms) => isEndpoint(row, service, pod, ms) && !stateAt(pod.changes, ms)?.isReady,
       ).map(
         ({ fromMs, toMs }): Finding => ({
           id: 'publishes-not-ready',
@@ -71,7 +71,7 @@ export function frozenEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
     const getsRequests = (timeMs: number): boolean =>
       faultAt(row, timeMs)?.kind === 'unresponsive' &&
       isUnresponsive(row, pod, timeMs) &&
-      at(pod.changes, timeMs)?.isReady === true &&
+      stateAt(pod.changes, timeMs)?.isReady === true &&
       services.some((service) => isEndpoint(row, service, pod, timeMs));
     return periodsWhere(row, [pod], getsRequests).flatMap((period): Finding[] => {
       const defect = probeDefect(row, workload, pod, period.toMs - period.fromMs);
@@ -139,7 +139,7 @@ export function prematureEndpoint(row: Row, workload: WorkloadRecord): Finding[]
       const open = pod.sockets.find(
         ({ timeMs, listening }) => timeMs > readyMs && listening.includes(port ?? 0),
       );
-      const isClosed = open && at(pod.sockets, open.timeMs - 1)?.listening.includes(port ?? 0) === false;
+      const isClosed = open && stateAt(pod.sockets, open.timeMs - 1)?.listening.includes(port ?? 0) === false;
       // Samples are taken at intervals, so the port was still closed one interval before it was seen open.
       const closedMs = isClosed ? open.timeMs - socketSampleMs - readyMs : 0;
       const period = { fromMs: readyMs, toMs: burst.at(-1)?.toMs ?? readyMs };

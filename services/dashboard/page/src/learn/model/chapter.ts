@@ -91,6 +91,6 @@ function anchorOf(title: string): string {
 /** Returns the paragraph that follows a heading of the glossary. */
 export function definitionAt({ sections }: Chapter, anchor: string | undefined): string | undefined {
   const blocks = sections.flatMap((section) => section.blocks);
-  const at = blocks.findIndex((block) => isToken(block, 'heading') && anchorOf(block.text) === anchor);
-  return at < 0 ? undefined : plainText(blocks.slice(at + 1, at + 2));
+  const headingIndex = blocks.findIndex((block) => isToken(block, 'heading') && anchorOf(block.text) === anchor);
+  return headingIndex < 0 ? undefined : plainText(blocks.slice(headingIndex + 1, headingIndex + 2));
 }

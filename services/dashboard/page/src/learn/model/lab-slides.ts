@@ -49,12 +49,12 @@ export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
   const between = (first: number, end = Number.POSITIVE_INFINITY) =>
     [...steps.keys()].filter((step) => step >= first && step < end);
   const slides: LabSlide[] = [{ kind: 'goal', steps: between(0, lessons[0]?.step) }];
-  for (const [at, reached] of lessons.entries()) {
+  for (const [index, reached] of lessons.entries()) {
     slides.push({ kind: 'question', ...reached });
     // Stop at an unanswered question. A reload loses predictions, so a question also counts as answered if
     // its step has started.
     if (reached.expected === undefined && !steps.has(reached.step)) break;
-    const end = lessons[at + 1]?.step;
+    const end = lessons[index + 1]?.step;
     const isComplete = end !== undefined || result !== undefined;
     slides.push({ kind: 'outcome', steps: between(reached.step, end), isComplete, ...reached });
   }

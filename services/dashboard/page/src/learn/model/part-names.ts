@@ -38,8 +38,8 @@ export function partNamed(word: string, { show, highlight = [] }: Scene): string
 export function withPartNames(text: string, scene: Scene): { text: string; part: string | undefined }[] {
   const pieces = text.split(names);
   const parts = pieces.map((piece) => partNamed(piece, scene));
-  return pieces.map((piece, at) => ({
+  return pieces.map((piece, index) => ({
     text: piece,
-    part: parts.indexOf(parts[at]) === at ? parts[at] : undefined,
+    part: parts.indexOf(parts[index]) === index ? parts[index] : undefined,
   }));
 }

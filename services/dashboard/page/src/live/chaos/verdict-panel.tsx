@@ -133,8 +133,8 @@ function CounterexampleView({ example }: { readonly example: Counterexample }) {
       <h3>{example.property}</h3>
       <p>{example.message}</p>
       <ol>
-        {example.story.map((line, at) => (
-          <li key={`${at} ${line}`} class="mono">
+        {example.story.map((line, index) => (
+          <li key={`${index} ${line}`} class="mono">
             {line}
           </li>
         ))}

@@ -132,11 +132,11 @@ function Part({ title, part }: { readonly title: string; readonly part: OpenedPa
         </p>
       ) : (
         <pre>
-          {bodyLines(part.body).map((line, at) => {
+          {bodyLines(part.body).map((line, index) => {
             // Match the leading `key:` of the line, which is shown in bold.
             const [name = ''] = /^[- ]*[^\s"(]+:(?= |$)/.exec(line) ?? [];
             return (
-              <span key={at}>
+              <span key={index}>
                 <b>{name}</b>
                 {`${line.slice(name.length)}\n`}
               </span>

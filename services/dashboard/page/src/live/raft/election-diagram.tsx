@@ -36,7 +36,7 @@ export function ElectionDiagram(props: {
   void raftChanges.value;
   const states = components.value.filter(({ component }) => component === 'etcd-raft');
   const names = states.map(({ name }) => name);
-  const moments = raftHistory.at(Number.POSITIVE_INFINITY);
+  const moments = raftHistory.membersAt(Number.POSITIVE_INFINITY);
   const layout = electionLayout(names.length, size);
   const boxes: Boxes = new Map(layout.boxes.map((box, index) => [names[index] ?? '', box]));
   const dots = useDots(props.showsMessages ? boxes : new Map());

@@ -45,7 +45,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlier, states = [] }:
   const momentMs = atMs ?? chosen.value ?? endMs;
   const isLive = (atMs ?? chosen.value) === undefined;
   const configured = isLive ? states : [];
-  const moments = allMembers(history.at(momentMs), configured);
+  const moments = allMembers(history.membersAt(momentMs), configured);
   return (
     <div class="raft">
       {title === undefined ? null : (

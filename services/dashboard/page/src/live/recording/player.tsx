@@ -93,7 +93,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
           faults={broken}
           onFlow={onFlow}
           names={names}
-          members={playback.raft.at(playback.clock(t.value))}
+          members={playback.raft.membersAt(playback.clock(t.value))}
           placement={undefined}
           links={links}
           hidden={nothingHidden}
@@ -196,11 +196,11 @@ function Controls(props: {
             }}
           />
           <div class="player-marks" aria-hidden="true">
-            {marks.map(({ t: at, text }) => (
+            {marks.map(({ t: markMs, text }) => (
               <span
-                key={`${at} ${text}`}
+                key={`${markMs} ${text}`}
                 title={text}
-                style={{ left: `${(100 * at) / playback.lengthMs}%` }}
+                style={{ left: `${(100 * markMs) / playback.lengthMs}%` }}
               />
             ))}
           </div>

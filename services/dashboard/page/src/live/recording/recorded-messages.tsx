@@ -49,8 +49,8 @@ export function RecordedMessages(props: {
       ) : (
         <table class="table">
           <tbody>
-            {shown.map((record, at) => (
-              <tr key={`${record.timeMs} ${shown.length - at}`}>
+            {shown.map((record, index) => (
+              <tr key={`${record.timeMs} ${shown.length - index}`}>
                 <td class="trace-time number">{clockText(record.timeMs)}</td>
                 <td class="recorded-route">
                   {record.from} → {record.to}

@@ -42,14 +42,14 @@ export class ConnectionDots {
   ): void {
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) return;
     const sample = connections.slice(-perReportMax);
-    for (const [at, connection] of sample.entries())
+    for (const [index, connection] of sample.entries())
       for (const [order, { route, isFailed }] of routesOf(connection)
         .slice(0, dotsMax - this.#dots.size)
         .entries()) {
         const element = this.#parent.appendChild(document.createElement('span'));
         element.className = `way-dot ${isFailed ? 'way-failed' : 'way-good'}`;
         element.addEventListener('pointerdown', () => this.#open(connection));
-        const startMs = animationNowMs() + (at / sample.length) * spreadMs + order * retryMs;
+        const startMs = animationNowMs() + (index / sample.length) * spreadMs + order * retryMs;
         this.#dots.add({ element, track: trackOf(route), startMs });
       }
     this.#animate();

@@ -49,8 +49,8 @@ export function ConnectionPanel(props: {
         <p class="side-text">A retry succeeded, so the client saw no error.</p>
       ) : null}
       <ol class="connection-steps">
-        {stepsOf(connection).map(({ afterMs, actor, text, isFailed }, at) => (
-          <li key={at} class={isFailed ? 'is-failed' : ''}>
+        {stepsOf(connection).map(({ afterMs, actor, text, isFailed }, index) => (
+          <li key={index} class={isFailed ? 'is-failed' : ''}>
             <time class="muted number">+{durationText(afterMs)}</time>
             <strong>{actor}</strong> {text}
           </li>

@@ -18,7 +18,7 @@ export function flyPods(root: HTMLElement, moves: readonly PodMove[]): void {
   const reducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
   const find = (attribute: string, value: string) =>
     root.querySelector<HTMLElement>(`[${attribute}="${CSS.escape(value)}"]`);
-  moves.slice(0, flightsMax).forEach(({ from, to }, at) => {
+  moves.slice(0, flightsMax).forEach(({ from, to }, index) => {
     const target = find('data-pod', to.uid);
     const origin =
       find('data-pod', from.uid) ?? find('data-machine', from.node) ?? find('data-machine', otherNodes);
@@ -26,7 +26,7 @@ export function flyPods(root: HTMLElement, moves: readonly PodMove[]): void {
     target.dataset.replaces = from.name;
     setTimeout(() => delete target.dataset.replaces, markMs + (reducedMotion ? 0 : flightMs));
     if (!reducedMotion)
-      fly(root, { origin, target, label: to.workload, delayMs: Math.min(at, 10) * staggerMs });
+      fly(root, { origin, target, label: to.workload, delayMs: Math.min(index, 10) * staggerMs });
   });
 }
 

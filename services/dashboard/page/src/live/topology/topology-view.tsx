@@ -58,7 +58,7 @@ export default function TopologyView() {
   const joined = useComputed(() => components.value.map(({ name }) => name).join()).value;
   const names = useMemo(() => (joined === '' ? [] : joined.split(',')), [joined]);
   const links = useLinks(names);
-  const members = useMemo(() => raftHistory.at(Number.POSITIVE_INFINITY), [raftChanges.value]);
+  const members = useMemo(() => raftHistory.membersAt(Number.POSITIVE_INFINITY), [raftChanges.value]);
   const { query } = route.value;
   const guided = scene.value.show;
   const show = guided ?? (query.get('show') === 'application' ? applicationParts : undefined);

@@ -103,8 +103,8 @@ function DurationLabel({ span, room }: { readonly span: SpanRecord; readonly roo
 
 function rowsOf(arrows: readonly SequenceArrow[]): Row[] {
   let y = 0;
-  return arrows.map((arrow, at) => {
-    const before = arrows[at - 1]?.span.startMs ?? arrow.span.startMs;
+  return arrows.map((arrow, index) => {
+    const before = arrows[index - 1]?.span.startMs ?? arrow.span.startMs;
     y += rowHeight + (arrow.span.startMs - before > pauseMs ? pauseHeight : 0);
     return { ...arrow, y };
   });

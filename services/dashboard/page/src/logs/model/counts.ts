@@ -23,7 +23,7 @@ export function withTimes(histogram: Counts, timesMs: readonly number[]): Counts
       const narrowBuckets = counts;
       counts = Array.from(
         { length: Math.ceil(narrowBuckets.length / 2) },
-        (_, at) => (narrowBuckets[2 * at] ?? 0) + (narrowBuckets[2 * at + 1] ?? 0),
+        (_, bucketIndex) => (narrowBuckets[2 * bucketIndex] ?? 0) + (narrowBuckets[2 * bucketIndex + 1] ?? 0),
       );
       bucketMs *= 2;
     }

@@ -163,18 +163,18 @@ export function ChangeTable(props: {
           </tr>
         </thead>
         <tbody>
-          {rows.map(({ change, index: at, group, count }) => (
+          {rows.map(({ change, index: changeIndex, group, count }) => (
             <tr
               key={`${change.revision} ${changeKey(change)}`}
-              class={at === index ? 'o-chosen' : ''}
-              aria-current={at === index ? 'true' : undefined}
-              ref={at === index ? chosen : undefined}
+              class={changeIndex === index ? 'o-chosen' : ''}
+              aria-current={changeIndex === index ? 'true' : undefined}
+              ref={changeIndex === index ? chosen : undefined}
             >
               <td class="number">
                 <button
                   type="button"
                   class="o-jump"
-                  onClick={() => onMove(at)}
+                  onClick={() => onMove(changeIndex)}
                   aria-label={describeChange(change)}
                 >
                   {change.revision}

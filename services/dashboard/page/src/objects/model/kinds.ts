@@ -65,14 +65,14 @@ export function apiVersionOf({ group, version }: Pick<Kind, 'group' | 'version'>
  */
 export function pathOf(
   kind: Pick<Kind, 'group' | 'version' | 'resource' | 'namespaced'>,
-  at: { readonly namespace?: string | undefined; readonly name?: string | undefined } = {},
+  target: { readonly namespace?: string | undefined; readonly name?: string | undefined } = {},
 ): string {
   const base = kind.group === '' ? `/api/${kind.version}` : `/apis/${kind.group}/${kind.version}`;
   const scope =
-    kind.namespaced && at.namespace !== undefined && at.namespace !== ''
-      ? `/namespaces/${encodeURIComponent(at.namespace)}`
+    kind.namespaced && target.namespace !== undefined && target.namespace !== ''
+      ? `/namespaces/${encodeURIComponent(target.namespace)}`
       : '';
-  const name = at.name === undefined ? '' : `/${encodeURIComponent(at.name)}`;
+  const name = target.name === undefined ? '' : `/${encodeURIComponent(target.name)}`;
   return `${base}${scope}/${kind.resource}${name}`;
 }
 
@@ -129,8 +129,8 @@ export function searchKinds(kinds: readonly Kind[], text: string): Kind[] {
   const rank = (kind: Kind): number => {
     const key = kindKey(kind);
     if (wanted === '') {
-      const at = common.indexOf(key);
-      return at === -1 ? common.length : at;
+      const index = common.indexOf(key);
+      return index === -1 ? common.length : index;
     }
     const names = [kind.resource, kind.kind.toLowerCase(), ...kind.shortNames];
     if (names.includes(wanted)) return 0;

@@ -117,12 +117,12 @@ export type Folded = DiffLine | { readonly kind: 'folded'; readonly lines: numbe
  */
 export function fold(lines: readonly DiffLine[], contextLines: number): Folded[] {
   const near = new Array<boolean>(lines.length).fill(false);
-  for (const [at, line] of lines.entries())
-    if (line.kind !== 'same') near.fill(true, Math.max(0, at - contextLines), at + contextLines + 1);
+  for (const [index, line] of lines.entries())
+    if (line.kind !== 'same') near.fill(true, Math.max(0, index - contextLines), index + contextLines + 1);
   const out: Folded[] = [];
   let hidden = 0;
-  for (const [at, line] of lines.entries()) {
-    if (near[at] !== true) {
+  for (const [index, line] of lines.entries()) {
+    if (near[index] !== true) {
       hidden += 1;
       continue;
     }

@@ -128,7 +128,7 @@ export function findLines(lines: readonly LogLine[], text: string): number[] {
   const wanted = text.toLowerCase();
   if (wanted === '') return [];
   const found: number[] = [];
-  for (const [at, line] of lines.entries()) if (line.text.toLowerCase().includes(wanted)) found.push(at);
+  for (const [index, line] of lines.entries()) if (line.text.toLowerCase().includes(wanted)) found.push(index);
   return found;
 }
 
@@ -139,9 +139,9 @@ export function splitAtMatches(text: string, wanted: string): string[] {
   const key = wanted.toLowerCase();
   const pieces: string[] = [];
   let from = 0;
-  for (let at = lower.indexOf(key); at !== -1; at = lower.indexOf(key, from)) {
-    pieces.push(text.slice(from, at), text.slice(at, at + key.length));
-    from = at + key.length;
+  for (let index = lower.indexOf(key); index !== -1; index = lower.indexOf(key, from)) {
+    pieces.push(text.slice(from, index), text.slice(index, index + key.length));
+    from = index + key.length;
   }
   pieces.push(text.slice(from));
   return pieces;

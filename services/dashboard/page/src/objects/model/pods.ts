@@ -146,11 +146,11 @@ const units = ['B', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi'];
 /** Formats bytes with at most one decimal: `512Mi`, `1.5Gi`. */
 export function bytesText(bytes: number): string {
   let value = bytes;
-  let at = 0;
-  while (value >= 1024 && at < units.length - 1) {
+  let unitIndex = 0;
+  while (value >= 1024 && unitIndex < units.length - 1) {
     value /= 1024;
-    at += 1;
+    unitIndex += 1;
   }
-  const rounded = value < 10 && at > 0 ? Math.round(value * 10) / 10 : Math.round(value);
-  return `${rounded}${bytes === 0 ? '' : units[at]}`;
+  const rounded = value < 10 && unitIndex > 0 ? Math.round(value * 10) / 10 : Math.round(value);
+  return `${rounded}${bytes === 0 ? '' : units[unitIndex]}`;
 }

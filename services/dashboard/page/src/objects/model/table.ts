@@ -90,9 +90,9 @@ function cellOf(value: unknown): Cell {
  * Returns the current text of a cell. The Age column is computed from `nowMs`, because the server's value
  * goes stale.
  */
-export function cellText(row: Row, column: Column, at: number, nowMs: number): string {
+export function cellText(row: Row, column: Column, columnIndex: number, nowMs: number): string {
   if (column.name === 'Age' && !Number.isNaN(row.createdMs)) return formatAge(nowMs - row.createdMs);
-  const cell = row.cells[at];
+  const cell = row.cells[columnIndex];
   return cell === null || cell === undefined ? '' : String(cell);
 }
 

@@ -34,7 +34,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
   const lines = log.lines();
   const hits = useMemo(() => findLines(lines, search), [lines, search]);
   const [hit, setHit] = useState(0);
-  const at = Math.min(hit, Math.max(0, hits.length - 1));
+  const matchIndex = Math.min(hit, Math.max(0, hits.length - 1));
   return (
     <div class="o-logs">
       <div class="o-bar">
@@ -63,14 +63,14 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
             }}
             onKeyDown={(event) => {
               if (event.key !== 'Enter' || hits.length === 0) return;
-              setHit((at + (event.shiftKey ? hits.length - 1 : 1)) % hits.length);
+              setHit((matchIndex + (event.shiftKey ? hits.length - 1 : 1)) % hits.length);
             }}
           />
         </label>
         <span class="muted number" role="status">
           {search === ''
             ? counted(lines.length, 'line')
-            : `${hits.length === 0 ? 0 : at + 1} of ${hits.length}`}
+            : `${hits.length === 0 ? 0 : matchIndex + 1} of ${hits.length}`}
           {log.dropped > 0 ? `, ${log.dropped} older ones dropped` : ''}
         </span>
       </div>
@@ -86,7 +86,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
           log={log}
           search={search}
           hits={hits}
-          current={search === '' ? undefined : hits[at]}
+          current={search === '' ? undefined : hits[matchIndex]}
           follow={follow}
         />
       )}
@@ -217,8 +217,8 @@ function Lines(props: {
               <span class="o-number" aria-hidden="true">
                 {line.number}
               </span>
-              {splitAtMatches(line.text, search).map((piece, at) =>
-                at % 2 === 1 ? <mark key={at}>{piece}</mark> : piece,
+              {splitAtMatches(line.text, search).map((piece, pieceIndex) =>
+                pieceIndex % 2 === 1 ? <mark key={pieceIndex}>{piece}</mark> : piece,
               )}
             </div>
           ))}

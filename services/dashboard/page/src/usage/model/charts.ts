@@ -103,7 +103,7 @@ function bytes(value: number): string {
   const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const power = Math.max(
     0,
-    names.findLastIndex((_, at) => Math.abs(value) >= 1_024 ** at),
+    names.findLastIndex((_, index) => Math.abs(value) >= 1_024 ** index),
   );
   return `${digits(value / 1_024 ** power)} ${names[power]}`;
 }

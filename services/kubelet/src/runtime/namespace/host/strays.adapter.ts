@@ -20,7 +20,7 @@ export async function killContainerProcesses(directory: string): Promise<void> {
   for (let search = 0; search < searchesMax; search += 1) {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
     const isInContainer = await Promise.all(pids.map(hasContainerRoot));
-    const found = pids.filter((_, at) => isInContainer[at]);
+    const found = pids.filter((_, index) => isInContainer[index]);
     if (found.length === 0) return;
     for (const pid of found) {
       try {

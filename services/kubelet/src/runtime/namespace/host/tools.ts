@@ -9,8 +9,8 @@ export const toolsMountPoint = '/.kubelab';
 
 /** Returns the command that runs a tool inside an image. */
 export function toolCommand(tool: 'tar'): string[] {
-  const at = toolsMountPoint;
-  return [`${at}/ld`, '--library-path', `${at}/lib`, `${at}/bin/${tool}`];
+  const root = toolsMountPoint;
+  return [`${root}/ld`, '--library-path', `${root}/lib`, `${root}/bin/${tool}`];
 }
 
 /** Copies `tar`, its libraries and the loader to a folder below `directory`, and returns that folder. */

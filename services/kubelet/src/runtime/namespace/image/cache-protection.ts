@@ -18,10 +18,10 @@ export async function protectCache(
   const protectedMounts = [...mounts];
   for (const folder of cachedFolders) {
     if (!(await disk.exists(folder))) continue;
-    const at = await resolvedWithin('', folder);
-    steps.push({ type: 'bind', at, source: at }, { type: 'readOnly', at });
+    const cachePath = await resolvedWithin('', folder);
+    steps.push({ type: 'bind', at: cachePath, source: cachePath }, { type: 'readOnly', at: cachePath });
     for (const [index, mount] of mounts.entries()) {
-      if (isWithin(await resolvedWithin('', mount.hostPath), at))
+      if (isWithin(await resolvedWithin('', mount.hostPath), cachePath))
         protectedMounts[index] = { ...mount, readonly: true };
     }
   }

@@ -140,8 +140,8 @@ export class NamespaceImages {
 
   async #toRunnableImage({ config: { config = {} }, layers, layout, imageRef }: ImageFiles): Promise<Image> {
     const pairs = (config.Env ?? []).map((pair) => {
-      const at = pair.indexOf('=');
-      return [pair.slice(0, at), pair.slice(at + 1)] as const;
+      const separatorIndex = pair.indexOf('=');
+      return [pair.slice(0, separatorIndex), pair.slice(separatorIndex + 1)] as const;
     });
     return {
       entrypoint: config.Entrypoint ?? [],

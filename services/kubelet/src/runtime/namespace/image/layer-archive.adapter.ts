@@ -50,8 +50,8 @@ export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
     }
   }
   for await (const chunk of decompressed(blob())) {
-    for (let at = 0; at < chunk.length; at += pieceBytes) {
-      const piece = chunk.subarray(at, at + pieceBytes);
+    for (let offset = 0; offset < chunk.length; offset += pieceBytes) {
+      const piece = chunk.subarray(offset, offset + pieceBytes);
       archiveHash?.update(piece);
       yield piece;
     }

@@ -125,7 +125,7 @@ async function extractOverLowerLayers(target: Target, entries: Entries): Promise
 class LowerLayers {
   readonly #root: string;
   /** Caches the last folder, because entries of one folder follow each other. */
-  #folder: { readonly path: string; readonly at: Buffer | undefined } | undefined;
+  #folder: { readonly path: string; readonly hostPath: Buffer | undefined } | undefined;
   /** The last folder that the lower layers lack, with a final slash. Its entries replace nothing. */
   #newFolder: string | undefined;
 
@@ -142,10 +142,10 @@ class LowerLayers {
     const folder = path.slice(0, Math.max(0, path.length - name.length - 1));
     if (name === '') return; // The root itself.
     if (this.#newFolder && path.startsWith(this.#newFolder) && !name.startsWith(whiteoutPrefix)) return;
-    const at = await this.#find(folder);
-    if (at === undefined) throw new TarError(`${quoteTarName(folder)} is behind a cycle of symbolic links`);
+    const hostFolder = await this.#find(folder);
+    if (hostFolder === undefined) throw new TarError(`${quoteTarName(folder)} is behind a cycle of symbolic links`);
     if (name === opaqueWhiteout) {
-      for (const child of await readdir(at, 'buffer').catch(ignoreMissing)) await this.#remove(at, child);
+      for (const child of await readdir(hostFolder, 'buffer').catch(ignoreMissing)) await this.#remove(hostFolder, child);
       return;
     }
     if (name.startsWith(whiteoutMeta)) return;
@@ -153,19 +153,19 @@ class LowerLayers {
     if (target === '' || target === '.' || target === '..')
       throw new TarError(`${quoteTarName(path)} is a whiteout without a name`);
     const bytes = Buffer.from(target, 'latin1');
-    const found = await lstat(join(at, bytes)).catch(ignoreMissing);
+    const found = await lstat(join(hostFolder, bytes)).catch(ignoreMissing);
     if (!('isDirectory' in found)) {
       if (type === 'directory' && target === name) this.#newFolder = `${path}/`;
       return;
     }
     const stays = target === name && (type === 'device' || (type === 'directory' && found.isDirectory()));
-    if (!stays) await this.#remove(at, bytes);
+    if (!stays) await this.#remove(hostFolder, bytes);
   }
 
   async #find(folder: string): Promise<Buffer | undefined> {
     if (this.#folder?.path !== folder)
-      this.#folder = { path: folder, at: await pathWithin(this.#root, folder) };
-    return this.#folder.at;
+      this.#folder = { path: folder, hostPath: await pathWithin(this.#root, folder) };
+    return this.#folder.hostPath;
   }
 
   async #remove(folder: Buffer, name: Buffer): Promise<void> {

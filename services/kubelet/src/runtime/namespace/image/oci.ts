@@ -30,10 +30,10 @@ export function layersOf(
 ): Layer[] {
   if (layers.length > layersMax)
     throw new RuntimeError(`an image of more than ${layersMax} layers: ${layers.length}`);
-  return layers.map(({ digest, size = 0 }, at) => ({
+  return layers.map(({ digest, size = 0 }, index) => ({
     blobPath: pathOf(digest),
     digest,
-    diffId: rootfs?.diff_ids?.[at],
+    diffId: rootfs?.diff_ids?.[index],
     sizeBytes: size,
   }));
 }

@@ -65,8 +65,8 @@ interface UnpackedOptions {
 
 /** Returns the indexes of the layers after which a tree is stored: the last layer, and each large layer. */
 const retainedLayerIndexes = (layers: readonly Layer[]): number[] =>
-  layers.flatMap(({ sizeBytes }, at) =>
-    at === layers.length - 1 || sizeBytes >= sharedBytesMin ? [at] : [],
+  layers.flatMap(({ sizeBytes }, index) =>
+    index === layers.length - 1 || sizeBytes >= sharedBytesMin ? [index] : [],
   );
 
 /**
@@ -98,7 +98,7 @@ export class UnpackedImages {
    * RuntimeError if it is damaged or not supported.
    */
   async rootOf(layers: readonly Layer[], options: UnpackOptions = {}): Promise<string> {
-    const trees = retainedLayerIndexes(layers).map((at) => layers.slice(0, at + 1));
+    const trees = retainedLayerIndexes(layers).map((index) => layers.slice(0, index + 1));
     return `${await this.#ensureTree(trees.reverse(), 0, options)}/rootfs`;
   }
 
@@ -225,7 +225,7 @@ export class UnpackedImages {
     const needed = new Set(
       stored.flatMap((layers) => {
         const chain = chainIdsOf(layers);
-        return layers.length === 0 ? ['empty'] : retainedLayerIndexes(layers).map((at) => chain[at]);
+        return layers.length === 0 ? ['empty'] : retainedLayerIndexes(layers).map((index) => chain[index]);
       }),
     );
     for (const id of (await disk.exists(this.#directory)) ? await disk.list(this.#directory) : []) {

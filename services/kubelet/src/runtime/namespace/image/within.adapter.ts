@@ -32,8 +32,8 @@ export async function pathWithin(root: string, path: string): Promise<Buffer | u
       found.pop();
       continue;
     }
-    const at = [top, ...found, part].join('/');
-    const target = await linkTarget(at);
+    const hostPath = [top, ...found, part].join('/');
+    const target = await linkTarget(hostPath);
     if (target === undefined) {
       found.push(part);
       continue;
@@ -78,11 +78,11 @@ async function linkTarget(path: string): Promise<string | undefined> {
  * device, or is larger than 1 MiB.
  */
 export async function textWithin(root: string, path: string): Promise<string> {
-  const at = await pathWithin(root, path);
-  if (at === undefined) return '';
+  const hostPath = await pathWithin(root, path);
+  if (hostPath === undefined) return '';
   try {
     // O_NONBLOCK, because opening a pipe would otherwise wait for a writer.
-    const file = await open(at, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    const file = await open(hostPath, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       const stat = await file.stat();
       return stat.isFile() && stat.size <= textBytesMax ? await file.readFile('utf8') : '';

@@ -62,8 +62,8 @@ t.test('without etcd, deletion and recreation are shown, and unreported writes a
 
 t.test('etcd supplies the writes that history-0 lacks, without a time or an author', async (t) => {
   const retained = [2, 3, 4, 5, 6].map((revision) => [revision, revision] as const);
-  const found = await read([record(3, 2), record(5, 4)], retained);
-  t.strictSame(linesOf(found), [
+  const objectStates = await read([record(3, 2), record(5, 4)], retained);
+  t.strictSame(linesOf(objectStates), [
     '2 time unknown ? the oldest known state',
     '3 00:00:03.001 kubectl step 2 -> 3',
     'by ada',
@@ -110,8 +110,8 @@ t.test('a failover names its root cause, and a binding names the custom schedule
     };
   });
   const traced = (id: number) => ({ trace: `00-${traceId}-${spanId(id)}-01` });
-  const found = await read([record(1, 0, traced(4)), record(2, 1, traced(6))]);
-  t.strictSame(linesOf(found, spans), [
+  const objectStates = await read([record(1, 0, traced(4)), record(2, 1, traced(6))]);
+  t.strictSame(linesOf(objectStates, spans), [
     '1 00:00:01.001 kubectl created',
     'controller-manager-0: reconcile replicaset, after pods default/old changed',
     'root cause: controller-manager-0: node lost node-1',
@@ -119,7 +119,7 @@ t.test('a failover names its root cause, and a binding names the custom schedule
     'apiserver-1: POST pods/binding by my-scheduler',
   ]);
   t.match(
-    revisionCauseLines(terminal, found.states, spans).join('\n'),
+    revisionCauseLines(terminal, objectStates.states, spans).join('\n'),
     /node lost.* my-scheduler +choosing a node/s,
   );
 });

@@ -35,7 +35,7 @@ t.test('the runtime comes from the flags or the existing cluster, and conflicts 
 
 t.test('a new cluster runs pods as containers if possible, and otherwise as processes', async (t) => {
   const unavailable: string[] = [];
-  const found = { placement: 'namespaces', ociRuntime: 'runc' } as const;
+  const containerSupport = { placement: 'namespaces', ociRuntime: 'runc' } as const;
   const choose = (
     requested: Parameters<typeof resolveRuntime>[0],
     cluster: Partial<Parameters<typeof resolveRuntime>[1]>,
@@ -45,11 +45,11 @@ t.test('a new cluster runs pods as containers if possible, and otherwise as proc
       requested,
       { before: undefined, nodes: 2, ...cluster },
       {
-        containers: async () => (missing.length === 0 ? found : { missing }),
+        containers: async () => (missing.length === 0 ? containerSupport : { missing }),
         onUnavailable: (feature) => unavailable.push(feature),
       },
     );
-  t.strictSame(await choose({}, {}), { runtime: 'namespace', ...found });
+  t.strictSame(await choose({}, {}), { runtime: 'namespace', ...containerSupport });
   t.strictSame(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
   t.strictSame(await choose({}, { before: {} }), { runtime: 'process' }, 'old clusters keep processes');
   t.strictSame(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');

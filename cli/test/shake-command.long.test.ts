@@ -89,11 +89,11 @@ t.test(
   { timeout },
   async (t) => {
     const operator = `${node} ${file("it's elected.mjs")} state-in-memory '--kubeconfig={kubeconfig}'`;
-    const found = await run(
+    const shakeResult = await run(
       `${shake} --steps 1 --kinds restart -o json --junit ${file('out/shake.xml')} shop.yaml -- ${operator}`,
     );
-    t.equal(found.code, 1, found.stderr);
-    const { findings }: Report = JSON.parse(found.stdout);
+    t.equal(shakeResult.code, 1, shakeResult.stderr);
+    const { findings }: Report = JSON.parse(shakeResult.stdout);
     t.match(findings, [{ plan: 'step 1: restart', differences: [{ in: 'creations' }] }]);
     t.match(readFileSync(join(folder, 'out/shake.xml'), 'utf8'), 'tests="1" failures="1"');
     t.match(await run(findings[0]?.command ?? ''), {

@@ -65,14 +65,14 @@ export class Comparison {
       reference?.run(scenario) ?? readTranscript(file),
       candidate.run(scenario),
     ]);
-    const found = differences(expected, actual);
-    const isNondeterministic = self && found.length > 0;
+    const foundDifferences = differences(expected, actual);
+    const isNondeterministic = self && foundDifferences.length > 0;
     if (!isSaved && !isNondeterministic && defectOf(expected) === undefined) {
       mkdirSync(savedFolder, { recursive: true });
       writeFileSync(file, JSON.stringify(expected));
     }
     const tookMs = performance.now() - startedMs;
-    return { scenario, expected, actual, differences: found, tookMs };
+    return { scenario, expected, actual, differences: foundDifferences, tookMs };
   }
 
   /** Runs `jobs` scenarios at a time, and then runs the scenarios that need exclusive use of the cluster. */

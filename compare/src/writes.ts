@@ -47,7 +47,7 @@ export class WriteTracker {
    */
   async readAgain(): Promise<Map<string, unknown>> {
     const resources = await this.#api.discover();
-    const found = new Map<string, unknown>();
+    const changesByKey = new Map<string, unknown>();
     for (const [title, written] of this.#written) {
       const { apiVersion, kind, metadata } = written;
       const group = apiVersion.replace(/\/?[^/]*$/, '');
@@ -57,10 +57,10 @@ export class WriteTracker {
       const path = pathOf(resource, metadata.namespace, metadata.name);
       const { code, body } = await this.#api.send({ path });
       if (isStored(body) && body.metadata.deletionTimestamp === undefined)
-        found.set(title, changedFields(written, body));
-      else if (code !== 200 && code !== 404) found.set(title, code);
+        changesByKey.set(title, changedFields(written, body));
+      else if (code !== 200 && code !== 404) changesByKey.set(title, code);
     }
-    return found;
+    return changesByKey;
   }
 }
 

@@ -101,8 +101,8 @@ t.test('a random sequence is shrunk to the steps that reproduce the difference',
   const texts = async (seed: number) => (await searchSeed(subjects[0], seed, run)).steps.join('\n');
   const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
   const results = await Promise.all(seeds.map(texts));
-  const found = results.filter((text) => text !== '');
-  t.ok(found.length > 0 && found.length < seeds.length);
-  for (const text of found) t.match(text, /^create .*"Service".*\npatch services\/.*$/);
+  const failingSequences = results.filter((text) => text !== '');
+  t.ok(failingSequences.length > 0 && failingSequences.length < seeds.length);
+  for (const text of failingSequences) t.match(text, /^create .*"Service".*\npatch services\/.*$/);
   t.strictSame(await Promise.all(seeds.map(texts)), results, 'the same seed produces the same sequence');
 });

@@ -195,10 +195,10 @@ export class Lab {
     await this.wait(
       async () => {
         items = (await this.list(plural, { labelSelector })).items;
-        const found = difference(items, pattern);
-        return found === undefined
+        const mismatch = difference(items, pattern);
+        return mismatch === undefined
           ? undefined
-          : `${items.length} there (${items.map(({ metadata }) => metadata.name).join(', ')}): ${found.slice(0, 200)}`;
+          : `${items.length} there (${items.map(({ metadata }) => metadata.name).join(', ')}): ${mismatch.slice(0, 200)}`;
       },
       plural,
       limitMs,

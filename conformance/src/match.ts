@@ -27,16 +27,16 @@ export function difference(value: unknown, pattern: unknown, path = ''): string 
   if (Array.isArray(pattern) && (!Array.isArray(value) || value.length !== pattern.length))
     return `${name} is ${formatValue(value)}, not ${formatValue(pattern)}`;
   for (const [key, part] of Object.entries(pattern)) {
-    const found = difference(propertiesOf(value)[key], part, path === '' ? key : `${path}.${key}`);
-    if (found !== undefined) return found;
+    const mismatch = difference(propertiesOf(value)[key], part, path === '' ? key : `${path}.${key}`);
+    if (mismatch !== undefined) return mismatch;
   }
   return undefined;
 }
 
 /** Throws with the first difference between `value` and `pattern`. */
 export function expect(value: unknown, pattern: unknown, label = ''): void {
-  const found = difference(value, pattern);
-  if (found !== undefined) throw new Error(label === '' ? found : `${label}: ${found}`);
+  const mismatch = difference(value, pattern);
+  if (mismatch !== undefined) throw new Error(label === '' ? mismatch : `${label}: ${mismatch}`);
 }
 
 /** Matches a list that has an item like `pattern`. */

@@ -84,8 +84,8 @@ const network: ClusterTest = {
     const { port } = propertiesOf(outside.address());
     t.equal(await fetchIn(cluster, 'client', `http://${cluster.net}.1:${port}`), `${cluster.net}.101\n`);
     const lookUp = "dns.promises.resolve4('machine-2').then(console.log)";
-    const found = await cluster.kubectl('exec', 'client', '--', 'node', '-e', lookUp);
-    t.match(found, `${cluster.net}.102`, "with dnsPolicy Default, a pod resolves its node's names");
+    const resolvedIps = await cluster.kubectl('exec', 'client', '--', 'node', '-e', lookUp);
+    t.match(resolvedIps, `${cluster.net}.102`, "with dnsPolicy Default, a pod resolves its node's names");
     const url = `http://${await fieldOf(cluster, 'server', 'status.podIP')}`;
     t.match(await fetchIn(cluster, 'client', url), 'Welcome to nginx');
     const source = await fieldOf(cluster, 'client', 'status.podIP');

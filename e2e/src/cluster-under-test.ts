@@ -82,14 +82,14 @@ export class ClusterUnderTest {
 
   /** Lists the components that are paused, stopped or report a fault. */
   async broken(): Promise<string[]> {
-    const found = await Promise.all(
+    const faultyNames = await Promise.all(
       (await this.components()).map(async ({ name, state, address }) => {
         if (state === 'paused' || state === 'stopped') return [`${name} is ${state}`];
         const { links, disk, skewMs } = (await this.#request(address, 'debug.faults')) as ReportedFaults;
         return Object.keys(links).length > 0 || disk !== undefined || skewMs !== 0 ? [name] : [];
       }),
     );
-    return found.flat();
+    return faultyNames.flat();
   }
 
   async untilFaultFree(): Promise<void> {
@@ -131,9 +131,9 @@ export class ClusterUnderTest {
   }
 
   async #find(what: string, matches: (component: Component) => boolean): Promise<Component> {
-    const found = (await this.components()).find(matches);
-    if (found === undefined) throw new Error(`no component is ${what}`);
-    return found;
+    const match = (await this.components()).find(matches);
+    if (match === undefined) throw new Error(`no component is ${what}`);
+    return match;
   }
 
   async #request(address: string, method: string): Promise<unknown> {

@@ -101,9 +101,9 @@ export interface KubeJson {
 
 export function kubeJson(value: unknown): KubeJson {
   const at = (path: string): unknown =>
-    path.split('.').reduce<unknown>((found, key) => {
-      if (typeof found !== 'object' || found === null) return undefined;
-      return propertiesOf(found)[key];
+    path.split('.').reduce<unknown>((parent, key) => {
+      if (typeof parent !== 'object' || parent === null) return undefined;
+      return propertiesOf(parent)[key];
     }, value);
   return {
     value,

@@ -53,10 +53,10 @@ export async function incidentsOf({ kubelab }: Cluster): Promise<IncidentSummary
 /** Waits until the cluster has recovered from the latest incident in which this component failed. */
 export async function waitForIncident(cluster: Cluster, component: string): Promise<Incident> {
   const recovered = async () => {
-    const found = (await incidentsOf(cluster)).findLast(({ subjects }) =>
+    const incident = (await incidentsOf(cluster)).findLast(({ subjects }) =>
       subjects.includes(`component/${component}`),
     );
-    return found?.state !== 'ongoing' && found;
+    return incident?.state !== 'ongoing' && incident;
   };
   const { id } = await until(
     `the cluster has recovered from the failure of ${component}`,

@@ -149,8 +149,8 @@ t.test('the generic object client finds a resource through discovery', async (t)
   const objects = KubernetesObjectApi.makeApiClient(config);
   const lease = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'any', namespace } };
   await objects.create(lease);
-  const found = await objects.list<V1Lease>('coordination.k8s.io/v1', 'Lease', namespace);
-  t.ok(found.items.some(({ metadata }) => metadata?.name === 'any'));
+  const leaseList = await objects.list<V1Lease>('coordination.k8s.io/v1', 'Lease', namespace);
+  t.ok(leaseList.items.some(({ metadata }) => metadata?.name === 'any'));
   t.match(await objects.patch({ ...lease, metadata: { ...lease.metadata, labels: { a: 'b' } } }), {
     metadata: { labels: { a: 'b' } },
   });

@@ -169,7 +169,7 @@ t.test(
       `--web.listen-address=${address}`,
     ]);
     t.teardown(() => prometheus.stop());
-    const untilFound = (wanted: Readonly<Record<string, number>>) =>
+    const untilTargetsDiscovered = (wanted: Readonly<Record<string, number>>) =>
       until(
         `Prometheus has found ${JSON.stringify(wanted)}`,
         async () => {
@@ -186,7 +186,7 @@ t.test(
       );
     await kubectlInNamespace('rollout', 'status', 'deployment/echo', '--timeout=60s');
     const constantCounts = { ingress: 1, node: 1, service: 1 };
-    const targets = await untilFound({ ...constantCounts, endpoints: 3, pod: 3 });
+    const targets = await untilTargetsDiscovered({ ...constantCounts, endpoints: 3, pod: 3 });
     const addresses = await kubectlInNamespace('get', 'pods', '-o=jsonpath={.items[*].status.podIP}');
     t.strictSame(
       targets.flatMap((target) => (target.job === 'pod' ? [target.__address__] : [])).sort(),
@@ -200,7 +200,7 @@ t.test(
       { __meta_kubernetes_service_name: 'echo', __meta_kubernetes_pod_node_name: 'node-1' },
     );
     await kubectlInNamespace('scale', 'deployment/echo', '--replicas=1');
-    await untilFound({ ...constantCounts, endpoints: 1, pod: 1 });
+    await untilTargetsDiscovered({ ...constantCounts, endpoints: 1, pod: 1 });
     t.notMatch(prometheus.output().stderr, /level=error/);
   },
 );

@@ -62,8 +62,8 @@ async function findPorts(): Promise<Ports | false> {
   const args = ['get', 'endpointslice', 'kubelab-ingress', '-n=kube-system', '-o=json'];
   const { code, stdout } = await cluster.kubectl().result(args);
   if (code !== 0) return false;
-  const found: { ports: { name: string; port: number }[] } = JSON.parse(stdout);
-  const portOf = (name: string) => found.ports.find((port) => port.name === name)?.port ?? 0;
+  const endpointSlice: { ports: { name: string; port: number }[] } = JSON.parse(stdout);
+  const portOf = (name: string) => endpointSlice.ports.find((port) => port.name === name)?.port ?? 0;
   return { http: portOf('http'), https: portOf('https') };
 }
 

@@ -181,8 +181,8 @@ t.test('port-forward: several connections at a time, and a port without a listen
     const ports = await until(
       `${name} listens`,
       async () => {
-        const found = [...forward.output().stdout.matchAll(/127\.0\.0\.1:(\d+) -> (\d+)/g)];
-        return found.length === 2 && new Map(found.map(([, local, remote]) => [remote, local]));
+        const portMatches = [...forward.output().stdout.matchAll(/127\.0\.0\.1:(\d+) -> (\d+)/g)];
+        return portMatches.length === 2 && new Map(portMatches.map(([, local, remote]) => [remote, local]));
       },
       { timeoutMs: waitTimeoutMs },
     );

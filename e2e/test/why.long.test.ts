@@ -36,9 +36,9 @@ async function untilWhy(question: string, expected: RegExp): Promise<number> {
 async function untilIncident(subject: string, state: IncidentSummary['state']): Promise<string> {
   const find = async () => {
     const all: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
-    const found = all.findLast((incident) => incident.subjects.includes(subject) && incident.state === state);
-    if (found === undefined) throw new Error(await cluster.kubelab('incidents'));
-    return found;
+    const latestIncident = all.findLast((incident) => incident.subjects.includes(subject) && incident.state === state);
+    if (latestIncident === undefined) throw new Error(await cluster.kubelab('incidents'));
+    return latestIncident;
   };
   const { id } = await until(`the incident of ${subject} is ${state}`, find, waitOptions);
   return cluster.kubelab('incidents', `${id}`, '-o', 'json');

@@ -11,7 +11,7 @@ interface ContainerChange {
   /** The arguments that name the objects. */
   readonly words: readonly string[];
   /** Changes the containers that `-c` selects, or their object, in place. */
-  change(containers: Container[], found: ObjectWithKind): void;
+  change(containers: Container[], target: ObjectWithKind): void;
   /** Completes the error message "failed to ..." if the server rejects the patch. */
   readonly action: string;
   /** Printed after the object's name on success. */
@@ -31,8 +31,8 @@ export async function changeContainers(
   const pattern = new RegExp(`^${parts.map((part) => part.replace(/\W/g, '\\$&')).join('.*')}$`);
   const chosen = await readSelectedObjects(session, { words });
   if (session.errors.length > 0) return;
-  await session.each(chosen, async (found) => {
-    const { kind, object } = found;
+  await session.each(chosen, async (target) => {
+    const { kind, object } = target;
     const wanted = deepClone(session.recorded(object));
     const { containers, initContainers } = podSpecOf({ kind, object: wanted });
     change(
@@ -44,7 +44,7 @@ export async function changeContainers(
     session.report(
       session.dryRun === 'client'
         ? { kind, object: wanted }
-        : await session.patch(found, type, patch).catch(failedTo(action)),
+        : await session.patch(target, type, patch).catch(failedTo(action)),
       outcome,
     );
   });

@@ -47,8 +47,8 @@ export async function deleteAll(
   });
   if (!waits || session.dryRun !== 'none' || session.errors.length > 0) return;
   const deadlineMs = deadlineOf(session);
-  for (const found of terminating)
-    await waitForDeletion(session, found, deadlineMs).catch((error: unknown) => {
+  for (const target of terminating)
+    await waitForDeletion(session, target, deadlineMs).catch((error: unknown) => {
       // Stop waiting on 403 (the user may delete but not watch) and on 404 (the resource type was deleted
       // too).
       if (!(error instanceof ApiError) || ![403, 404].includes(error.code)) throw error;

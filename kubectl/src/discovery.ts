@@ -83,13 +83,13 @@ export async function resolveKinds(session: Session, word: string): Promise<Kind
   if (builtIn !== undefined) return [builtIn];
   const served = await servedKinds(session);
   const named = served.find((kind) => matchesName(kind, word));
-  const found =
+  const matchingKinds =
     named === undefined
       ? preferredVersions(served).filter(({ categories }) => categories.includes(word))
       : [named];
-  if (found.length === 0)
+  if (matchingKinds.length === 0)
     throw new KubectlError(`the server doesn't have a resource type "${word.split('.')[0]}"`);
-  return found.map((kind) => findKind(kind) ?? kind);
+  return matchingKinds.map((kind) => findKind(kind) ?? kind);
 }
 
 /**

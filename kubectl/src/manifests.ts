@@ -18,7 +18,7 @@ export const hasManifests = ({ args }: Session): boolean =>
  */
 export async function forEachManifest(
   session: Session,
-  visit: (found: ObjectWithKind, file: string) => Promise<unknown>,
+  visit: (manifest: ObjectWithKind, file: string) => Promise<unknown>,
 ): Promise<number> {
   const paths = session.args.list('filename');
   const folder = session.args.text('kustomize');
@@ -65,8 +65,8 @@ async function kindOf(session: Session, { apiVersion, kind, metadata }: KubeObje
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const matches = (served: KindInfo) =>
     served.group === group && served.version === version && served.kind === kind;
-  const found = findKind({ group, version, kind }) ?? (await servedKinds(session)).find(matches);
-  if (found !== undefined) return found;
+  const kindInfo = findKind({ group, version, kind }) ?? (await servedKinds(session)).find(matches);
+  if (kindInfo !== undefined) return kindInfo;
   throw new KubectlError(
     `resource mapping not found for name: "${metadata.name ?? ''}" namespace: "${metadata.namespace ?? ''}" from "${file}": no matches for kind "${kind}" in version "${apiVersion}"\nensure CRDs are installed first`,
   );

@@ -254,8 +254,8 @@ export class Session {
   }
 
   /** Prints `deployment.apps/web created`, or the object in the format of `-o`. */
-  report(found: ObjectWithKind, outcome: string): void {
-    this.reportWithoutDryRunNote(found, `${outcome}${this.dryRunNote}`);
+  report(target: ObjectWithKind, outcome: string): void {
+    this.reportWithoutDryRunNote(target, `${outcome}${this.dryRunNote}`);
   }
 
   /** Like report(), for the verbs in which kubectl does not mention a dry run. */

@@ -195,15 +195,15 @@ export async function readObjects(
   targets: readonly Target[],
   ignoresMissing = false,
 ): Promise<ObjectWithKind[]> {
-  const found: ObjectWithKind[] = [];
+  const objects: ObjectWithKind[] = [];
   await session.each(targets, async (target) => {
     const response =
       target.manifest?.object ??
       (await readTarget(session, target).catch(ignoresMissing ? ignoreNotFound : undefined));
     for (const object of response === undefined ? [] : objectsIn(response))
-      if (isSelected(target, object)) found.push({ kind: target.kind, object });
+      if (isSelected(target, object)) objects.push({ kind: target.kind, object });
   });
-  return found;
+  return objects;
 }
 
 /** Returns the objects that the command line names. */

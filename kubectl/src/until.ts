@@ -56,11 +56,11 @@ export async function until<T extends KubeObject>(
 /** Waits until an object is gone, or replaced by a new object with the same name. */
 export async function waitForDeletion(
   session: Session,
-  found: ObjectWithKind,
+  target: ObjectWithKind,
   deadlineMs: number,
 ): Promise<void> {
-  const isGone = (object: KubeObject | undefined) => object?.metadata.uid !== found.object.metadata.uid;
-  if (!(await until(session, found, deadlineMs, isGone))) throw timedOut(found);
+  const isGone = (object: KubeObject | undefined) => object?.metadata.uid !== target.object.metadata.uid;
+  if (!(await until(session, target, deadlineMs, isGone))) throw timedOut(target);
 }
 
 export function timedOut({ kind, object }: ObjectWithKind): KubectlError {

@@ -56,8 +56,8 @@ async function apply(tools: ApplyTools, object: KubeObject): Promise<void> {
 export async function kindOf(client: Client, { apiVersion, kind }: KubeObject): Promise<KindInfo> {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const matches = (info: KindInfo) => info.group === group && info.version === version && info.kind === kind;
-  const found = findKind({ group, version, kind }) ?? (await findCustomKind(client, matches));
-  if (found !== undefined) return found;
+  const kindInfo = findKind({ group, version, kind }) ?? (await findCustomKind(client, matches));
+  if (kindInfo !== undefined) return kindInfo;
   throw new ApiError({
     kind: 'Status',
     apiVersion: 'v1',

@@ -54,16 +54,16 @@ function call(
 
 async function eventually<T>(what: string, check: () => Promise<T | undefined>): Promise<T> {
   for (let attempt = 0; attempt < 500; attempt += 1) {
-    const found = await check();
-    if (found !== undefined) return found;
+    const result = await check();
+    if (result !== undefined) return result;
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
   throw new Error(`never: ${what}`);
 }
 
 const items = (body: unknown): unknown[] => {
-  const found = propertiesOf(body).items;
-  return Array.isArray(found) ? found : [];
+  const result = propertiesOf(body).items;
+  return Array.isArray(result) ? result : [];
 };
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'pause' }] } };

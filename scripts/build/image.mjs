@@ -88,15 +88,15 @@ function globToRegExpSource(pattern) {
  * they are skipped.
  */
 function packagesOf(first) {
-  const found = new Set();
+  const packageFolders = new Set();
   const waiting = [first];
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
     const path = `node_modules/${name}`;
     const manifestPath = join(root, path, 'package.json');
-    if (found.has(path) || !existsSync(manifestPath)) continue;
-    found.add(path);
+    if (packageFolders.has(path) || !existsSync(manifestPath)) continue;
+    packageFolders.add(path);
     const { dependencies = {}, optionalDependencies = {} } = JSON.parse(readFileSync(manifestPath, 'utf8'));
     waiting.push(...Object.keys({ ...dependencies, ...optionalDependencies }));
   }
-  return found;
+  return packageFolders;
 }

@@ -149,10 +149,10 @@ const latin1 = { charset: 'ascii', comments: { legal: true, annotation: false, j
 const typographic = { '–': '-', '’': "'", '“': '"', '”': '"' };
 
 function assertLatin1(fileName, code) {
-  const [found] = code.match(/[^\0-\xff].*/) ?? [];
-  if (found !== undefined)
+  const [offendingText] = code.match(/[^\0-\xff].*/) ?? [];
+  if (offendingText !== undefined)
     throw new Error(
-      `${fileName} holds a character beyond Latin-1, which doubles its memory: ${found.slice(0, 200)}`,
+      `${fileName} holds a character beyond Latin-1, which doubles its memory: ${offendingText.slice(0, 200)}`,
     );
 }
 

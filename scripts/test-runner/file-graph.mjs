@@ -57,9 +57,9 @@ export class FileGraph {
     // Code uses these folders only as a prefix of other paths, so it does not depend on all their contents.
     const isBase = (/** @type {string} */ folder) =>
       ['packages', 'services'].includes(folder) || this.files.has(`${folder}/package.json`);
-    const found = new Set([...paths, ...paths.flatMap(foldersOf).filter((folder) => !isBase(folder))]);
-    for (const path of found) for (const user of this.#users.get(path) ?? []) found.add(user);
-    return found;
+    const dependents = new Set([...paths, ...paths.flatMap(foldersOf).filter((folder) => !isBase(folder))]);
+    for (const path of dependents) for (const user of this.#users.get(path) ?? []) dependents.add(user);
+    return dependents;
   }
 
   /** @type {(used: string, user: string) => void} */

@@ -99,8 +99,8 @@ function selectByWords() {
     return { tests: all.filter((test) => matchesLongFlag(test) && !isLeftOut(test)), notes: [] };
   const selected = words.flatMap((word) => {
     const matching = all.filter((test) => test.includes(word) || compiledOf(test).includes(word));
-    const found = word.includes('.long') ? matching : matching.filter(matchesLongFlag);
-    if (found.length > 0) return found;
+    const runnableTests = word.includes('.long') ? matching : matching.filter(matchesLongFlag);
+    if (runnableTests.length > 0) return runnableTests;
     const advice = matching.length === 0 ? '' : `; some do ${values.long ? 'without' : 'with'} --long`;
     return fail(`no test matches ${word}${advice}`, 1);
   });

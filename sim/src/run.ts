@@ -131,12 +131,12 @@ class Run {
     const disturbedAtMs = [...this.#faults.injector.disturbedAtMs, ...this.#store.electedAtMs];
     const { finding, undecided } = judge(this.#recorder, { ...leaseBounds, disturbedAtMs });
     const violation = this.#store.violation ?? recoveryViolation;
-    const found: Finding | undefined =
+    const finalFinding: Finding | undefined =
       violation === undefined
         ? finding
         : { property: violation.property, message: messageWithoutProperty(violation), story: [] };
-    if (found !== undefined) this.#recording?.note(`VIOLATION ${found.property}: ${found.message}`);
-    const page = found?.page?.([`npm run sim -- --seed ${seed}`]);
+    if (finalFinding !== undefined) this.#recording?.note(`VIOLATION ${finalFinding.property}: ${finalFinding.message}`);
+    const page = finalFinding?.page?.([`npm run sim -- --seed ${seed}`]);
     return {
       seed,
       hash: this.#simulation.hash(),
@@ -144,9 +144,9 @@ class Run {
       operations: this.#recorder.answered + this.#recorder.unknown,
       virtualMs: this.#simulation.nowMs,
       violation:
-        found === undefined
+        finalFinding === undefined
           ? undefined
-          : { property: found.property, message: found.message, story: found.story },
+          : { property: finalFinding.property, message: finalFinding.message, story: finalFinding.story },
       undecided,
       story: this.#store.story,
       schedule: { faults: faults.map((fault) => fault.id), clients },

@@ -8,9 +8,9 @@ t.test('one pod name on two nodes violates the identity check until a machine fa
   const machines = new Map(
     [1, 2].map((number) => [`node-${number}`, new Machine(simulation, `node-${number}`, number)]),
   );
-  const found: (string | undefined)[] = [];
+  const violations: (string | undefined)[] = [];
   for (const [uid, machine] of machines) {
-    machine.onStart = () => found.push(checkIdentities(machines)?.message);
+    machine.onStart = () => violations.push(checkIdentities(machines)?.message);
     const sandbox = machine.RunPodSandbox({
       uid,
       namespace: 'default',
@@ -22,7 +22,7 @@ t.test('one pod name on two nodes violates the identity check until a machine fa
     const container = { name: 'main', attempt: 0, image: 'node:1' };
     await machine.StartContainer(await machine.CreateContainer((await sandbox).id, container));
   }
-  t.strictSame(found, [undefined, 'identity: default/db-0 runs on node-1 and on node-2']);
+  t.strictSame(violations, [undefined, 'identity: default/db-0 runs on node-1 and on node-2']);
   machines.get('node-1')?.powerOff();
   t.equal(checkIdentities(machines), undefined);
 });

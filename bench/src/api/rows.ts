@@ -150,10 +150,10 @@ export const apiRows: readonly ApiRow[] = [
     name: 'list 10,000 pods, 1 client',
     measure: async (cluster, seconds) => {
       let bytes = 0;
-      const found = await load(1, { seconds: Math.max(3, seconds) }, async (_n, latencies) => {
+      const measurement = await load(1, { seconds: Math.max(3, seconds) }, async (_n, latencies) => {
         bytes = (await timed(cluster.call('GET', pods), latencies)).bytes;
       });
-      return { ...found, note: `${(bytes / 2 ** 20).toFixed(1)} MiB each` };
+      return { ...measurement, note: `${(bytes / 2 ** 20).toFixed(1)} MiB each` };
     },
   },
   ...(['yaml', 'vnd.kubernetes.protobuf'] as const).map(

@@ -15,13 +15,13 @@ interface ProcessEntry {
 
 /** All processes of this machine, read from /proc (Linux). */
 export function processes(): ReadonlyMap<number, ProcessEntry> {
-  const found = new Map<number, ProcessEntry>();
+  const processesByPid = new Map<number, ProcessEntry>();
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;
     const entry = readEntry(Number(name));
-    if (entry !== undefined) found.set(entry.pid, entry);
+    if (entry !== undefined) processesByPid.set(entry.pid, entry);
   }
-  return found;
+  return processesByPid;
 }
 
 function readEntry(pid: number): ProcessEntry | undefined {

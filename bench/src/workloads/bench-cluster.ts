@@ -33,9 +33,9 @@ export class BenchCluster {
 
   /** Returns a component's process ID and address. `pid` is 0 if the component is not running. */
   async component(name: string): Promise<{ readonly pid: number; readonly address: Address }> {
-    const found = await this.processes.component(name);
-    const [host = '', port] = found.address.split(':');
-    return { pid: found.pid ?? 0, address: { host, port: Number(port) } };
+    const status = await this.processes.component(name);
+    const [host = '', port] = status.address.split(':');
+    return { pid: status.pid ?? 0, address: { host, port: Number(port) } };
   }
 
   /** Prepares connections of the wire protocol with the certificate of a component or of `admin`. */

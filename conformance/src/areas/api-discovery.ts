@@ -15,9 +15,9 @@ const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDisco
 async function listGroups(
   lab: Lab,
 ): Promise<{ name: string; versions: unknown[]; preferredVersion: unknown }[]> {
-  const found = fieldAt(await lab.request('GET', '/apis'), 'groups');
-  if (!Array.isArray(found) || found.length === 0) throw new Error('/apis lists no groups');
-  return found;
+  const groups = fieldAt(await lab.request('GET', '/apis'), 'groups');
+  if (!Array.isArray(groups) || groups.length === 0) throw new Error('/apis lists no groups');
+  return groups;
 }
 
 /** Requests aggregated discovery from /api or /apis. Clients prefer it, and fall back to the plain list. */
@@ -46,14 +46,14 @@ const clientAccept = `${aggregated},application/json;g=apidiscovery.k8s.io;v=v2b
 
 /** Follows the continue tokens, and returns all pages of a list. */
 async function listPages(lab: Lab, plural: string, limit: number): Promise<ThingList[]> {
-  const found: ThingList[] = [];
+  const pages: ThingList[] = [];
   let token: string | undefined;
   do {
     const page = await lab.list(plural, { limit, continue: token });
-    found.push(page);
+    pages.push(page);
     token = page.metadata.continue;
   } while (token);
-  return found;
+  return pages;
 }
 
 export const discovery: readonly Behaviour[] = [
@@ -124,10 +124,10 @@ export const discovery: readonly Behaviour[] = [
           .slice(from, from + 20)
           .map((name) => lab.create('podtemplates', { metadata: { name }, template: template('one') })),
       );
-    const found = await listPages(lab, 'podtemplates', 17);
-    const [first] = found;
+    const pages = await listPages(lab, 'podtemplates', 17);
+    const [first] = pages;
     let remaining = names.length;
-    for (const { items, metadata } of found) {
+    for (const { items, metadata } of pages) {
       remaining -= items.length;
       expect(items.length, Math.min(17, items.length + remaining), 'items of a chunk');
       expect(metadata, {
@@ -135,7 +135,7 @@ export const discovery: readonly Behaviour[] = [
         remainingItemCount: remaining || absent,
       });
     }
-    const listed = found.flatMap(({ items }) => items.map(({ metadata }) => metadata.name));
+    const listed = pages.flatMap(({ items }) => items.map(({ metadata }) => metadata.name));
     expect(listed, names, 'the order');
     expect((await lab.list('podtemplates')).items.length, names.length, 'a list without a limit');
   }),

@@ -345,8 +345,8 @@ const conversions: readonly Behaviour[] = [
     await lab.create('labs', { metadata: { name: 'one' }, size: 'big' });
     await lab.create('labs', { metadata: { name: 'two' }, size: 'small' });
     const names = including({ metadata: { name: 'one' } });
-    const found = (await lab.list('labs', { fieldSelector: 'size=big' })).items;
-    expect([found.length, names(found)], [1, true], 'v1');
+    const v1Items = (await lab.list('labs', { fieldSelector: 'size=big' })).items;
+    expect([v1Items.length, names(v1Items)], [1, true], 'v1');
     useVersion(lab, 'v2');
     const watch = await lab.watch('labs', { fieldSelector: 'spec.size=big' });
     const converted = (await lab.list('labs', { fieldSelector: 'spec.size=big' })).items;

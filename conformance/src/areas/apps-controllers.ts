@@ -134,8 +134,8 @@ export const replicas: readonly Behaviour[] = [
 /** Waits until the Deployment's ReplicaSets have these desired replica counts, in ascending order. */
 async function untilReplicaCounts(lab: Lab, wanted: readonly number[]): Promise<void> {
   await lab.untilList('replicasets', 'app=web', (items: unknown) => {
-    const found = (items as ApiObject[]).map((set) => Number(fieldAt(set, 'spec.replicas'))).sort((a, b) => a - b);
-    return found.join() === wanted.join();
+    const actualCounts = (items as ApiObject[]).map((set) => Number(fieldAt(set, 'spec.replicas'))).sort((a, b) => a - b);
+    return actualCounts.join() === wanted.join();
   });
 }
 

@@ -97,17 +97,17 @@ const endpoints: readonly Behaviour[] = [
     const addresses = slices.flatMap((slice) =>
       (slice.endpoints as { addresses: string[] }[]).flatMap((endpoint) => endpoint.addresses),
     );
-    const found = slices.flatMap((slice) => (slice.ports as { port: number }[]).map(({ port }) => port));
+    const slicePorts = slices.flatMap((slice) => (slice.ports as { port: number }[]).map(({ port }) => port));
     const sorted = (list: readonly unknown[] = []) => [...new Set(list.map(String))].sort();
     expect(sorted(addresses), sorted(subset?.addresses.map(({ ip }) => ip)), 'addresses');
     const all = (subsets as { ports: { port: number }[] }[]).flatMap((subset) =>
       subset.ports.map(({ port }) => port),
     );
-    expect(sorted(found), sorted(all), 'ports');
+    expect(sorted(slicePorts), sorted(all), 'ports');
   }),
   check('the API server has a Service', async (lab) => {
-    const found = await lab.read('services', 'kubernetes', { namespace: 'default' });
-    expect(found, { spec: { ports: including({ port: 443, name: 'https' }) } });
+    const apiService = await lab.read('services', 'kubernetes', { namespace: 'default' });
+    expect(apiService, { spec: { ports: including({ port: 443, name: 'https' }) } });
   }),
   check('a list of all Services has that of the API server', async (lab) => {
     expect(

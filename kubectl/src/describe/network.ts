@@ -149,13 +149,13 @@ export async function describeIngress(
     if (service === undefined)
       return `APIGroup: ${resource?.apiGroup ?? none}, Kind: ${resource?.kind}, Name: ${resource?.name}`;
     const wanted = service.port?.number ?? service.port?.name;
-    const found = services.find((other) => other.metadata.name === service.name);
-    const port = found?.spec?.ports?.find((other) => other.port === wanted || other.name === wanted);
+    const backendService = services.find((other) => other.metadata.name === service.name);
+    const port = backendService?.spec?.ports?.find((other) => other.port === wanted || other.name === wanted);
     const serviceSlices = slices.filter(
       (slice) => slice.metadata.labels?.['kubernetes.io/service-name'] === service.name,
     );
     const endpoints = serviceSlices.length === 0 ? none : endpointsText(serviceSlices, port?.name ?? '');
-    return `${service.name}:${wanted} (${found ? endpoints : `<error: services "${service.name}" not found>`})`;
+    return `${service.name}:${wanted} (${backendService ? endpoints : `<error: services "${service.name}" not found>`})`;
   };
   const fallback = spec.defaultBackend ? backendText(spec.defaultBackend) : '<default>';
   const rules = (spec.rules ?? []).flatMap(({ host = '*', http }) =>

@@ -41,13 +41,13 @@ export const apply: Verb = {
       const { namespace, name = '', generateName } = object.metadata;
       if (!isSelected({ kind, namespace, name, labelSelector: args.text('selector') }, object)) return;
       count += 1;
-      const found = { kind, object: session.recorded(object) };
+      const manifest = { kind, object: session.recorded(object) };
       if (!name && generateName)
         throw new KubectlError(`from ${generateName}: cannot use generate name with apply`);
       requireName(name);
       const [result, outcome] = await (args.has('server-side')
-        ? applyOnServer(session, found)
-        : applyObject(session, found, file));
+        ? applyOnServer(session, manifest)
+        : applyObject(session, manifest, file));
       if (result.object.metadata.deletionTimestamp !== undefined && session.dryRun !== 'client')
         session.warn(`Warning: Detected changes to resource ${name} which is currently being deleted.`);
       if (printer === undefined) session.report(result, outcome);
@@ -130,18 +130,18 @@ async function applyObject(
       await session.write('POST', { kind, object: withoutNullFields(wanted) }).catch(when('creating', file)),
       'created',
     ];
-  const found = { kind, object: live };
-  if (session.dryRun === 'client') return [found, 'configured'];
-  const earlier = lastAppliedOf(found);
+  const liveTarget = { kind, object: live };
+  if (session.dryRun === 'client') return [liveTarget, 'configured'];
+  const earlier = lastAppliedOf(liveTarget);
   if (earlier === undefined)
     session.warn(
       `Warning: resource ${kind.resource}/${name} is missing the ${lastAppliedAnnotation} annotation which is required by kubectl apply. kubectl apply should only be used on resources created declaratively by either kubectl create --save-config or kubectl apply. The missing annotation will be patched automatically.`,
     );
   const { type, patch } = threeWayPatch(kind, { earlier: earlier ?? {}, wanted, live }) ?? {};
-  if (type === undefined) return [found, 'unchanged'];
+  if (type === undefined) return [liveTarget, 'unchanged'];
   const action = `applying patch:\n${goJson(patch)}\nto:\n${subject}\nfor: "${file}": error when patching`;
   return [
-    await session.patch(found, type, patch, session.fieldValidation).catch(when(action, file)),
+    await session.patch(liveTarget, type, patch, session.fieldValidation).catch(when(action, file)),
     'configured',
   ];
 }

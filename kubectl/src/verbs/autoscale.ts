@@ -30,11 +30,11 @@ export const autoscale: Verb = {
         `--max=MAXPODS must be larger or equal to --min=MINPODS, max: ${max}, min: ${min}`,
       );
     const target = cpuTarget(session);
-    await session.each(await readSelectedObjects(session), async (found) => {
-      const { apiVersion, kind, metadata } = found.object;
-      if (!(await canScale(session, found.kind)))
+    await session.each(await readSelectedObjects(session), async (workload) => {
+      const { apiVersion, kind, metadata } = workload.object;
+      if (!(await canScale(session, workload.kind)))
         throw new KubectlError(
-          `cannot autoscale a ${kind}: could not find scale subresource for ${found.kind.group}/${found.kind.version}, Resource=${found.kind.resource} in discovery information`,
+          `cannot autoscale a ${kind}: could not find scale subresource for ${workload.kind.group}/${workload.kind.version}, Resource=${workload.kind.resource} in discovery information`,
         );
       const object = {
         apiVersion: 'autoscaling/v2',

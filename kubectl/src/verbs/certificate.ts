@@ -13,15 +13,15 @@ const decisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): 
     const names = session.args.words.map((word) =>
       word.replace(/^(csr|certificatesigningrequest[\w.]*)\//, ''),
     );
-    await session.each(await readSelectedObjects(session, { words: ['csr', ...names] }), async (found) => {
-      const { status }: Partial<CertificateSigningRequest> = found.object;
+    await session.each(await readSelectedObjects(session, { words: ['csr', ...names] }), async (csr) => {
+      const { status }: Partial<CertificateSigningRequest> = csr.object;
       const { conditions = [] } = status ?? {};
       const previousDecision = conditions.find((existing) =>
         ['Approved', 'Denied'].includes(existing.type),
       )?.type;
       if ((previousDecision ?? type) !== type)
         throw new KubectlError(
-          `certificate signing request "${found.object.metadata.name}" is already ${previousDecision}`,
+          `certificate signing request "${csr.object.metadata.name}" is already ${previousDecision}`,
         );
       const condition = {
         type,
@@ -30,10 +30,10 @@ const decisionVerb = (action: 'Approve' | 'Deny', type: 'Approved' | 'Denied'): 
         message: `This CSR was ${type.toLowerCase()} by kubectl certificate ${action.toLowerCase()}.`,
         lastUpdateTime: timestamp(session.context.clock.nowMs()),
       };
-      const decided = { ...found.object, status: { ...status, conditions: [...conditions, condition] } };
+      const decided = { ...csr.object, status: { ...status, conditions: [...conditions, condition] } };
       if (previousDecision === undefined)
-        await session.client.for(found.kind).put(decided.metadata, 'approval', decided);
-      session.report(found, type.toLowerCase());
+        await session.client.for(csr.kind).put(decided.metadata, 'approval', decided);
+      session.report(csr, type.toLowerCase());
     });
   },
 });

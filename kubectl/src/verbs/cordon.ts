@@ -28,12 +28,12 @@ export async function setSchedulable(session: Session, isSchedulable: boolean): 
   const nodes = await readSelectedObjects(session, { words: [nodeKind.resource, ...names] });
   if (session.errors.length > 0) return [];
   const outcome = isSchedulable ? 'uncordoned' : 'cordoned';
-  for (const found of nodes) {
-    const { spec }: Node = found.object;
-    if (!spec?.unschedulable === isSchedulable) session.report(found, `already ${outcome}`);
+  for (const node of nodes) {
+    const { spec }: Node = node.object;
+    if (!spec?.unschedulable === isSchedulable) session.report(node, `already ${outcome}`);
     else
       session.report(
-        await session.patch(found, 'merge', { spec: { unschedulable: !isSchedulable || null } }),
+        await session.patch(node, 'merge', { spec: { unschedulable: !isSchedulable || null } }),
         outcome,
       );
   }

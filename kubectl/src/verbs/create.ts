@@ -17,11 +17,11 @@ export const create: Verb = {
   ],
   run: async (session) => {
     requireOnlyFiles(session);
-    const count = await forEachManifest(session, async (found, file) => {
+    const count = await forEachManifest(session, async (manifest, file) => {
       const saved = session.args.has('save-config')
-        ? withLastApplied(found.object)
-        : withUpdatedLastApplied(found).object;
-      const wanted = { ...found, object: session.recorded(saved) };
+        ? withLastApplied(manifest.object)
+        : withUpdatedLastApplied(manifest).object;
+      const wanted = { ...manifest, object: session.recorded(saved) };
       session.report(await session.write('POST', wanted).catch(when('creating', file)), 'created');
     });
     if (count === 0) throw new KubectlError('no objects passed to create');

@@ -36,11 +36,11 @@ export const debug: Verb = {
   async run(session) {
     const { args } = session;
     validateFlags(session);
-    const [found] = await readSelectedObjects(session, {
+    const [selectedObject] = await readSelectedObjects(session, {
       words: args.words.map((word) => (word.includes('/') ? word : `pod/${word}`)),
     });
-    if (found === undefined) return;
-    const { kind, object } = found;
+    if (selectedObject === undefined) return;
+    const { kind, object } = selectedObject;
     if (kind !== podKind && (kind !== nodeKind || args.text('copy-to') || args.text('target')))
       throw new RefusedError(`to debug a ${kind.kind} in this way`);
     const debugPod = args.text('copy-to') ? createPodCopy : addEphemeralContainer;

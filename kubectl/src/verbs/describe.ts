@@ -19,9 +19,9 @@ export const describe: Verb = {
     const chosen = await resolveTargets(session, { listsType: true, trustsFiles: true });
     const targets = chosen.map(({ manifest: _unused, ...target }) => target);
     const byPrefix = await prefixedObjects(session, targets);
-    const found = byPrefix.length > 0 ? byPrefix : await readObjects(session, targets);
-    if (found.length === 0) reportNoResources(session);
-    for (const [index, described] of found.entries()) {
+    const objects = byPrefix.length > 0 ? byPrefix : await readObjects(session, targets);
+    if (objects.length === 0) reportNoResources(session);
+    for (const [index, described] of objects.entries()) {
       if (index > 0 && byPrefix.length === 0) session.print('\n');
       for (const line of await descriptionOf(session, described)) session.print(line);
       if (byPrefix.length > 0) session.print('');

@@ -22,9 +22,9 @@ export const diff: Verb = {
     const changes = new Map<string, string[]>();
     const collect = async () => {
       requireOnlyFiles(session);
-      await forEachManifest(session, async (found, file) => {
-        const { apiVersion, kind, metadata } = found.object;
-        const lines = await diffObject(session, found, file);
+      await forEachManifest(session, async (manifest, file) => {
+        const { apiVersion, kind, metadata } = manifest.object;
+        const lines = await diffObject(session, manifest, file);
         if (lines.length > 0)
           changes.set(
             [apiVersion.replace('/', '.'), kind, metadata.namespace, metadata.name].join('.'),
@@ -63,10 +63,10 @@ async function diffObject(
     });
   const { [lastAppliedAnnotation]: _record, ...annotations } = object.metadata.annotations ?? {};
   const wanted = { ...object, metadata: { ...object.metadata, annotations } };
-  const found = { kind, object: live };
-  const { type, patch } = threeWayPatch(kind, { earlier: lastAppliedOf(found) ?? {}, wanted, live }) ?? {};
+  const liveTarget = { kind, object: live };
+  const { type, patch } = threeWayPatch(kind, { earlier: lastAppliedOf(liveTarget) ?? {}, wanted, live }) ?? {};
   if (type === undefined) return [];
-  const merged = (await session.patch(found, type, patch).catch(when('patching', file))).object;
+  const merged = (await session.patch(liveTarget, type, patch).catch(when('patching', file))).object;
   return unifiedHunks({
     before: maskedYaml(live, merged, 'before'),
     after: maskedYaml(merged, live, 'after'),

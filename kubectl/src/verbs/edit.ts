@@ -15,8 +15,8 @@ export const edit: Verb = {
   usage: '(TYPE NAME | TYPE/NAME | -f FILE)',
   flags: [fileFlag, '--record'],
   run: async (session) =>
-    session.each(await readSelectedObjects(session, { listsType: true }), (found) =>
-      editObject(session, found),
+    session.each(await readSelectedObjects(session, { listsType: true }), (target) =>
+      editObject(session, target),
     ),
 };
 
@@ -24,10 +24,10 @@ export const edit: Verb = {
  * Opens the object in the user's editor and saves the result. If the result is invalid, the editor reopens
  * with the error as a comment at the top.
  */
-async function editObject(session: Session, found: ObjectWithKind): Promise<void> {
-  const name = `${found.kind.singular}-${found.object.metadata.name.slice(0, 63).replace(/[^\w.-]/g, '_')}.yaml`;
-  let text = `${manifestText(found.object)}\n`;
-  const [original = found.object] = parseManifests(text);
+async function editObject(session: Session, target: ObjectWithKind): Promise<void> {
+  const name = `${target.kind.singular}-${target.object.metadata.name.slice(0, 63).replace(/[^\w.-]/g, '_')}.yaml`;
+  let text = `${manifestText(target.object)}\n`;
+  const [original = target.object] = parseManifests(text);
   let lastError: KubectlError | undefined;
   for (;;) {
     const header = [instruction, ...(lastError === undefined ? [] : [lastError.text])]
@@ -46,9 +46,9 @@ async function editObject(session: Session, found: ObjectWithKind): Promise<void
     text = edited;
     try {
       const objects = parseFile({ path: name, bytes: saved }, parseManifests);
-      return await save(session, { ...found, object: original }, objects);
+      return await save(session, { ...target, object: original }, objects);
     } catch (error) {
-      lastError = toFixableError(error, found);
+      lastError = toFixableError(error, target);
     }
   }
 }

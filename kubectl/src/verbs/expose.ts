@@ -28,16 +28,16 @@ export const expose: Verb = {
   run: async (session) =>
     session.each(
       await readSelectedObjects(session, { trustsFiles: true, ignoresSelector: true }),
-      async (found) => {
+      async (source) => {
         const { args } = session;
-        const { kind, metadata } = found.object;
+        const { kind, metadata } = source.object;
         if (!exposable.includes(kind))
-          throw new KubectlError(`cannot expose a ${[kind, found.kind.group].filter(Boolean).join('.')}`);
+          throw new KubectlError(`cannot expose a ${[kind, source.kind.group].filter(Boolean).join('.')}`);
         const flagSelector = parseLabels(args.text('selector'));
-        if (!flagSelector && selectorOf(found.object)?.matchExpressions?.length)
+        if (!flagSelector && selectorOf(source.object)?.matchExpressions?.length)
           throw new RefusedError('to expose an object with matchExpressions, which a Service cannot have');
         const selector =
-          flagSelector ?? (kind === 'Pod' ? metadata.labels : selectorOf(found.object)?.matchLabels);
+          flagSelector ?? (kind === 'Pod' ? metadata.labels : selectorOf(source.object)?.matchLabels);
         if (selector === undefined)
           throw new KubectlError(`the ${kind.toLowerCase()} has no labels to select, and cannot be exposed`);
         const spec = {
@@ -46,7 +46,7 @@ export const expose: Verb = {
           externalIPs: args.text('external-ip') && args.all('external-ip').slice(-1),
           sessionAffinity: args.text('session-affinity'),
           selector,
-          ports: portsOf(session, found),
+          ports: portsOf(session, source),
         };
         const labels = parseLabels(args.text('labels')) ?? metadata.labels;
         const name = args.text('name') ?? metadata.name.slice(0, 63);
@@ -61,12 +61,12 @@ export const expose: Verb = {
     ),
 };
 
-function portsOf({ args }: Session, found: ObjectWithKind) {
-  const service: Service = found.object;
+function portsOf({ args }: Session, source: ObjectWithKind) {
+  const service: Service = source.object;
   const declared =
-    found.kind === serviceKind
+    source.kind === serviceKind
       ? (service.spec?.ports ?? [])
-      : podSpecOf(found).containers.flatMap(({ ports = [] }) =>
+      : podSpecOf(source).containers.flatMap(({ ports = [] }) =>
           ports.map(({ containerPort: port, protocol }) => ({ port, protocol })),
         );
   const flagPort = args.integer('port');

@@ -124,16 +124,16 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
 
 async function printObjects(session: Session, targets: readonly Target[], printer: Printer): Promise<void> {
   const { args, errors } = session;
-  const found = await readObjects(session, targets, args.has('ignore-not-found'));
+  const objects = await readObjects(session, targets, args.has('ignore-not-found'));
   const files = args.list('filename');
   const expectsSingleObject =
     files.length > 0
       ? files.length === 1 && files[0] !== '-' && !args.has('recursive')
       : targets.length === 1 && targets[0]?.name !== undefined;
-  if ((expectsSingleObject && errors.length > 0) || (found.length === 0 && args.has('ignore-not-found')))
+  if ((expectsSingleObject && errors.length > 0) || (objects.length === 0 && args.has('ignore-not-found')))
     return;
-  if (expectsSingleObject && found.length === 1 && found[0] !== undefined) return printer(found[0].object);
-  const items = sortedBy(args.text('sort-by'), found).map(({ object }) => object);
+  if (expectsSingleObject && objects.length === 1 && objects[0] !== undefined) return printer(objects[0].object);
+  const items = sortedBy(args.text('sort-by'), objects).map(({ object }) => object);
   printer({ apiVersion: 'v1', kind: 'List', metadata: { resourceVersion: '' }, items });
 }
 

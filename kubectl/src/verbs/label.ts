@@ -30,8 +30,8 @@ export const label: Verb = {
       if (details.length > 0)
         throw new KubectlError(`invalid label value: "${key}=${value}": ${details.join(';')}`);
     }
-    await session.each(await readSelectedObjects(session, { words }), async (found) => {
-      const old = new Map(Object.entries(found.object.metadata.labels ?? {}));
+    await session.each(await readSelectedObjects(session, { words }), async (target) => {
+      const old = new Map(Object.entries(target.object.metadata.labels ?? {}));
       const conflicting = conflicts(session, old, changes).map(
         (text) => new KubectlError(`${text}, and --overwrite is false`),
       );
@@ -39,18 +39,18 @@ export const label: Verb = {
         if (value === null && !old.has(key) && session.dryRun !== 'client')
           session.print(`label "${key}" not found.`);
       if (conflicting.length > 0) return session.errors.push(...conflicting);
-      await patchMetadata(session, found, 'labels', changes);
+      await patchMetadata(session, target, 'labels', changes);
       const pairs = [...new Map<string, string | null>([...old, ...changes])];
       const labels = Object.fromEntries(
         pairs.flatMap(([key, value]) => (value === null ? [] : [[key, value]])),
       );
       // kubectl prints its local copy, and reports `unlabeled` if the JSON got shorter.
-      const object = { ...found.object, metadata: { ...found.object.metadata, labels } };
+      const object = { ...target.object, metadata: { ...target.object.metadata, labels } };
       const shrinks =
-        !session.args.has('overwrite') && jsonText(object).length < jsonText(found.object).length;
+        !session.args.has('overwrite') && jsonText(object).length < jsonText(target.object).length;
       return session.report(
-        { ...found, object },
-        deepEqual(object, found.object) ? 'not labeled' : shrinks ? 'unlabeled' : 'labeled',
+        { ...target, object },
+        deepEqual(object, target.object) ? 'not labeled' : shrinks ? 'unlabeled' : 'labeled',
       );
     });
   },
@@ -62,8 +62,8 @@ export const annotate: Verb = {
   flags,
   async run(session) {
     const { words, changes } = parseChanges(session, 'annotation');
-    await session.each(await readSelectedObjects(session, { words }), async (found) => {
-      const old = new Map(Object.entries(found.object.metadata.annotations ?? {}));
+    await session.each(await readSelectedObjects(session, { words }), async (target) => {
+      const old = new Map(Object.entries(target.object.metadata.annotations ?? {}));
       // change-cause may be replaced without --overwrite, because each rollout sets it again.
       const conflicting = conflicts(
         session,
@@ -74,7 +74,7 @@ export const annotate: Verb = {
         throw new KubectlError(
           `--overwrite is false but found the following declared annotation(s): ${conflicting.join('; ')}`,
         );
-      session.report(await patchMetadata(session, found, 'annotations', changes), 'annotated');
+      session.report(await patchMetadata(session, target, 'annotations', changes), 'annotated');
     });
   },
 };
@@ -117,9 +117,9 @@ function conflicts(
 
 function patchMetadata(
   session: Session,
-  found: ObjectWithKind,
+  target: ObjectWithKind,
   field: string,
   changes: readonly Change[],
 ): Promise<ObjectWithKind> {
-  return session.patch(found, 'merge', { metadata: { [field]: Object.fromEntries(changes) } });
+  return session.patch(target, 'merge', { metadata: { [field]: Object.fromEntries(changes) } });
 }

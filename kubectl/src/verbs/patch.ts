@@ -24,17 +24,17 @@ export const patch: Verb = {
     if (file && session.args.text('patch'))
       throw new KubectlError('cannot specify --patch and --patch-file together');
     const change = parsePatch(file ? await readText(session.context, file) : session.args.required('patch'));
-    await session.each(await readSelectedObjects(session, { trustsFiles: true }), async (found) => {
-      const after = await session.patch(found, type, change).catch((error: unknown) => {
+    await session.each(await readSelectedObjects(session, { trustsFiles: true }), async (target) => {
+      const after = await session.patch(target, type, change).catch((error: unknown) => {
         if (!(error instanceof ApiError) || error.code !== 415) throw error;
-        const { apiVersion, kind } = found.object;
+        const { apiVersion, kind } = target.object;
         throw new KubectlError(
           `application/strategic-merge-patch+json is not supported by ${apiVersion}, Kind=${kind}: ${error.message}`,
         );
       });
-      const isSame = deepEqual(after.object, found.object);
+      const isSame = deepEqual(after.object, target.object);
       const kind =
-        after.object.kind === 'Scale' ? { ...found.kind, kind: 'Scale', group: 'autoscaling' } : found.kind;
+        after.object.kind === 'Scale' ? { ...target.kind, kind: 'Scale', group: 'autoscaling' } : target.kind;
       session.reportWithoutDryRunNote({ ...after, kind }, isSame ? 'patched (no change)' : 'patched');
     });
   },

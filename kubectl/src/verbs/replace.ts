@@ -18,8 +18,8 @@ export const replace: Verb = {
     if ((args.integer('grace-period') ?? -1) >= 0)
       throw new KubectlError('--grace-period must have --force specified');
     if (args.durationMs('timeout')) throw new KubectlError('--timeout must have --force specified');
-    const count = await forEachManifest(session, (found, file) =>
-      replaceObject(session, withUpdatedLastApplied(found)).catch(when('replacing', file)),
+    const count = await forEachManifest(session, (manifest, file) =>
+      replaceObject(session, withUpdatedLastApplied(manifest)).catch(when('replacing', file)),
     );
     if (count === 0) throw new KubectlError('no objects passed to replace');
   },
@@ -57,7 +57,7 @@ async function recreate(session: Session): Promise<void> {
     waits: true,
   });
   if (session.errors.length > 0) return;
-  await session.each(await readObjects(session, targets), async (found) =>
-    session.report(await session.write('POST', withUpdatedLastApplied(found)), 'replaced'),
+  await session.each(await readObjects(session, targets), async (manifest) =>
+    session.report(await session.write('POST', withUpdatedLastApplied(manifest)), 'replaced'),
   );
 }

@@ -14,18 +14,18 @@ export const rolloutHistory: Verb = {
   usage: 'TYPE/NAME [--revision=NUMBER]',
   flags: [...selectorFlags, '--revision=NUMBER'],
   run: async (session) =>
-    session.each(await readSelectedObjects(session, { listsType: true }), async (found) => {
-      requireRollouts(found, 'history viewer');
-      const revisions = await revisionsOf(session, found);
+    session.each(await readSelectedObjects(session, { listsType: true }), async (workload) => {
+      requireRollouts(workload, 'history viewer');
+      const revisions = await revisionsOf(session, workload);
       const wanted = session.args.integer('revision') ?? 0;
       const chosen = revisions.find(({ number }) => number === wanted);
       if (wanted !== 0 && revisions.length > 0 && !chosen)
         throw new KubectlError('unable to find the specified revision');
       session.print(
-        `${typeName(found.kind)}/${found.object.metadata.name} ${wanted ? `with revision #${wanted}` : ''}`,
+        `${typeName(workload.kind)}/${workload.object.metadata.name} ${wanted ? `with revision #${wanted}` : ''}`,
       );
       if (revisions.length === 0) return session.print('No rollout history found.');
-      if (chosen) return session.print(`${flat(templateLines(templateOf(found, chosen))).join('\n')}\n`);
+      if (chosen) return session.print(`${flat(templateLines(templateOf(workload, chosen))).join('\n')}\n`);
       session.print('REVISION  CHANGE-CAUSE');
       for (const { number, object } of revisions)
         session.print(

@@ -22,15 +22,15 @@ async function setPaused(session: Session, paused: boolean): Promise<void> {
   const chosen = await readSelectedObjects(session, { listsType: true });
   if (chosen.length === 0) reportNoResources(session);
   if (!paused) session.shortenErrors();
-  await session.each(chosen, async (found) => {
-    const { metadata, spec }: Deployment = found.object;
-    const name = `error: ${qualifiedResource(found.kind)} "${metadata.name}"`;
-    if (found.kind !== deploymentKind)
+  await session.each(chosen, async (workload) => {
+    const { metadata, spec }: Deployment = workload.object;
+    const name = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
+    if (workload.kind !== deploymentKind)
       throw new KubectlError(`${name} ${paused ? 'pausing' : 'resuming'} is not supported`);
     if ((spec?.paused ?? false) === paused)
       throw new KubectlError(`${name} is ${paused ? 'already' : 'not'} paused`);
     session.report(
-      await session.patch(found, 'merge', { spec: { paused: paused || null } }).catch(failedTo('patch:')),
+      await session.patch(workload, 'merge', { spec: { paused: paused || null } }).catch(failedTo('patch:')),
       paused ? 'paused' : 'resumed',
     );
   });

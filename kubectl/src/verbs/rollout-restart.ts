@@ -14,10 +14,10 @@ export const rolloutRestart: Verb = {
   async run(session) {
     const chosen = await readSelectedObjects(session, { listsType: true });
     if (chosen.length === 0) reportNoResources(session);
-    await session.each(chosen, async (found) => {
-      const { metadata, spec }: Deployment = found.object;
-      const subject = `error: ${qualifiedResource(found.kind)} "${metadata.name}"`;
-      if (!hasRollouts(found.kind)) throw new KubectlError(`${subject} restarting is not supported`);
+    await session.each(chosen, async (workload) => {
+      const { metadata, spec }: Deployment = workload.object;
+      const subject = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
+      if (!hasRollouts(workload.kind)) throw new KubectlError(`${subject} restarting is not supported`);
       if (spec?.paused)
         throw new KubectlError(`${subject} can't restart paused deployment (run rollout resume first)`);
       const now = timestamp(session.context.clock.nowMs());
@@ -26,7 +26,7 @@ export const rolloutRestart: Verb = {
           `failed to create patch for ${metadata.name}: if restart has already been triggered within the past second, please wait before attempting to trigger another`,
         );
       const patch = { spec: { template: { metadata: { annotations: { [restartedAt]: now } } } } };
-      session.report(await session.patch(found, 'merge', patch).catch(failedTo('patch:')), 'restarted');
+      session.report(await session.patch(workload, 'merge', patch).catch(failedTo('patch:')), 'restarted');
     });
   },
 };

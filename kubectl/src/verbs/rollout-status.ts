@@ -14,10 +14,10 @@ export const rolloutStatus: Verb = {
     const watches = session.args.has('watch', true);
     const chosen = await readSelectedObjects(session, { listsType: true });
     if (chosen.length === 0) reportNoResources(session);
-    await session.each(chosen, async (found) => {
-      requireRollouts(found, 'status viewer');
+    await session.each(chosen, async (workload) => {
+      requireRollouts(workload, 'status viewer');
       let last = '';
-      const isDone = await until(session, found, deadlineOf(session), (object) => {
+      const isDone = await until(session, workload, deadlineOf(session), (object) => {
         if (object === undefined) throw new KubectlError('object has been deleted');
         const progress = progressOf(object);
         if (progress !== last) session.print(progress);

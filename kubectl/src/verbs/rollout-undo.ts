@@ -23,17 +23,17 @@ export const rolloutUndo: Verb = {
     const chosen = await readSelectedObjects(session, { listsType: true });
     session.shortenErrors();
     const readErrors = session.errors.splice(0);
-    await session.each(chosen, async (found) => session.report(found, await undo(session, found)));
+    await session.each(chosen, async (workload) => session.report(workload, await undo(session, workload)));
     session.errors.push(...readErrors);
   },
 };
 
 /** Rolls the workload back, and returns the message to print after the object's name. */
-async function undo(session: Session, found: ObjectWithKind): Promise<string> {
-  requireRollouts(found, 'rollbacker');
-  const { kind, metadata, spec }: Deployment = found.object;
+async function undo(session: Session, workload: ObjectWithKind): Promise<string> {
+  requireRollouts(workload, 'rollbacker');
+  const { kind, metadata, spec }: Deployment = workload.object;
   const isDeployment = kind === 'Deployment';
-  const revisions = await revisionsOf(session, found);
+  const revisions = await revisionsOf(session, workload);
   const toRevision = session.args.integer('to-revision') ?? 0;
   const revision = toRevision ? revisions.find(({ number }) => number === toRevision) : revisions.at(-2);
   if (revision === undefined && toRevision)
@@ -45,8 +45,8 @@ async function undo(session: Session, found: ObjectWithKind): Promise<string> {
         : 'no last revision to roll back to',
     );
   // The data of a ControllerRevision is a patch that restores that revision.
-  const patch = isDeployment ? rollbackPatch(found.object, revision) : revision.object.data;
-  const restored: Partial<Deployment> = strategicMergePatch(found.kind.schema, found.object, patch);
+  const patch = isDeployment ? rollbackPatch(workload.object, revision) : revision.object.data;
+  const restored: Partial<Deployment> = strategicMergePatch(workload.kind.schema, workload.object, patch);
   if (session.dryRun === 'client') {
     const lines = flat(templateLines((isDeployment ? revision.object : restored).spec?.template));
     return `${isDeployment ? '' : 'will roll back to '}${lines.join('\n')}\n`;
@@ -57,7 +57,7 @@ async function undo(session: Session, found: ObjectWithKind): Promise<string> {
     );
   if (deepEqual(restored.spec?.template, spec?.template))
     return `skipped rollback (current template already matches revision ${toRevision})`;
-  await session.patch(found, 'strategic', patch).catch((error: unknown) => {
+  await session.patch(workload, 'strategic', patch).catch((error: unknown) => {
     throw error instanceof ApiError
       ? new KubectlError(`failed restoring revision ${toRevision}: ${error.message}`)
       : error;

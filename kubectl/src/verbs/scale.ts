@@ -27,17 +27,17 @@ export const scale: Verb = {
     }
     if (chosen.length > 1 && session.args.text('current-replicas'))
       throw new RefusedError('--current-replicas for several objects');
-    for (const found of chosen) {
-      if (session.dryRun !== 'client') await setReplicas(session, found, replicas);
+    for (const workload of chosen) {
+      if (session.dryRun !== 'client') await setReplicas(session, workload, replicas);
       // Like kubectl, prints the object as it was before.
-      session.report(found, 'scaled');
+      session.report(workload, 'scaled');
     }
   },
 };
 
-async function setReplicas(session: Session, found: ObjectWithKind, replicas: number): Promise<void> {
-  const { namespace, name, annotations } = session.recorded(found.object).metadata;
-  const path = `${objectPath(found.kind, namespace, name)}/scale`;
+async function setReplicas(session: Session, workload: ObjectWithKind, replicas: number): Promise<void> {
+  const { namespace, name, annotations } = session.recorded(workload.object).metadata;
+  const path = `${objectPath(workload.kind, namespace, name)}/scale`;
   const expected = session.args.integer('current-replicas') ?? -1;
   if (expected === -1) {
     const headers = { 'content-type': 'application/merge-patch+json' };
@@ -59,5 +59,5 @@ async function setReplicas(session: Session, found: ObjectWithKind, replicas: nu
   }
   const cause = 'kubernetes.io/change-cause';
   if (session.args.has('record'))
-    await session.patch(found, 'merge', { metadata: { annotations: { [cause]: annotations?.[cause] } } });
+    await session.patch(workload, 'merge', { metadata: { annotations: { [cause]: annotations?.[cause] } } });
 }

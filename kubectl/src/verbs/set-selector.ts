@@ -16,11 +16,11 @@ export const setSelector: Verb = {
         ?.replaceAll('==', '=')
         .replace(/ *([=,]) */g, '$1'),
     );
-    await session.each(await readSelectedObjects(session, { words: words.slice(0, -1) }), async (found) => {
-      if (found.kind !== serviceKind)
+    await session.each(await readSelectedObjects(session, { words: words.slice(0, -1) }), async (service) => {
+      if (service.kind !== serviceKind)
         throw new KubectlError('setting a selector is only supported for Services');
       session.report(
-        await session.patch(found, 'json', [{ op: 'add', path: '/spec/selector', value }]),
+        await session.patch(service, 'json', [{ op: 'add', path: '/spec/selector', value }]),
         'selector updated',
       );
     });

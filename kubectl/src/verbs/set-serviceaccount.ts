@@ -12,8 +12,8 @@ export const setServiceAccount: Verb = {
     if (words.length === 0) throw new KubectlError('serviceaccount is required');
     await changeContainers(session, {
       words: words.slice(0, -1),
-      change: (_containers, found) =>
-        Object.assign(podSpecOf(found).spec, { serviceAccountName: words.at(-1) }),
+      change: (_containers, workload) =>
+        Object.assign(podSpecOf(workload).spec, { serviceAccountName: words.at(-1) }),
       action: 'patch ServiceAccountName',
       outcome: 'serviceaccount updated',
     });

@@ -28,8 +28,8 @@ export const taint: Verb = {
     if (args.has('all') && args.text('selector'))
       throw new KubectlError("setting 'all' parameter with a non empty selector is prohibited");
     if (names.length > 0 && args.text('selector')) throw new RefusedError('--selector together with a name');
-    await session.each(await readSelectedObjects(session, { words }), async (found) => {
-      const { name } = found.object.metadata;
+    await session.each(await readSelectedObjects(session, { words }), async (node) => {
+      const { name } = node.object.metadata;
       const old = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];
       const exists = (change: Taint) => old.some((present) => matchesTaint(change, present));
       const conflicts = added.filter(exists).map(({ key }) => key);
@@ -44,7 +44,7 @@ export const taint: Verb = {
         (present) => ![...added, ...removed].some((change) => matchesTaint(change, present)),
       );
       const taints = [...added, ...remaining];
-      const patched = await session.patch(found, 'merge', {
+      const patched = await session.patch(node, 'merge', {
         spec: { taints: taints.length > 0 ? taints : null },
       });
       if (args.has('overwrite') || (added.length > 0 && removed.length > 0))

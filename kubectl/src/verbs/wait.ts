@@ -22,16 +22,16 @@ export const wait: Verb = {
     const chosen = await readSelectedObjects(session, { ignoresMissing: isMet === undefined });
     if (isMet !== undefined && chosen.length === 0 && session.errors.length === 0)
       throw new KubectlError('no matching resources found');
-    await session.each(chosen, async (found) => {
-      if (timeoutMs === 0 && !isMet?.(found.object))
-        throw new KubectlError(`condition not met for ${found.kind.resource}/${found.object.metadata.name}`);
+    await session.each(chosen, async (target) => {
+      if (timeoutMs === 0 && !isMet?.(target.object))
+        throw new KubectlError(`condition not met for ${target.kind.resource}/${target.object.metadata.name}`);
       // As in kubectl, the remaining objects time out without being checked once the deadline has passed.
       if (timeoutMs > 0 && session.errors.length > 0 && context.clock.monotonicMs() >= deadlineMs - 1)
-        throw timedOut(found);
-      if (isMet === undefined) await waitForDeletion(session, found, deadlineMs);
-      else if (!(await until(session, found, deadlineMs, (object) => object !== undefined && isMet(object))))
-        throw timedOut(found);
-      session.report(found, 'condition met');
+        throw timedOut(target);
+      if (isMet === undefined) await waitForDeletion(session, target, deadlineMs);
+      else if (!(await until(session, target, deadlineMs, (object) => object !== undefined && isMet(object))))
+        throw timedOut(target);
+      session.report(target, 'condition met');
     });
   },
 };

@@ -48,9 +48,9 @@ function removedVersionError(apiVersion: string): ApiError {
 }
 
 function conversionOf(kind: KindInfo): Conversion {
-  const found = conversions[`${kind.group}/${kind.version} ${kind.kind}`];
-  if (found === undefined) throw new Error(`no conversion of ${kind.group}/${kind.version} ${kind.kind}`);
-  return found;
+  const conversion = conversions[`${kind.group}/${kind.version} ${kind.kind}`];
+  if (conversion === undefined) throw new Error(`no conversion of ${kind.group}/${kind.version} ${kind.kind}`);
+  return conversion;
 }
 
 /** Fields with different names in core/v1 and events.k8s.io/v1. */

@@ -82,9 +82,9 @@ export const crdKind = storedKind('CustomResourceDefinition');
 export const networkPolicyKind = storedKind('NetworkPolicy');
 
 function storedKind(name: string): KindInfo {
-  const found = kinds.find(({ kind }) => kind === name);
-  if (found === undefined) throw new Error(`${name} is not in the table of kinds`);
-  return found;
+  const kindInfo = kinds.find(({ kind }) => kind === name);
+  if (kindInfo === undefined) throw new Error(`${name} is not in the table of kinds`);
+  return kindInfo;
 }
 
 /**
@@ -169,9 +169,9 @@ export function findKind(wanted: { group: string; version: string; kind: string 
 
 /** Like findKind, but throws if the kind is unknown. */
 export function knownKind(group: string, version: string, kind: string): KindInfo {
-  const found = findKind({ group, version, kind });
-  if (found === undefined) throw new Error(`the table of kinds has no ${group}/${version} ${kind}`);
-  return found;
+  const kindInfo = findKind({ group, version, kind });
+  if (kindInfo === undefined) throw new Error(`the table of kinds has no ${group}/${version} ${kind}`);
+  return kindInfo;
 }
 
 export function findResource(group: string, version: string, resource: string): KindInfo | undefined {
@@ -210,15 +210,15 @@ export function groupVersionOf(kind: Pick<KindInfo, 'group' | 'version'>): strin
  * version of a group comes first.
  */
 export function groupVersions(cluster: Versioned): { group: string; version: string; kinds: KindInfo[] }[] {
-  const found = new Map<string, { group: string; version: string; kinds: KindInfo[] }>();
+  const byGroupVersion = new Map<string, { group: string; version: string; kinds: KindInfo[] }>();
   for (const kind of everyKind) {
     if (!servesKind(cluster, kind)) continue;
     const key = groupVersionOf(kind);
-    const entry = found.get(key) ?? { group: kind.group, version: kind.version, kinds: [] };
+    const entry = byGroupVersion.get(key) ?? { group: kind.group, version: kind.version, kinds: [] };
     entry.kinds.push(kind);
-    found.set(key, entry);
+    byGroupVersion.set(key, entry);
   }
-  return [...found.values()];
+  return [...byGroupVersion.values()];
 }
 
 /** The name of a resource in error messages: `deployments.apps`. */

@@ -26,9 +26,9 @@ t.test("templates have Kubernetes' slices, unions, ranges and errors", async (t)
 t.test(
   'the JSONPath dialect of scenario files takes quoted keys literally, and skips values of other types',
   async (t) => {
-    const found = ['["k.y"]', '.a[?(@.n==x)].n', '.a[?(@.n>1.5)].n', '.a[9]'].map((path) =>
+    const results = ['["k.y"]', '.a[?(@.n==x)].n', '.a[?(@.n>1.5)].n', '.a[9]'].map((path) =>
       parseJsonPath(path)?.(value),
     );
-    t.strictSame(found, [['<'], ['x'], [3], []]);
+    t.strictSame(results, [['<'], ['x'], [3], []]);
   },
 );

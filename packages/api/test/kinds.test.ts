@@ -99,9 +99,9 @@ t.test('the defaults and enums in rules/ refer only to types and fields that exi
 
 t.test('HPAs and Events convert between API versions without loss', async (t) => {
   const requireKind = (group: string, version: string, kind: string) => {
-    const found = findKind({ group, version, kind });
-    if (found === undefined) throw new Error('no such kind');
-    return found;
+    const kindInfo = findKind({ group, version, kind });
+    if (kindInfo === undefined) throw new Error('no such kind');
+    return kindInfo;
   };
   const v1 = requireKind('autoscaling', 'v1', 'HorizontalPodAutoscaler');
   const v2 = requireKind('autoscaling', 'v2', 'HorizontalPodAutoscaler');

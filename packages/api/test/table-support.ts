@@ -13,8 +13,8 @@ export type Table = readonly [kind: string, rows: readonly Row[], body: (part: o
 export const ipText = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 
 /** Rows may contain only the start of a message, because explanations of name formats are long. */
-function matchesPrefixes(found: readonly string[], wanted: readonly string[]): boolean {
-  return found.length === wanted.length && wanted.every((text, at) => found[at]?.startsWith(text) === true);
+function matchesPrefixes(actualErrors: readonly string[], wanted: readonly string[]): boolean {
+  return actualErrors.length === wanted.length && wanted.every((text, at) => actualErrors[at]?.startsWith(text) === true);
 }
 
 /**
@@ -29,9 +29,9 @@ export function testTables(tables: readonly Table[], atLeast: number): void {
       const kind = findResourceByName(name);
       if (kind === undefined) throw new Error(`no kind ${name}`);
       for (const [part, ...expectedErrors] of rows) {
-        const found = findings(kind, body(part));
-        if (matchesPrefixes(found, expectedErrors)) t.pass(JSON.stringify(part));
-        else t.strictSame(found, expectedErrors, JSON.stringify(part));
+        const actualErrors = findings(kind, body(part));
+        if (matchesPrefixes(actualErrors, expectedErrors)) t.pass(JSON.stringify(part));
+        else t.strictSame(actualErrors, expectedErrors, JSON.stringify(part));
       }
     });
 }

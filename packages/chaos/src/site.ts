@@ -72,15 +72,15 @@ export function podsByNode(
   for (const pod of pods) {
     const known = requireAbility(cluster, pod.node, ability).pods;
     // A static pod has another UID on its node than in the API.
-    const found = known.find(({ uid }) => uid === pod.uid) ?? known.find(({ key }) => key === podKey(pod));
-    if (found === undefined || (ability !== 'cut' && !found.isRunning)) {
+    const nodePod = known.find(({ uid }) => uid === pod.uid) ?? known.find(({ key }) => key === podKey(pod));
+    if (nodePod === undefined || (ability !== 'cut' && !nodePod.isRunning)) {
       throw new FaultError('fault.target', `pod ${podKey(pod)} has no running container`);
     }
-    if (ability === 'cut' && !found.hasOwnNetwork) {
+    if (ability === 'cut' && !nodePod.hasOwnNetwork) {
       const problem = `pod ${podKey(pod)} has no network of its own: it uses hostNetwork or the process runtime`;
       throw new FaultError('fault.target', problem);
     }
-    byNode.set(pod.node, [...(byNode.get(pod.node) ?? []), found.uid]);
+    byNode.set(pod.node, [...(byNode.get(pod.node) ?? []), nodePod.uid]);
   }
   return [...byNode];
 }

@@ -304,12 +304,12 @@ t.test(
         : entry,
     );
     const started = performance.now();
-    const found = findCounterexample(registerModel, broken);
+    const counterexample = findCounterexample(registerModel, broken);
     t.comment(`${(performance.now() - started).toFixed(0)} ms`);
-    t.ok(found !== undefined && found.history.length <= 3, `${found?.history.length} operations are left`);
-    t.equal(found?.order.stuck?.operation.type, 'read');
+    t.ok(counterexample !== undefined && counterexample.history.length <= 3, `${counterexample?.history.length} operations are left`);
+    t.equal(counterexample?.order.stuck?.operation.type, 'read');
     t.ok(
-      found?.history.some(
+      counterexample?.history.some(
         (entry) =>
           entry.operation.type === 'write' && value.type === 'write' && entry.operation.value === value.value,
       ),
@@ -333,9 +333,9 @@ t.test('a shrunk history is still a real violation: each read keeps the write th
     timed(6, 7, read('b')),
     timed(8, 9, read('a')),
   ];
-  const found = findCounterexample(registerModel, history);
+  const counterexample = findCounterexample(registerModel, history);
   t.strictSame(
-    found?.history.map((entry) => entry.operation),
+    counterexample?.history.map((entry) => entry.operation),
     [write('a'), write('b'), read('a')],
   );
 });

@@ -69,11 +69,11 @@ export class EventCorrelator {
     nowMs: number,
   ): { message: string; key: string } {
     const group = `${subject}\0${reason}`;
-    const found = this.#similar.get(group);
+    const cachedRecord = this.#similar.get(group);
     const record =
-      found === undefined || nowMs - found.atMs > similarWindowMs
+      cachedRecord === undefined || nowMs - cachedRecord.atMs > similarWindowMs
         ? { messages: new Set<string>(), atMs: nowMs }
-        : found;
+        : cachedRecord;
     record.messages.add(message);
     record.atMs = nowMs;
     this.#similar.put(group, record);

@@ -176,10 +176,10 @@ export class MemoryApi implements ApiTransport {
         metadata: { resourceVersion: String(this.#revision) },
         items: this.list(kind.resource),
       });
-    const found = this.get(kind.resource, key);
-    return found === undefined
+    const storedObject = this.get(kind.resource, key);
+    return storedObject === undefined
       ? errorResponse(404, `${kind.resource} "${key}" not found`)
-      : respond(200, found);
+      : respond(200, storedObject);
   }
 
   #write(request: ApiRequest, target: Target, body: Record<string, unknown>): ApiResponse {
@@ -193,15 +193,15 @@ export class MemoryApi implements ApiTransport {
       this.put(resource, body, trace);
       return respond(201, body);
     }
-    const found = this.get(resource, key);
-    if (found === undefined) return errorResponse(404, `${resource} "${key}" not found`);
-    if (method === 'POST' && subresource === 'binding') return this.#bind(found, body);
+    const storedObject = this.get(resource, key);
+    if (storedObject === undefined) return errorResponse(404, `${resource} "${key}" not found`);
+    if (method === 'POST' && subresource === 'binding') return this.#bind(storedObject, body);
     if (method === 'DELETE') {
       this.remove(resource, key, trace);
       return respond(200, { kind: 'Status', status: 'Success' });
     }
     const isStrategic = request.headers?.['content-type']?.includes('strategic') === true;
-    const patched = isStrategic ? strategicMergePatch(kind.schema, found, body) : mergePatch(found, body);
+    const patched = isStrategic ? strategicMergePatch(kind.schema, storedObject, body) : mergePatch(storedObject, body);
     if (!isKubeObject(patched)) return errorResponse(400, 'not an object');
     this.put(resource, patched, trace);
     return respond(200, patched);

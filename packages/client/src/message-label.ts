@@ -46,11 +46,11 @@ function labelOf(payload: Uint8Array): Label {
   const bytes = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength);
   const [start = '', type] = eventStart.exec(bytes.toString('latin1', 0, 40)) ?? [];
   if (type === undefined) return undefined;
-  let found = { kind: '', name: '' };
+  let kindAndName = { kind: '', name: '' };
   for (const size of searchedBytes)
-    if (found.name === '' || found.kind === '')
-      found = scanKindAndName(bytes.toString('utf8', start.length, size));
-  const { kind, name } = found;
+    if (kindAndName.name === '' || kindAndName.kind === '')
+      kindAndName = scanKindAndName(bytes.toString('utf8', start.length, size));
+  const { kind, name } = kindAndName;
   return { kind: `watch ${resources.get(kind) ?? `${kind.toLowerCase()}s`} ${type}`, key: `${kind}/${name}` };
 }
 
@@ -59,19 +59,19 @@ function labelOf(payload: Uint8Array): Label {
  * references, annotations and the data of a Secret may have a `name` too.
  */
 function scanKindAndName(fields: string): { kind: string; name: string } {
-  const found = { kind: '', name: '' };
+  const kindAndName = { kind: '', name: '' };
   const tokens = /"((?:[^"\\]|\\.)*)"?(:?)|[{}]/g;
   let [depth, outer, field] = [0, '', ''];
-  while (depth >= 0 && (found.kind === '' || found.name === '')) {
+  while (depth >= 0 && (kindAndName.kind === '' || kindAndName.name === '')) {
     const [token, text = '', colon] = tokens.exec(fields) ?? [];
     if (token === undefined || tokens.lastIndex === fields.length) break;
     if (token === '{') depth += 1;
     else if (token === '}') depth -= 1;
     else if (colon === ':') [outer, field] = [depth === 0 ? text : outer, text];
-    else if (depth === 0 && field === 'kind') found.kind = text;
-    else if (depth === 1 && outer === 'metadata' && field === 'name') found.name = text;
+    else if (depth === 0 && field === 'kind') kindAndName.kind = text;
+    else if (depth === 1 && outer === 'metadata' && field === 'name') kindAndName.name = text;
   }
   // Copy the strings, because a substring would keep the whole JSON text in memory for as long as the trace
   // record exists.
-  return { kind: Buffer.from(found.kind).toString(), name: Buffer.from(found.name).toString() };
+  return { kind: Buffer.from(kindAndName.kind).toString(), name: Buffer.from(kindAndName.name).toString() };
 }

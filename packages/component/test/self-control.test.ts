@@ -53,8 +53,8 @@ async function freePort(): Promise<number> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = server.address();
   server.close();
-  const found = typeof address === 'object' && address !== null ? address.port : 0;
-  return found > 65_535 - holdPortOffset ? found - holdPortOffset : found;
+  const assignedPort = typeof address === 'object' && address !== null ? address.port : 0;
+  return assignedPort > 65_535 - holdPortOffset ? assignedPort - holdPortOffset : assignedPort;
 }
 
 /** Returns the arguments that start the component. */

@@ -94,12 +94,12 @@ function findProgram(plan: Plan, { args: [name = ''], env }: Process): Variable 
   const folders = env.findLast((entry) => entry.startsWith('PATH='))?.slice('PATH='.length) ?? '';
   const isPath = name.includes('/');
   const candidates = isPath ? [name] : folders.split(':').map((folder) => posix.join(folder || '.', name));
-  plan.block((found) => {
+  plan.block((onFound) => {
     if (isPath) plan.call(`exec: "${name}": stat ${name}`, 'faccessat', AT.FDCWD, name, exists);
     for (const path of candidates) {
       plan.set(program, path);
       const allowed = plan.attempt('faccessat', AT.FDCWD, path, executable);
-      plan.when(allowed, 'succeeded', () => whenFolder(plan, path, () => undefined, found));
+      plan.when(allowed, 'succeeded', () => whenFolder(plan, path, () => undefined, onFound));
     }
     plan.fail(`exec: "${name}": ${isPath ? 'permission denied' : 'executable file not found in $PATH'}`);
   });

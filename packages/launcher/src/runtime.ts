@@ -118,8 +118,8 @@ function startProcess(
 
 function toHostId(mappings: readonly IdMapping[] | undefined, id: number): number {
   if (mappings === undefined) return id;
-  const found = mappings.find(({ containerID, size }) => id >= containerID && id < containerID + size);
-  return found === undefined ? 0 : found.hostID + id - found.containerID;
+  const mapping = mappings.find(({ containerID, size }) => id >= containerID && id < containerID + size);
+  return mapping === undefined ? 0 : mapping.hostID + id - mapping.containerID;
 }
 
 /** Lets the process open its standard streams again by their names, such as /dev/stderr. */

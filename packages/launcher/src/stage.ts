@@ -129,16 +129,16 @@ function bind(
 ): void {
   const { source, subPath = '', at } = step;
   const what = subPath === '' ? source : `${source}/${subPath}`;
-  let found = open(plan, source, O.PATH);
+  let sourceDescriptor = open(plan, source, O.PATH);
   for (const name of subPath.split('/').filter((part) => part !== '')) {
     const flags = O.PATH | O.CLOEXEC | openFlags[plan.architecture].NOFOLLOW;
-    const inner = plan.call(`open ${what}`, 'openat', found, name, flags);
+    const inner = plan.call(`open ${what}`, 'openat', sourceDescriptor, name, flags);
     const target = plan.attempt('readlinkat', inner, '', plan.words(0), 1);
     plan.when(target, 'succeeded', () => plan.fail(`open ${what}: a part of the subPath has become a link`));
-    plan.attempt('close', found);
-    found = inner;
+    plan.attempt('close', sourceDescriptor);
+    sourceDescriptor = inner;
   }
-  moveDescriptor(plan, found, pinnedDescriptor);
+  moveDescriptor(plan, sourceDescriptor, pinnedDescriptor);
   whenFolder(
     plan,
     pinnedPath,

@@ -88,11 +88,11 @@ export class PolicyIndex {
    */
   targetAt(address: string, port: number): { readonly to: Party; readonly port: number } {
     for (const { pod, ports } of [...this.dnsServers, ...this.ingressServers]) {
-      const found =
+      const serverPort =
         pod.status?.podIP === address
           ? ports.find((containerPort) => containerPort.port === port)
           : undefined;
-      if (found !== undefined) return { to: { pod }, port: found.known };
+      if (serverPort !== undefined) return { to: { pod }, port: serverPort.known };
     }
     return { to: this.partyAt(address), port };
   }
@@ -104,12 +104,12 @@ export class PolicyIndex {
     const known = this.#selecting[direction].get(pod);
     if (known !== undefined) return known;
     const { namespace, labels } = this.factsOf(pod);
-    const found = (this.#policies.get(namespace) ?? []).flatMap(({ key, selects, rules: all }) => {
+    const selectingPolicies = (this.#policies.get(namespace) ?? []).flatMap(({ key, selects, rules: all }) => {
       const rules = all[direction];
       return rules !== undefined && matchesAll(selects, labels) ? [{ key, rules }] : [];
     });
-    this.#selecting[direction].set(pod, found);
-    return found;
+    this.#selecting[direction].set(pod, selectingPolicies);
+    return selectingPolicies;
   }
 
   factsOf(pod: Pod): PodFacts {

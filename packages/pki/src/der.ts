@@ -24,7 +24,7 @@ interface Element {
  * bytes the length takes (X.690, 8.1.3).
  */
 export function elements(der: Uint8Array): Element[] {
-  const found: Element[] = [];
+  const parsedElements: Element[] = [];
   for (let offset = 0; offset < der.length; ) {
     const [tag = 0, first = 0] = der.subarray(offset, offset + 2);
     const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
@@ -32,10 +32,10 @@ export function elements(der: Uint8Array): Element[] {
     const length = first < 0x80 ? first : digits.reduce((sum, digit) => sum * 256 + digit, 0);
     const start = offset + 2 + lengthBytes;
     if (first === 0x80 || start + length > der.length) throw new Error('an element is cut off');
-    found.push({ tag, body: der.subarray(start, start + length) });
+    parsedElements.push({ tag, body: der.subarray(start, start + length) });
     offset = start + length;
   }
-  return found;
+  return parsedElements;
 }
 
 /** Returns an element whose body consists of the parts. */

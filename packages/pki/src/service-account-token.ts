@@ -115,9 +115,9 @@ export function readTokenClaims(claims: JwtClaims): TokenClaims | undefined {
 }
 
 function parseBoundObject(value: unknown): BoundObject | undefined {
-  const found = recordOf(value);
-  return typeof found?.name === 'string' && typeof found.uid === 'string'
-    ? { name: found.name, uid: found.uid }
+  const fields = recordOf(value);
+  return typeof fields?.name === 'string' && typeof fields.uid === 'string'
+    ? { name: fields.name, uid: fields.uid }
     : undefined;
 }
 

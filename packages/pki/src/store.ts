@@ -130,9 +130,9 @@ async function ensureCertificate(
  * `sa.pub`. Former keys stay accepted until somebody removes them from that file.
  */
 async function ensureServiceAccountKeys(world: PkiWorld, directory: string): Promise<void> {
-  const found = await readText(world, `${directory}/sa.key`);
-  const keyPem = found ?? generateSigningKeyPem();
-  if (found === undefined) await world.disk.writeFileAtomic(`${directory}/sa.key`, keyPem, { mode: 0o600 });
+  const existingKeyPem = await readText(world, `${directory}/sa.key`);
+  const keyPem = existingKeyPem ?? generateSigningKeyPem();
+  if (existingKeyPem === undefined) await world.disk.writeFileAtomic(`${directory}/sa.key`, keyPem, { mode: 0o600 });
   const accepted = (await readText(world, `${directory}/sa.pub`)) ?? '';
   const wanted = acceptedKeysPem(serviceAccountKeys(keyPem, accepted));
   if (wanted !== accepted) await world.disk.writeFileAtomic(`${directory}/sa.pub`, wanted, { mode: 0o644 });

@@ -32,7 +32,7 @@ const attributes: Readonly<Record<string, 'CN' | 'O'>> = { '550403': 'CN', '5504
  * library might still read it as text.
  */
 export function subjectNames(name: Uint8Array): SubjectNames {
-  const found = { CN: [] as string[], O: [] as string[] };
+  const valuesByField = { CN: [] as string[], O: [] as string[] };
   for (const set of elements(singleElementBody(name, tags.sequence)))
     for (const attribute of elements(set.body)) {
       const [type, value] = elements(attribute.body);
@@ -40,9 +40,9 @@ export function subjectNames(name: Uint8Array): SubjectNames {
       if (field === undefined) continue;
       const decode = decoders.get(value?.tag ?? 0);
       if (decode === undefined || value === undefined) throw new Error(`${field} is no text`);
-      found[field].push(decode(value.body));
+      valuesByField[field].push(decode(value.body));
     }
-  return { commonName: found.CN[0] ?? '', organizations: found.O };
+  return { commonName: valuesByField.CN[0] ?? '', organizations: valuesByField.O };
 }
 
 function singleElementBody(der: Uint8Array, tag: number): Uint8Array {

@@ -34,8 +34,8 @@ export async function sharedCredentials(
   for (const path of hostsFolders.map((folder) => `${folder}/config.json`)) {
     const text = await textOf(world, path);
     try {
-      const [found] = text === undefined ? [] : credentialsFor(reference, [{ '.dockerconfigjson': text }]);
-      if (found !== undefined) return found;
+      const [credentials] = text === undefined ? [] : credentialsFor(reference, [{ '.dockerconfigjson': text }]);
+      if (credentials !== undefined) return credentials;
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
       // Omits the parser's message, which may contain a part of a password.

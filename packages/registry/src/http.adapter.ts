@@ -143,7 +143,7 @@ type ConnectCallback = (error: Error | null, socket: Duplex) => void;
 function passToCallback(socket: Promise<Duplex>, done: ConnectCallback | undefined): undefined {
   // An agent ignores the second argument if there is an error.
   socket.then(
-    (found) => done?.(null, found),
+    (connectedSocket) => done?.(null, connectedSocket),
     (error: Error) => Reflect.apply(done ?? (() => undefined), undefined, [error]),
   );
 }

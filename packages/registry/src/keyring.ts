@@ -24,11 +24,11 @@ export function credentialsFor(reference: ImageReference, secrets: readonly Pull
   const matching = sorted.filter((entry) => matchesImage(entry, reference));
   const isDockerHub = reference.registry === 'docker.io';
   // If no entry matches an image on Docker Hub, fall back to the credentials for index.docker.io.
-  const found =
+  const selectedEntries =
     matching.length > 0 || !isDockerHub
       ? matching
       : sorted.filter((entry) => keyOf(entry) === 'index.docker.io');
-  return found.map(({ credentials }) => credentials);
+  return selectedEntries.map(({ credentials }) => credentials);
 }
 
 const keyOf = ({ host, port, path }: Entry): string => `${host}${port === '' ? '' : `:${port}`}${path}`;

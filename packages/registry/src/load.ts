@@ -69,12 +69,12 @@ export async function loadImageFile(
     try {
       const source = file.isFolder ? folderSource(store, file) : await archiveSource(store, file);
       const docker = await source.text('manifest.json');
-      const found =
+      const loadedImages =
         docker === undefined
           ? await loadOciLayout(options, source)
           : await loadDockerSave(options, source, JSON.parse(docker));
-      for (const image of found) await store.put(image);
-      return found;
+      for (const image of loadedImages) await store.put(image);
+      return loadedImages;
     } catch (error) {
       const isUnreadable = error instanceof TarError || error instanceof SyntaxError;
       // Error codes that start with Z come from zlib, and mean that decompression failed.
@@ -92,7 +92,7 @@ async function loadDockerSave(
   images: readonly DockerImage[],
 ): Promise<StoredImage[]> {
   const { store, world } = options;
-  const found: StoredImage[] = [];
+  const loadedImages: StoredImage[] = [];
   for (const { Config, Layers, RepoTags } of images) {
     const blob = async (path: string, mediaType: string) => {
       const descriptor = await source.blob(path);
@@ -106,14 +106,14 @@ async function loadDockerSave(
     const { digest, size } = await store.addContent([new TextEncoder().encode(JSON.stringify(content))]);
     const manifest = { mediaType: dockerTypes.manifest, digest, size };
     for (const name of namesOf(options, RepoTags ?? []))
-      found.push({ name, digest, manifest, source: 'file', createdAtMs: world.clock.nowMs() });
+      loadedImages.push({ name, digest, manifest, source: 'file', createdAtMs: world.clock.nowMs() });
   }
-  return found;
+  return loadedImages;
 }
 
 /** Returns the fully qualified form of the option `name` if it is set, or else of the names in the file. */
-function namesOf({ name, path }: LoadOptions, found: readonly string[]): string[] {
-  const names = name === undefined ? found : [name];
+function namesOf({ name, path }: LoadOptions, namesInFile: readonly string[]): string[] {
+  const names = name === undefined ? namesInFile : [name];
   if (names.length === 0)
     throw new RegistryError(
       'invalid',
@@ -172,9 +172,9 @@ function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): str
 async function fetchBlob({ path }: LoadOptions, source: Source, { digest }: Descriptor): Promise<void> {
   if (!isDigest(digest))
     throw new RegistryError('invalid', `${path}: ${JSON.stringify(digest)} is not a digest`);
-  const found = await source.blob(`blobs/${digest.replace(':', '/')}`);
-  if (found === undefined) throw new RegistryError('invalid', `${path} lacks the blob ${digest}`);
-  if (found.digest !== digest) throw new RegistryError('invalid', `${path}: blob ${digest} is damaged`);
+  const storedBlob = await source.blob(`blobs/${digest.replace(':', '/')}`);
+  if (storedBlob === undefined) throw new RegistryError('invalid', `${path} lacks the blob ${digest}`);
+  if (storedBlob.digest !== digest) throw new RegistryError('invalid', `${path}: blob ${digest} is damaged`);
 }
 
 function folderSource(store: ImageStore, file: ImageFile): Source {

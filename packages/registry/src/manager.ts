@@ -71,10 +71,10 @@ export function manageImages(options: ManagerOptions): ImageManager {
       }
     },
     remove: async (names) => {
-      const found = await Promise.all(names.map((name) => storedName(store, name)));
-      for (const name of found) await store.remove(name);
+      const storedNames = await Promise.all(names.map((name) => storedName(store, name)));
+      for (const name of storedNames) await store.remove(name);
       await store.collect();
-      return found;
+      return storedNames;
     },
   };
 }

@@ -27,8 +27,8 @@ export function choosePlatform(
   const names = runnablePlatforms[architecture] ?? [architecture];
   const linux = manifests.filter(({ platform }) => platform?.os === 'linux');
   for (const name of names) {
-    const found = linux.find(({ platform }) => nameOf(platform ?? {}) === name);
-    if (found !== undefined) return found;
+    const matchingManifest = linux.find(({ platform }) => nameOf(platform ?? {}) === name);
+    if (matchingManifest !== undefined) return matchingManifest;
   }
   return (
     linux.find(({ platform }) => platform?.architecture === architecture) ??
@@ -39,8 +39,8 @@ export function choosePlatform(
 /** Like choosePlatform. Throws RegistryError that lists the available platforms. */
 export function requirePlatform(index: ImageIndex, architecture: string): Descriptor {
   const manifests = (index.manifests ?? []).filter((manifest) => isDigest(manifest?.digest));
-  const found = choosePlatform(manifests, architecture);
-  if (found !== undefined) return found;
+  const matchingManifest = choosePlatform(manifests, architecture);
+  if (matchingManifest !== undefined) return matchingManifest;
   // Skips build attestations, whose platform is unknown/unknown.
   const all = manifests.flatMap(({ platform }) => {
     const { os = 'unknown' } = platform ?? {};

@@ -189,8 +189,8 @@ export class ImageStore {
     const key: EntryKey = `downloaded/${hex}`;
     const cache = await this.cache();
     const isRestored = await cache?.restore(key, async (entry) => {
-      const found = await this.addContent(readChunks(`${entry}/blob`), algorithm);
-      if (found.digest !== digest) throw new RegistryError('invalid', `blob ${digest} is damaged`);
+      const restoredBlob = await this.addContent(readChunks(`${entry}/blob`), algorithm);
+      if (restoredBlob.digest !== digest) throw new RegistryError('invalid', `blob ${digest} is damaged`);
     });
     if (isRestored) return;
     await this.#fetch(source);

@@ -103,18 +103,18 @@ export class MockRegistry {
     const [, repository = '', kind, name = ''] =
       /^\/v2\/(.+)\/(manifests|blobs)\/([^?]+)/.exec(request.url ?? '') ?? [];
     const separator = name.includes(':') ? '@' : ':';
-    const found =
+    const resource =
       kind === 'blobs'
         ? { type: 'application/octet-stream', bytes: this.blobs.get(name) }
         : this.#documents.get(`${repository}${separator}${name}`);
-    if (found?.bytes === undefined) {
+    if (resource?.bytes === undefined) {
       response
         .writeHead(404)
         .end(JSON.stringify({ errors: [{ code: 'UNKNOWN', message: 'there is none' }] }));
       return;
     }
     const [, from] = /^bytes=(\d+)-$/.exec(request.headers.range ?? '') ?? [];
-    const { bytes, type } = found;
+    const { bytes, type } = resource;
     const part = bytes.subarray(Number(from ?? 0));
     response.writeHead(from === undefined ? 200 : 206, {
       'content-type': type,

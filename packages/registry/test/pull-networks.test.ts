@@ -34,7 +34,7 @@ function resolveLocally(t: Test, afterLookup = () => {}): void {
   const { lookup } = dns;
   t.teardown(() => void Object.assign(dns, { lookup }));
   Object.assign(dns, {
-    lookup: (_name: string, _options: object, done: (error: null, found: LookupAddress[]) => void) =>
+    lookup: (_name: string, _options: object, done: (error: null, results: LookupAddress[]) => void) =>
       setImmediate(() => {
         done(null, addresses);
         afterLookup();

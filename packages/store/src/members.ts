@@ -172,8 +172,8 @@ export class Members {
   ready(nowMs: number): Member | undefined {
     const leader = this.#leader;
     if (leader === undefined) return this.#usableHome();
-    const found = this.#members.find((member) => member.is(leader) === true);
-    if (found !== undefined && isUsable(found)) return found;
+    const leaderMember = this.#members.find((member) => member.is(leader) === true);
+    if (leaderMember !== undefined && isUsable(leaderMember)) return leaderMember;
     if (!this.#forwarded) return undefined;
     const chosen = this.#chooseLeader(nowMs);
     return chosen === 'wait' || chosen === undefined ? this.#usableHome() : chosen;
@@ -295,9 +295,9 @@ export class Members {
   #chooseLeader(nowMs: number): Member | 'wait' | undefined {
     const leader = this.#leader;
     if (leader === undefined) return undefined;
-    const found = this.#members.find((member) => member.is(leader) === true);
+    const leaderMember = this.#members.find((member) => member.is(leader) === true);
     const candidates =
-      found === undefined ? this.#members.filter((member) => member.is(leader) === undefined) : [found];
+      leaderMember === undefined ? this.#members.filter((member) => member.is(leader) === undefined) : [leaderMember];
     for (const member of candidates) {
       if (isUsable(member)) return member;
       if (this.#keepConnecting(member, nowMs)) return 'wait';

@@ -285,5 +285,5 @@ function joinLabels(labels: string, more: string): string {
 
 function escapeLabelValue(value: string): string {
   const short = value.length > valueLengthMax ? value.slice(0, valueLengthMax) : value;
-  return short.replace(/[\\"\n]/g, (found) => (found === '\n' ? '\\n' : `\\${found}`));
+  return short.replace(/[\\"\n]/g, (character) => (character === '\n' ? '\\n' : `\\${character}`));
 }

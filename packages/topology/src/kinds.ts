@@ -40,9 +40,9 @@ export const componentKinds: readonly ComponentKind[] = descriptions.map(({ kind
 
 /** Throws if there is no such kind. */
 export function descriptionOf(kind: string): Description<ComponentKind> {
-  const found = descriptions.find((description) => description.kind === kind);
-  if (found === undefined) throw new Error(`unknown component kind '${kind}'`);
-  return found;
+  const matchingDescription = descriptions.find((description) => description.kind === kind);
+  if (matchingDescription === undefined) throw new Error(`unknown component kind '${kind}'`);
+  return matchingDescription;
 }
 
 /** Returns the other kinds that a component needs before it can be ready. */

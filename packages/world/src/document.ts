@@ -9,9 +9,9 @@ import { messageOf } from './helpers.js';
 /** A newer version of kubelab wrote the document. It is intact and must not be changed. */
 export class NewerFormatError extends Error {
   override readonly name = 'NewerFormatError';
-  constructor(what: string, { found, known }: { readonly found: number; readonly known: number }) {
+  constructor(what: string, { foundFormat, known }: { readonly foundFormat: number; readonly known: number }) {
     super(
-      `${what} was written by a newer version of kubelab (format ${found}; this version reads up to format ${known}). ` +
+      `${what} was written by a newer version of kubelab (format ${foundFormat}; this version reads up to format ${known}). ` +
         'Nothing is damaged: start the newer version with it',
     );
   }
@@ -38,13 +38,13 @@ export function decodeDocument(
   data: Uint8Array | string,
   format: number,
 ): Record<string, unknown> {
-  const { format: found = 1, ...fields } = jsonObject(
+  const { format: foundFormat = 1, ...fields } = jsonObject(
     what,
     typeof data === 'string' ? data : new TextDecoder().decode(data),
   );
-  if (typeof found !== 'number' || !Number.isSafeInteger(found) || found < 1)
-    throw new DamagedDocumentError(`its format is ${JSON.stringify(found)}, which is not a positive integer`);
-  if (found > format) throw new NewerFormatError(what, { found, known: format });
+  if (typeof foundFormat !== 'number' || !Number.isSafeInteger(foundFormat) || foundFormat < 1)
+    throw new DamagedDocumentError(`its format is ${JSON.stringify(foundFormat)}, which is not a positive integer`);
+  if (foundFormat > format) throw new NewerFormatError(what, { foundFormat, known: format });
   return fields;
 }
 

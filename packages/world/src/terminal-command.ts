@@ -7,12 +7,12 @@ import type { Disk } from './world.js';
  */
 export async function findScript(disk: Pick<Disk, 'exists'>, path = ''): Promise<string> {
   const absoluteFolders = path.split(':').filter((folder) => folder.startsWith('/'));
-  const found = await findProgramIn(
+  const scriptPath = await findProgramIn(
     disk,
     ['/usr/local/bin', '/usr/bin', '/bin', ...absoluteFolders],
     'script',
   );
-  if (found !== undefined) return found;
+  if (scriptPath !== undefined) return scriptPath;
   throw new Error(
     'a terminal needs the program script on the node (Debian, Ubuntu: bsdutils; Fedora: util-linux-script)',
   );

@@ -18,14 +18,14 @@ async function drive<T>(simulation: Simulation, body: (disk: Disk) => Promise<T>
 
 /** For each seed: runs `before`, cuts the power, and returns what `inspect` finds. */
 async function afterCrash<T>(before: (disk: Disk) => Promise<unknown>, inspect: (disk: Disk) => Promise<T>) {
-  const found: T[] = [];
+  const outcomes: T[] = [];
   for (const seed of seeds) {
     const simulation = createSimulation({ seed });
     await drive(simulation, before);
     simulation.crash('a');
-    found.push(await drive(simulation, inspect));
+    outcomes.push(await drive(simulation, inspect));
   }
-  return found;
+  return outcomes;
 }
 
 const read = async (disk: Disk) => new TextDecoder().decode(await disk.readFile('d/file'));
@@ -39,47 +39,47 @@ async function createSynced(disk: Disk, content: string) {
 }
 
 t.test('synced data survive a power cut', async (t) => {
-  const found = await afterCrash((disk) => createSynced(disk, 'safe'), read);
-  t.strictSame(new Set(found), new Set(['safe']));
+  const outcomes = await afterCrash((disk) => createSynced(disk, 'safe'), read);
+  t.strictSame(new Set(outcomes), new Set(['safe']));
 });
 
 t.test('a power cut may keep, lose or tear unsynced writes, but never changes synced data', async (t) => {
   const tail = `${'x'.repeat(512)}${'y'.repeat(512)}`;
   const head = 'h'.repeat(512);
-  const found = await afterCrash(async (disk) => {
+  const outcomes = await afterCrash(async (disk) => {
     const file = await createSynced(disk, head);
     await file.write(512, [bytes(tail)]);
   }, read);
-  for (const content of found) t.ok(content.startsWith(head));
-  t.ok(found.includes(head), 'lost');
-  t.ok(found.includes(head + tail), 'kept');
+  for (const content of outcomes) t.ok(content.startsWith(head));
+  t.ok(outcomes.includes(head), 'lost');
+  t.ok(outcomes.includes(head + tail), 'kept');
   t.ok(
-    found.some((content) => content !== head && content !== head + tail),
+    outcomes.some((content) => content !== head && content !== head + tail),
     'torn',
   );
 });
 
 t.test('a file name that was not synced may be lost', async (t) => {
-  const found = await afterCrash(
+  const outcomes = await afterCrash(
     async (disk) => (await disk.open('d/file', { create: true })).sync(),
     (disk) => disk.exists('d/file'),
   );
-  t.strictSame(new Set(found), new Set([true, false]));
+  t.strictSame(new Set(outcomes), new Set([true, false]));
 });
 
 t.test('after a crash during a rename, the file has exactly one of the names', async (t) => {
-  const found = await afterCrash(
+  const outcomes = await afterCrash(
     async (disk) => {
       await createSynced(disk, 'content');
       await disk.rename('d/file', 'd/renamed');
     },
     (disk) => disk.list('d'),
   );
-  t.strictSame(new Set(found.map((names) => names.join())), new Set(['file', 'renamed']));
+  t.strictSame(new Set(outcomes.map((names) => names.join())), new Set(['file', 'renamed']));
 });
 
 t.test('after a power cut, an atomic write is there completely or not at all', async (t) => {
-  const found = new Set<string>();
+  const outcomes = new Set<string>();
   for (const seed of seeds) {
     const simulation = createSimulation({ seed });
     await drive(simulation, (disk) => disk.writeFileAtomic('d/file', 'old'));
@@ -87,13 +87,13 @@ t.test('after a power cut, an atomic write is there completely or not at all', a
     disk.writeFileAtomic('d/file', 'new').catch(() => undefined);
     await simulation.run({ untilMs: simulation.nowMs + seed / 20 });
     simulation.crash('a');
-    found.add(await drive(simulation, read));
+    outcomes.add(await drive(simulation, read));
   }
-  t.strictSame(found, new Set(['old', 'new']));
+  t.strictSame(outcomes, new Set(['old', 'new']));
 });
 
 t.test('truncating shortens or pads with zeros, and removed bytes stay removed', async (t) => {
-  const found = await afterCrash(
+  const outcomes = await afterCrash(
     async (disk) => {
       const file = await createSynced(disk, 'abcdef');
       await file.write(6, [bytes('ghi')]);
@@ -104,7 +104,7 @@ t.test('truncating shortens or pads with zeros, and removed bytes stay removed',
     },
     (disk) => disk.readFile('d/file'),
   );
-  for (const content of found) t.strictSame(content, bytes('abc\0\0'));
+  for (const content of outcomes) t.strictSame(content, bytes('abc\0\0'));
 });
 
 t.test(

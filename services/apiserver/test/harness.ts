@@ -140,11 +140,11 @@ export async function startServer(
     tokens,
     identities,
     kubeconfig: (who) => {
-      const found = identities[who];
-      if (found === undefined) throw new Error(`no identity ${who}`);
+      const identityTls = identities[who];
+      if (identityTls === undefined) throw new Error(`no identity ${who}`);
       const server = `https://127.0.0.1:${apiserver.secureAddress.port}`;
       const path = join(directory, `${who}.kubeconfig`);
-      writeFileSync(path, kubeconfig({ server, ...found, clusterName: 'test', userName: who }), {
+      writeFileSync(path, kubeconfig({ server, ...identityTls, clusterName: 'test', userName: who }), {
         mode: 0o600,
       });
       return path;

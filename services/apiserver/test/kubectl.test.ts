@@ -18,15 +18,15 @@ interface Result {
 function findKubectls(): string[] {
   const fromEnvironment = `${process.env.PATH ?? ''}:${process.env.KUBECTL_DIRS ?? ''}`.split(':');
   const folders = [...fromEnvironment, '/usr/lib/google-cloud-sdk/bin', '/usr/local/bin'];
-  const found = new Set<string>();
+  const kubectlPaths = new Set<string>();
   for (const folder of folders.filter((path) => path !== '' && existsSync(path))) {
     for (const name of readdirSync(folder)) {
       if (!/^kubectl(\.\d+\.\d+)?$/.test(name)) continue;
       const path = realpathSync(join(folder, name));
-      if (isExecutable(path) && isSupported(path)) found.add(path);
+      if (isExecutable(path) && isSupported(path)) kubectlPaths.add(path);
     }
   }
-  return [...found].sort();
+  return [...kubectlPaths].sort();
 }
 
 /**

@@ -83,10 +83,10 @@ export function reconcileCalls(
   const calls: DebugCall[] = [];
   for (const to of new Set([...desired.links.keys(), ...owned.links])) {
     const wanted = desired.links.get(to);
-    const found = actual.links[to];
+    const actualList = actual.links[to];
     if (wanted === undefined) {
-      if (found !== undefined) calls.push({ method: 'debug.links.clear', head: { to } });
-    } else if (!sameFaults(wanted, found)) {
+      if (actualList !== undefined) calls.push({ method: 'debug.links.clear', head: { to } });
+    } else if (!sameFaults(wanted, actualList)) {
       calls.push({ method: 'debug.links.set', head: { to, faults: wanted } });
     }
   }
@@ -111,9 +111,9 @@ function sameDisk(fault: DiskFault | undefined, other: DiskFault | undefined): b
   return fault?.fsyncDelayMs === other?.fsyncDelayMs && fault?.full === other?.full;
 }
 
-function sameFaults(wanted: readonly object[], found: readonly object[] | undefined): boolean {
-  if (found === undefined || found.length !== wanted.length) return false;
-  return wanted.every((fault, index) => textOf(fault) === textOf(found[index]));
+function sameFaults(wanted: readonly object[], actualList: readonly object[] | undefined): boolean {
+  if (actualList === undefined || actualList.length !== wanted.length) return false;
+  return wanted.every((fault, index) => textOf(fault) === textOf(actualList[index]));
 }
 
 /** Normalizes a fault for comparison: absent and false are the same. */

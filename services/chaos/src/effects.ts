@@ -119,7 +119,7 @@ function resolveTargets(
     const problem = role === 'leader' ? 'etcd has no leader' : `no ${kind} is active`;
     throw new WireError('unavailable', `${problem} at this moment; try again`, { retryable: true });
   }
-  const found = names.filter((name) => name === target || (kindOf(name) === target && !isObserver(name)));
-  if (found.length > 0) return found;
+  const matchingNames = names.filter((name) => name === target || (kindOf(name) === target && !isObserver(name)));
+  if (matchingNames.length > 0) return matchingNames;
   throw new FaultError(`fault.${field}`, `there is no ${target}; the components are ${names.join(', ')}`);
 }

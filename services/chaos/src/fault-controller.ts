@@ -138,9 +138,9 @@ export class FaultController {
     if (!isCrd(wanted)) throw new Error('the definition of faults is not a CustomResourceDefinition');
     while (!this.#stopping.signal.aborted) {
       try {
-        const found = await definitions.get(undefined, wanted.metadata.name).catch(ignoreNotFound);
-        if (found === undefined) await definitions.create(wanted);
-        else if (!covers(found.spec, wanted.spec)) await definitions.update({ ...found, spec: wanted.spec });
+        const existingCrd = await definitions.get(undefined, wanted.metadata.name).catch(ignoreNotFound);
+        if (existingCrd === undefined) await definitions.create(wanted);
+        else if (!covers(existingCrd.spec, wanted.spec)) await definitions.update({ ...existingCrd, spec: wanted.spec });
         return true;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
@@ -158,8 +158,8 @@ export class FaultController {
     if (object === undefined) return;
     // `object` has the form "<UID of the Fault>/<index of the injection>".
     const uid = object.slice(0, object.lastIndexOf('/'));
-    const found = this.#informer.list().find(({ metadata }) => metadata.uid === uid);
-    if (found !== undefined) this.#queue.add(found.metadata.name);
+    const faultObject = this.#informer.list().find(({ metadata }) => metadata.uid === uid);
+    if (faultObject !== undefined) this.#queue.add(faultObject.metadata.name);
   }
 
   async #reconcile(name: string): Promise<ReconcileResult | undefined> {
@@ -317,14 +317,14 @@ function isCrd(value: unknown): value is CustomResourceDefinition {
  * Returns whether the actual value contains all expected fields. Extra fields are allowed, because the
  * apiserver adds defaults.
  */
-function covers(found: unknown, wanted: unknown): boolean {
+function covers(actualValue: unknown, wanted: unknown): boolean {
   if (Array.isArray(wanted))
     return (
-      Array.isArray(found) &&
-      found.length === wanted.length &&
-      wanted.every((item, index) => covers(found[index], item))
+      Array.isArray(actualValue) &&
+      actualValue.length === wanted.length &&
+      wanted.every((item, index) => covers(actualValue[index], item))
     );
-  if (typeof wanted !== 'object' || wanted === null) return found === wanted;
-  if (typeof found !== 'object' || found === null) return false;
-  return Object.entries(wanted).every(([field, value]) => covers(propertiesOf(found)[field], value));
+  if (typeof wanted !== 'object' || wanted === null) return actualValue === wanted;
+  if (typeof actualValue !== 'object' || actualValue === null) return false;
+  return Object.entries(wanted).every(([field, value]) => covers(propertiesOf(actualValue)[field], value));
 }

@@ -46,16 +46,16 @@ export async function lookUp(
   const pods = new Map<string, readonly FaultPod[]>();
   const nodes = new Map<string, readonly string[]>();
   for (const target of lookups.targets) {
-    const found = await resolveTarget(client, target, kubelets).catch((error: unknown) =>
+    const resolvedTarget = await resolveTarget(client, target, kubelets).catch((error: unknown) =>
       throwLookupError(target, error),
     );
-    const foreign = found.nodes.find((node) => !kubelets.includes(node));
+    const foreign = resolvedTarget.nodes.find((node) => !kubelets.includes(node));
     if (foreign !== undefined) {
       const problem = `${target} includes ${foreign}, a hollow or joined node that chaos-0 does not control`;
       throw new WireError('invalidArgument', problem);
     }
-    pods.set(target, found.pods);
-    nodes.set(target, found.nodes);
+    pods.set(target, resolvedTarget.pods);
+    nodes.set(target, resolvedTarget.nodes);
   }
   const inspected = lookups.inspects ? [...new Set([...nodes.values()].flat())] : [];
   const facts = new Map(

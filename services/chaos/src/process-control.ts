@@ -85,15 +85,15 @@ export function supervisorControl(
     const response = await status();
     const components: unknown[] =
       isRecord(response) && Array.isArray(response.components) ? response.components : [];
-    const found = components.filter(isRecord).find((component) => component.name === name);
-    if (found === undefined) throw new WireError('notFound', `the supervisor has no component ${name}`);
-    return found;
+    const componentStatus = components.filter(isRecord).find((component) => component.name === name);
+    if (componentStatus === undefined) throw new WireError('notFound', `the supervisor has no component ${name}`);
+    return componentStatus;
   };
   return {
     state: async (name) => {
-      const found = await statusOf(name);
-      if (found.state === 'stopped') return 'down';
-      return found.state === 'paused' ? 'asleep' : 'running';
+      const componentStatus = await statusOf(name);
+      if (componentStatus.state === 'stopped') return 'down';
+      return componentStatus.state === 'paused' ? 'asleep' : 'running';
     },
     kill: (name) => control('kill', { name, wholeNode: false }),
     restart: (name) => control('restart', { name, wholeNode: false }),

@@ -101,11 +101,11 @@ export function withActivity(
  * the packets reach a kubelet.
  */
 function activityOf(faultId: string, reported: readonly FaultActivity[]): FaultActivity | undefined {
-  const found = reported.filter(({ id }) => id === faultId || id.startsWith(`${faultId}_`));
-  if (found.length === 0) return undefined;
+  const matchingActivities = reported.filter(({ id }) => id === faultId || id.startsWith(`${faultId}_`));
+  if (matchingActivities.length === 0) return undefined;
   return {
     id: faultId,
-    hits: found.reduce((sum, { hits }) => sum + hits, 0),
-    warnings: found.flatMap(({ warnings }) => warnings),
+    hits: matchingActivities.reduce((sum, { hits }) => sum + hits, 0),
+    warnings: matchingActivities.flatMap(({ warnings }) => warnings),
   };
 }

@@ -117,8 +117,8 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
 
 for (const [name, change, wanted] of cases)
   t.test(`convergence: ${name}`, (t) => {
-    const found = waitingFor({ ...converged, ...change });
-    t.equal(found.length, wanted.length, found.join('; '));
-    for (const [index, pattern] of wanted.entries()) t.match(found[index], pattern);
+    const problems = waitingFor({ ...converged, ...change });
+    t.equal(problems.length, wanted.length, problems.join('; '));
+    for (const [index, pattern] of wanted.entries()) t.match(problems[index], pattern);
     t.end();
   });

@@ -21,9 +21,9 @@ async function inCluster(body: (cluster: SimulatedCluster) => Promise<void>, see
 /** Whether all components run without any fault. */
 function isHealthy(cluster: SimulatedCluster): boolean {
   return names.every((name) => {
-    const found = cluster.components.get(name);
-    if (found === undefined || cluster.states.get(name) !== 'running') return false;
-    const { links, faults } = found;
+    const component = cluster.components.get(name);
+    if (component === undefined || cluster.states.get(name) !== 'running') return false;
+    const { links, faults } = component;
     return Object.keys(links.list()).length === 0 && faults.disk === undefined && faults.skewMs === 0;
   });
 }

@@ -90,9 +90,9 @@ for (const { name, second, counts, example } of cases)
     for (const version of [11, 12, 13, 14, 15]) ledger.event('a', event(version));
     second(ledger);
     ledger.finish();
-    const found = ledger.counts();
-    t.strictSame([found.gaps, found.duplicates, found.backwards], counts);
-    if (example !== undefined) t.match(found.example, example);
+    const actualCounts = ledger.counts();
+    t.strictSame([actualCounts.gaps, actualCounts.duplicates, actualCounts.backwards], counts);
+    if (example !== undefined) t.match(actualCounts.example, example);
     t.end();
   });
 

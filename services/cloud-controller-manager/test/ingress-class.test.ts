@@ -16,8 +16,8 @@ function run(cluster: CloudCluster, cloud: CloudProvider = { name: 'test' }): vo
 }
 
 async function isDefault(cluster: CloudCluster, name = 'kubelab'): Promise<string | undefined> {
-  const found = await cluster.find<IngressClass>(ingressClassKind, name);
-  return found?.metadata.annotations?.[annotation];
+  const ingressClass = await cluster.find<IngressClass>(ingressClassKind, name);
+  return ingressClass?.metadata.annotations?.[annotation];
 }
 
 const nginx = (byDefault: boolean): IngressClass => ({

@@ -45,11 +45,11 @@ t.test(
     cluster.run(cloud);
     const node = () => cluster.get<Node>(nodeKind, 'node-1');
     await cluster.until('the node is initialized', async () => (await node()).spec?.taints?.length === 1);
-    const { spec, status, metadata: found } = await node();
+    const { spec, status, metadata: nodeMetadata } = await node();
     t.strictSame(spec?.taints, [other]);
     t.equal(spec?.providerID, 'test://1');
     t.strictSame(status?.addresses, metadata.addresses);
-    t.match(found.labels, {
+    t.match(nodeMetadata.labels, {
       'node.kubernetes.io/instance-type': 'large',
       'topology.kubernetes.io/zone': 'a',
       'topology.kubernetes.io/region': 'r',

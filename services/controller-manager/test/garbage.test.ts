@@ -308,8 +308,8 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
   };
   await cluster.create(crdKind, definition);
   await cluster.until('served', async () => {
-    const found = await cluster.get<CustomResourceDefinition>(crdKind, definition.metadata.name);
-    return customKind(found) !== undefined;
+    const storedCrd = await cluster.get<CustomResourceDefinition>(crdKind, definition.metadata.name);
+    return customKind(storedCrd) !== undefined;
   });
   const team: Namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'team' } };
   await cluster.create<Namespace>(namespaceKind, team);

@@ -49,9 +49,9 @@ export function createSessions(
     },
     isOpen: (token) => (tokens.get(token)?.untilMs ?? 0) > world.clock.nowMs(),
     redeem: (token) => {
-      const found = tokens.get(token);
+      const tokenEntry = tokens.get(token);
       tokens.delete(token);
-      return found !== undefined && found.untilMs > world.clock.nowMs() ? found.identity : undefined;
+      return tokenEntry !== undefined && tokenEntry.untilMs > world.clock.nowMs() ? tokenEntry.identity : undefined;
     },
     seal: ({ commonName, organizations }) => {
       const untilMs = world.clock.nowMs() + sessionTtlMs;

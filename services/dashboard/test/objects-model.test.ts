@@ -179,10 +179,10 @@ t.test('a line diff contains both texts, and is as short as possible', async (t)
     ['1\n2\n3\n4\n5\n', '0\n1\n2\n4\n5\n6\n', 3],
   ];
   for (const [before, after, edits] of cases) {
-    const found = rebuilt(before, after);
-    t.equal(found.before, before);
-    t.equal(found.after, after);
-    t.equal(found.lines.filter(({ kind }) => kind !== 'same').length, edits, `${before}|${after}`);
+    const reconstruction = rebuilt(before, after);
+    t.equal(reconstruction.before, before);
+    t.equal(reconstruction.after, after);
+    t.equal(reconstruction.lines.filter(({ kind }) => kind !== 'same').length, edits, `${before}|${after}`);
   }
   const [, changed] = rebuilt('a\nb\n', 'a\nc\n').lines;
   t.strictSame(changed, { kind: 'removed', text: 'b', before: 2, after: undefined });

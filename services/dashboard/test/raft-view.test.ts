@@ -53,7 +53,7 @@ t.test("termAt returns a log entry's term only within the reported range", async
     { index: 5, term: 1 },
     { index: 8, term: 3 },
   ];
-  const found = [4, 5, 7, 8, 9, 10].map((index) => termAt({ ...follower, terms }, index));
-  t.strictSame(found, [undefined, 1, 1, 3, 3, undefined]);
+  const actualTerms = [4, 5, 7, 8, 9, 10].map((index) => termAt({ ...follower, terms }, index));
+  t.strictSame(actualTerms, [undefined, 1, 1, 3, 3, undefined]);
   t.equal(termAt(follower, 9), undefined, 'an older recording has no terms');
 });

@@ -125,7 +125,7 @@ t.test('random buckets survive a round trip', async (t) => {
         maxLength: 150,
       },
     )
-    .map((found) => found.sort(([a], [b]) => (a < b ? -1 : 1)));
+    .map((pairs) => pairs.sort(([a], [b]) => (a < b ? -1 : 1)));
   const names = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,8}$/), { maxLength: 5 });
   await fc.assert(
     fc.asyncProperty(names, fc.array(entries, { minLength: 5, maxLength: 5 }), async (names, contents) => {

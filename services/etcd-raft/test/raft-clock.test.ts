@@ -38,9 +38,9 @@ function withClock(raft: Raft, lateMs = 0) {
 function follower(): Raft {
   const rafts = electedGroup();
   exchange(rafts);
-  const found = rafts.find(({ id }) => id === members[1]);
-  if (found === undefined) throw new Error('no follower');
-  return found;
+  const raft = rafts.find(({ id }) => id === members[1]);
+  if (raft === undefined) throw new Error('no follower');
+  return raft;
 }
 
 t.test('a follower that hears from its leader rarely wakes up for timers', async (t) => {

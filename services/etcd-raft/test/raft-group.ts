@@ -114,9 +114,9 @@ export function electedGroup(config: Partial<RaftConfig> = {}): Raft[] {
 }
 
 export const memberById = (rafts: readonly Raft[], id: string): Raft => {
-  const found = rafts.find((raft) => raft.id === id);
-  if (found === undefined) throw new Error(id);
-  return found;
+  const match = rafts.find((raft) => raft.id === id);
+  if (match === undefined) throw new Error(id);
+  return match;
 };
 
 export const change = (raft: Raft, ...changes: MembershipChange[]) =>

@@ -134,9 +134,9 @@ class Group {
   }
 
   leader(): RunningMember {
-    const found = [...this.running.values()].find(({ node }) => node.status().role === 'leader');
-    if (found === undefined) throw new Error('nobody leads');
-    return found;
+    const member = [...this.running.values()].find(({ node }) => node.status().role === 'leader');
+    if (member === undefined) throw new Error('nobody leads');
+    return member;
   }
 
   hasLeader(): boolean {
@@ -144,9 +144,9 @@ class Group {
   }
 
   of(id: string): RunningMember {
-    const found = this.running.get(id);
-    if (found === undefined) throw new Error(id);
-    return found;
+    const member = this.running.get(id);
+    if (member === undefined) throw new Error(id);
+    return member;
   }
 
   crash(id: string): void {
@@ -274,7 +274,7 @@ t.test('an interrupted snapshot transfer resumes where it stopped', async (t) =>
     const receivedBytes = async () => {
       const disk = group.simulation.world(laggingId).disk;
       const names = (await disk.exists('/data/snapshots')) ? await disk.list('/data/snapshots') : [];
-      const name = names.find((found) => found.endsWith('.part'));
+      const name = names.find((fileName) => fileName.endsWith('.part'));
       return name === undefined ? 0 : await (await disk.open(`/data/snapshots/${name}`)).size();
     };
     while ((await receivedBytes()) < 4_000_000) await group.wait(1);

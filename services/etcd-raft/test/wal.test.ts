@@ -143,12 +143,12 @@ t.test('after a crash during an unsynced write, all acknowledged data are found'
     void write();
     await simulation.run({ untilMs: 5 + (seed % 20) });
     simulation.crash('host');
-    let found = -1;
+    let recoveredCount = -1;
     void open(simulation.world('host')).then(({ contents }) => {
-      found = contents.entries.length;
+      recoveredCount = contents.entries.length;
     });
-    await simulation.run({ untilMs: 10_000, until: () => found >= 0 });
-    t.ok(found >= acknowledged, `seed ${seed}: ${found} found, ${acknowledged} acknowledged`);
+    await simulation.run({ untilMs: 10_000, until: () => recoveredCount >= 0 });
+    t.ok(recoveredCount >= acknowledged, `seed ${seed}: ${recoveredCount} found, ${acknowledged} acknowledged`);
   }
 });
 
@@ -164,7 +164,7 @@ t.test('after a full disk has failed one append, all further ones fail', async (
 });
 
 t.test('a vote survives the removal of old segments, even after a crash during rotation', async (t) => {
-  const found = await simulated(1, async (world) => {
+  const result = await simulated(1, async (world) => {
     const { wal } = await open(world);
     await wal.append({ hardState: { term: 7, votedFor: 'b', commit: 0 }, entries: [entry(1)] });
     await wal.close();
@@ -176,8 +176,8 @@ t.test('a vote survives the removal of old segments, even after a crash during r
     await again.releaseTo(1);
     return { names: await world.disk.list('/wal'), contents: (await open(world)).contents };
   });
-  t.strictSame(found.names, ['0000000000000002.wal']);
-  t.strictSame(found.contents.hardState, { term: 7, votedFor: 'b', commit: 0 });
+  t.strictSame(result.names, ['0000000000000002.wal']);
+  t.strictSame(result.contents.hardState, { term: 7, votedFor: 'b', commit: 0 });
 });
 
 t.test('a log of another format is refused with instructions', async (t) => {

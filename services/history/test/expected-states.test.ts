@@ -52,9 +52,9 @@ const warning = (message: string) =>
 async function findingOf(kind: Target['kind'], objects: readonly KubeObject[], traffic: Traffic = {}) {
   const evidence = evidenceOf([node, ...objects], { nowMs, traffic: async () => traffic });
   const target = { ...metadata, kind };
-  const [found] = await diagnose(evidence, target);
-  if (found === undefined) throw new Error('there is no finding');
-  return withStrandedClients(evidence, found, { target, pods: [] });
+  const [finding] = await diagnose(evidence, target);
+  if (finding === undefined) throw new Error('there is no finding');
+  return withStrandedClients(evidence, finding, { target, pods: [] });
 }
 
 t.test('a state that the spec asks for is explained, but is not a problem', async (t) => {
@@ -67,9 +67,9 @@ t.test('a state that the spec asks for is explained, but is not a problem', asyn
     ['DaemonSet', {}, { desiredNumberScheduled: 0 }, 'matches no node'],
     ['StatefulSet', partition, { readyReplicas: 2, updatedReplicas: 1 }, 'its partition excludes'],
   ] as const) {
-    const found = await findingOf(kind, [workload(kind, spec, status)]);
-    t.match(found, { state: 'off', links: [{ text }] }, `${kind} ${text}`);
-    t.notOk(isProblem(found));
+    const finding = await findingOf(kind, [workload(kind, spec, status)]);
+    t.match(finding, { state: 'off', links: [{ text }] }, `${kind} ${text}`);
+    t.notOk(isProblem(finding));
   }
   t.ok(isProblem(await findingOf('Deployment', [])), 'a missing object is a problem');
 });
@@ -101,7 +101,7 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
   const starting = await findingOf('Service', [service, statefulSet, podOf('a', 2)]);
   const stuck = await findingOf('Service', [service, statefulSet, podOf('a', 100)]);
   const isReported = (
-    found: Finding,
+    finding: Finding,
     seconds: number,
     traffic: (lostMs: number) => Traffic,
     more: Partial<OutageContext> = {},
@@ -116,7 +116,7 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
       traffic: traffic(lostMs),
       isRollingOut: false,
     };
-    return outageOf(found, { ...context, ...more })?.sinceMs === lostMs;
+    return outageOf(finding, { ...context, ...more })?.sinceMs === lostMs;
   };
   const steady = (lostMs: number) => ({ succeededMs: lostMs });
   const refused = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });

@@ -155,9 +155,9 @@ const downtimes = {
   ],
 };
 
-for (const [name, found] of Object.entries(downtimes)) {
+for (const [name, exitSteps] of Object.entries(downtimes)) {
   t.test(`if ${name} exits while history-0 is down, updates equal a full rebuild`, async (t) => {
-    const records = [step(0.5, 'history-0', 'component.ended'), ...found];
+    const records = [step(0.5, 'history-0', 'component.ended'), ...exitSteps];
     for (const seconds of [[4_010], [3_998, 4_010, 4_200]]) {
       const run = createReplay(
         recordedSchedule({ records, components, services: [], isCompose: true, nowMs: 0 }),

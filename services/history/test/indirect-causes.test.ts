@@ -18,7 +18,7 @@ const service: Service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { 
 const failing = { succeededMs: changedMs, failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs } };
 
 const timestamp = (timeMs: number) => new Date(timeMs).toISOString();
-const fieldsIn = (found: Finding | undefined) => found?.changes.flatMap(fieldTexts);
+const fieldsIn = (finding: Finding | undefined) => finding?.changes.flatMap(fieldTexts);
 
 function readyPod(createdMs: number): Pod {
   return {
@@ -79,7 +79,7 @@ async function podOutages(evidence: Evidence): Promise<{ title: string; sinceMs:
   const target = { ...metadata, kind: 'Pod' } as const;
   const given = { target, nowMs, doubtedMs: nowMs, lostMs: undefined, traffic: {}, isRollingOut: false };
   return (await diagnose(evidence, target))
-    .flatMap((found) => outageOf(found, given) ?? [])
+    .flatMap((finding) => outageOf(finding, given) ?? [])
     .map(({ title, sinceMs }) => ({ title, sinceMs }));
 }
 
@@ -137,8 +137,8 @@ function diagnoseSettings(...ports: readonly (readonly [number, string])[]): Pro
 }
 
 t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) => {
-  const found = await diagnoseSettings([0, '8080'], [changedMs, '9090'], [nowMs, '8080']);
-  t.strictSame(fieldsIn(found), ['data.PORT: "8080" -> "9090"']);
+  const finding = await diagnoseSettings([0, '8080'], [changedMs, '9090'], [nowMs, '8080']);
+  t.strictSame(fieldsIn(finding), ['data.PORT: "8080" -> "9090"']);
   t.strictSame(
     fieldsIn(await diagnoseSettings([0, '8080'], [changedMs, '19090'])),
     [],
@@ -159,8 +159,8 @@ t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is 
     edits: historyOf(edits),
     traffic: async () => failing,
   });
-  const [found] = await diagnoseService(evidence, service);
-  t.strictSame(fieldsIn(found), ['ports[http].port: 8080 -> 8008']);
+  const [finding] = await diagnoseService(evidence, service);
+  t.strictSame(fieldsIn(finding), ['ports[http].port: 8080 -> 8008']);
 });
 
 t.test('a running init container is named, even if it is reported as ready', async (t) => {

@@ -88,11 +88,11 @@ async function blamed(oldPort: number, delayMs: number) {
   const edits = async ({ kind }: { kind: string }) => (kind === 'Service' ? toEdits(records, nowMs) : []);
   const evidence = { ...noEvidence, nowMs, edits };
   const traffic = { succeededMs: nowMs, failures: { count: 1, denied: 0, fromMs: nowMs, toMs: nowMs } };
-  const found = await diagnoseTargetPort(
+  const finding = await diagnoseTargetPort(
     { evidence, service: serviceTo(81), pods: [pod], traffic },
     { port: 80, targetPort: 81 },
   );
-  return found?.changes.map(({ fields, isInferred }) => ({ port: fields[0]?.new, isInferred }));
+  return finding?.changes.map(({ fields, isInferred }) => ({ port: fields[0]?.new, isInferred }));
 }
 
 t.test('a wrong targetPort edit is blamed even if kube-proxy applies it late', async (t) => {

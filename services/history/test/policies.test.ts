@@ -84,16 +84,16 @@ function diagnoseRelabeling(states: [Labels, Labels], succeededMs: number): Prom
 }
 
 t.test('the removal of a namespace label that a policy selects is the cause', async (t) => {
-  const found = await diagnoseRelabeling([{ team: 'shop', tier: 'a' }, { tier: 'a' }], 120_000);
-  t.strictSame(found?.changes.flatMap(fieldTexts), ['metadata.labels.team: "shop" -> (not set)']);
+  const finding = await diagnoseRelabeling([{ team: 'shop', tier: 'a' }, { tier: 'a' }], 120_000);
+  t.strictSame(finding?.changes.flatMap(fieldTexts), ['metadata.labels.team: "shop" -> (not set)']);
 });
 
 t.test('a Service is broken if a label removal blocks one client, even if others are served', async (t) => {
-  const found = await diagnoseRelabeling([{ team: 'shop' }, {}], nowMs);
-  t.equal(found?.state, 'broken');
+  const finding = await diagnoseRelabeling([{ team: 'shop' }, {}], nowMs);
+  t.equal(finding?.state, 'broken');
 });
 
 t.test('a namespace label that no policy selects is not blamed', async (t) => {
-  const found = await diagnoseRelabeling([{ tier: 'a' }, { tier: 'b' }], 120_000);
-  t.strictSame(found?.changes, []);
+  const finding = await diagnoseRelabeling([{ tier: 'a' }, { tier: 'b' }], 120_000);
+  t.strictSame(finding?.changes, []);
 });

@@ -85,9 +85,9 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
       .resume()
       .write(text);
     while (hops < 2) await sleep(5);
-    const found = joiner.take(Number.POSITIVE_INFINITY).map(({ connection }) => connection);
-    t.equal(found.length, 1);
-    return found.map((connection) => ({
+    const joinedConnections = joiner.take(Number.POSITIVE_INFINITY).map(({ connection }) => connection);
+    t.equal(joinedConnections.length, 1);
+    return joinedConnections.map((connection) => ({
       ...connection,
       way: routeNamesOf(connection).join(' '),
       result: resultOf(connection),

@@ -129,8 +129,8 @@ export function shellPod(name: string, script: string, more: object = {}, contai
 /** Polls `check` for about 8 s, and returns its first result that is neither undefined nor false. */
 export async function eventually<T>(what: string, check: () => T | undefined | false): Promise<T> {
   for (let attempt = 0; attempt < 320; attempt += 1) {
-    const found = check();
-    if (found !== undefined && found !== false) return found;
+    const result = check();
+    if (result !== undefined && result !== false) return result;
     await world.timers.sleep(25);
   }
   throw new Error(`never: ${what}`);

@@ -94,11 +94,11 @@ t.test('the usage of real processes includes their child processes', async (t) =
   api.putPod(shellPod('idle', 'exec sleep 60'));
   for (const name of ['busy', 'idle'])
     await eventually(`${name} runs`, () => main(api.pod(name))?.state?.running);
-  let found = await kubelet.runtime.ListContainerStats();
-  const statsOf = (name: string) => found.find(({ podSandboxId }) => podSandboxId === `uid-${name}`);
+  let containerStats = await kubelet.runtime.ListContainerStats();
+  const statsOf = (name: string) => containerStats.find(({ podSandboxId }) => podSandboxId === `uid-${name}`);
   for (let attempt = 0; attempt < 100 && (statsOf('busy')?.cpuNanoSeconds ?? 0) < 1e8; attempt += 1) {
     await new Promise((resolve) => setTimeout(resolve, 50));
-    found = await kubelet.runtime.ListContainerStats();
+    containerStats = await kubelet.runtime.ListContainerStats();
   }
   const [busy, idle] = [statsOf('busy'), statsOf('idle')];
   t.ok((busy?.cpuNanoSeconds ?? 0) >= 1e8, 'a busy loop uses CPU time');

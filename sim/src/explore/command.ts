@@ -27,7 +27,7 @@ export async function runExplore(options: {
   const { statesMax, plantedBug, json, print, progress } = options;
   const core = await importWith('@kubelab/etcd-raft/core', plantedBug);
   for (const bounds of boundsDefault) {
-    const found = explore(bounds, {
+    const result = explore(bounds, {
       statesMax,
       core,
       plantedBug,
@@ -35,9 +35,9 @@ export async function runExplore(options: {
         progress(`${formatBounds(bounds)}: ${states} states, ${depth} steps deep `),
     });
     progress('');
-    if (json) print(JSON.stringify({ bounds, ...found }));
-    else for (const line of formatResult(bounds, found)) print(line);
-    if (found.violation !== undefined) return false;
+    if (json) print(JSON.stringify({ bounds, ...result }));
+    else for (const line of formatResult(bounds, result)) print(line);
+    if (result.violation !== undefined) return false;
   }
   return true;
 }

@@ -269,8 +269,8 @@ export class SimulatedUser {
     await this.#create(serviceKind, service(name, 'NodePort'));
     const client = this.#client.for(deploymentKind);
     const owners = [name, 'web'].map((owner) => this.#retry(() => client.get(namespace, owner)));
-    const found = (await Promise.all(owners)).filter((owner) => owner !== undefined);
-    await this.#create(configMapKind, sharedConfigMap(name, found));
+    const existingOwners = (await Promise.all(owners)).filter((owner) => owner !== undefined);
+    await this.#create(configMapKind, sharedConfigMap(name, existingOwners));
     await this.#world.timers.sleep(deleteAfterMs);
     await this.#delete(deploymentKind, name, policy);
     await this.#delete(serviceKind, name, 'Background');

@@ -12,6 +12,6 @@ export async function hasMoved(net: string, name: string): Promise<boolean> {
   if (instance === undefined) return false;
   // dns.promises would bypass installContainerNameLookup().
   const lookup = promisify(dns.lookup);
-  const found = await lookup(containerAddress(instance, 'wire').host, { family: 4 }).catch(() => undefined);
-  return found !== undefined && found.address !== fixedIp(net, instance);
+  const lookupResult = await lookup(containerAddress(instance, 'wire').host, { family: 4 }).catch(() => undefined);
+  return lookupResult !== undefined && lookupResult.address !== fixedIp(net, instance);
 }

@@ -74,10 +74,10 @@ export function connectMembers(
       const head = await callLeader('store.memberList', {});
       const members: Member[] = isRecord(head) && Array.isArray(head.members) ? head.members : [];
       return members.map(({ id, isLearner, peerUrls }) => {
-        const found = all.find(({ link }) => peerUrls.includes(urlOf(link)));
-        const name = found?.link.name ?? peerUrls.join(',');
-        const isLeader = found !== undefined && found.link === leader;
-        return { id, name, isLearner, isLeader, isHealthy: found?.isHealthy === true };
+        const memberStatus = all.find(({ link }) => peerUrls.includes(urlOf(link)));
+        const name = memberStatus?.link.name ?? peerUrls.join(',');
+        const isLeader = memberStatus !== undefined && memberStatus.link === leader;
+        return { id, name, isLearner, isLeader, isHealthy: memberStatus?.isHealthy === true };
       });
     },
     addLearner: async (member) => void (await callLeader('store.memberAddLearner', { url: urlOf(member) })),

@@ -127,8 +127,8 @@ export function beginChange(cluster: ClusterOptions, change: Change): StartedCha
 
 function kindOf(cluster: TopologyOptions, name: string): ComponentKind {
   const all = instancesOf(topologyOf(cluster));
-  const found = all.find((instance) => instance.name === name);
-  if (found !== undefined) return found.description.kind;
+  const namedInstance = all.find((instance) => instance.name === name);
+  if (namedInstance !== undefined) return namedInstance.description.kind;
   const names = all
     .filter(({ description }) => findScalableKind(description.kind))
     .map((other) => other.name);

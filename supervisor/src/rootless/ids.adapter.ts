@@ -82,13 +82,13 @@ export function currentUser(): User {
 }
 
 async function isOnPath(name: string): Promise<boolean> {
-  const found = systemPath.split(':').map((folder) =>
+  const folderChecks = systemPath.split(':').map((folder) =>
     access(`${folder}/${name}`).then(
       () => true,
       () => false,
     ),
   );
-  return (await Promise.all(found)).includes(true);
+  return (await Promise.all(folderChecks)).includes(true);
 }
 
 /** Writes the UID and GID maps of a process's user namespace. Rejects with UsageError. */

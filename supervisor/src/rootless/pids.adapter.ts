@@ -7,18 +7,18 @@ export function ownPidNamespace(): Promise<string> {
 
 /** Maps the pid of each process in a pid namespace to its pid on this machine. */
 export async function pidsOutside(namespace: string): Promise<ReadonlyMap<number, number>> {
-  const found = new Map<number, number>();
+  const hostPids = new Map<number, number>();
   const addIfInside = async (pid: string) => {
     try {
       if ((await readlink(`/proc/${pid}/ns/pid`)) !== namespace) return;
       // NSpid lists the pid in each namespace, from the outermost to the process's own (proc(5)).
       const [, numbers = ''] = /^NSpid:\s*(.*)$/m.exec(await readFile(`/proc/${pid}/status`, 'utf8')) ?? [];
-      found.set(Number(numbers.split(/\s+/).at(-1)), Number(pid));
+      hostPids.set(Number(numbers.split(/\s+/).at(-1)), Number(pid));
     } catch {
       // The process has exited, or belongs to another user.
     }
   };
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   await Promise.all(pids.map(addIfInside));
-  return found;
+  return hostPids;
 }

@@ -44,13 +44,13 @@ export class Messages {
 
   pending(filter: MessageFilter): PendingMessage[] {
     this.#pruneDelivered();
-    const found: PendingMessage[] = [];
+    const matches: PendingMessage[] = [];
     for (const [id, sent] of this.#sent) {
       if (filter !== 'all' && !sent.flight.isDatagram) continue;
       const message = this.find(id);
-      if (message !== undefined && this.#matchesFilter(message, filter)) found.push(message);
+      if (message !== undefined && this.#matchesFilter(message, filter)) matches.push(message);
     }
-    return found.sort((a, b) => a.arrivesAtMs - b.arrivesAtMs);
+    return matches.sort((a, b) => a.arrivesAtMs - b.arrivesAtMs);
   }
 
   /** Returns undefined unless the message is in flight. */

@@ -96,7 +96,7 @@ async function kubectlCandidates(
     .flatMap((title) => title.split(' ')[words.length] ?? []);
   if (verb === undefined || next.length > 0) return next;
   const [prefix = '', name] = typed.split('/');
-  if (name !== undefined) return (await listNames(sources, prefix)).map((found) => `${prefix}/${found}`);
+  if (name !== undefined) return (await listNames(sources, prefix)).map((objectName) => `${prefix}/${objectName}`);
   const type = impliedTypes.get(titleOf(verb)) ?? words[verb.name.split(' ').length];
   return type === undefined ? kinds.map(({ resource }) => resource) : listNames(sources, type);
 }

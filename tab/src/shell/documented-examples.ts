@@ -153,11 +153,11 @@ export function documentedExample(task: Task, url: string): Uint8Array {
     /^https?:\/\/(?:k8s\.io|kubernetes\.io|raw\.githubusercontent\.com\/kubernetes\/website\/\w+\/content\/en)\/examples\/(.*)\.yaml$/.exec(
       url,
     ) ?? [];
-  const found = examples.get(name);
-  if (found === undefined)
+  const manifests = examples.get(name);
+  if (manifests === undefined)
     throw new KubectlError(
       "this terminal cannot download files. Open the URL in your browser, paste its text into 'edit app.yaml', and use -f app.yaml. 'help urls' lists the examples that are built in.",
     );
   task.stderr('This terminal cannot download files, so it uses a built-in substitute for this example.\n');
-  return Buffer.from(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [found].flat() }));
+  return Buffer.from(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [manifests].flat() }));
 }

@@ -24,12 +24,12 @@ export async function end(
       `${inPod.name} is a static pod, so its kubelet would restart it; to stop it, remove ${shortPath(host.root, manifestPath(cluster, inPod.name))}`,
     );
   await Promise.all(
-    running.map((found) => terminateProcess(host.world, found, action === 'kill' ? 0 : stopGraceMs)),
+    running.map((target) => terminateProcess(host.world, target, action === 'kill' ? 0 : stopGraceMs)),
   );
   for (const name of new Set(names)) {
-    const found = running.find((candidate) => candidate.name === name);
-    const restartNote = found?.isInPod ? `restarting it is up to ${firstNode}` : 'nothing restarts it';
-    const message = `${name} (pid ${found?.pid}) was ${action === 'kill' ? 'killed' : 'stopped'}; ${restartNote}`;
-    host.terminal.print(found === undefined ? `${name} is not running` : message);
+    const target = running.find((candidate) => candidate.name === name);
+    const restartNote = target?.isInPod ? `restarting it is up to ${firstNode}` : 'nothing restarts it';
+    const message = `${name} (pid ${target?.pid}) was ${action === 'kill' ? 'killed' : 'stopped'}; ${restartNote}`;
+    host.terminal.print(target === undefined ? `${name} is not running` : message);
   }
 }

@@ -44,7 +44,7 @@ export async function keys(host: CommandHost, directory: string, prefix: string)
   const key = Buffer.from(prefix === '' ? '\0' : prefix);
   const range = { key, rangeEnd: prefixEnd(Buffer.from(prefix)), keysOnly: true, limit: keysMax };
   const { kvs, count } = await withStore(host, directory, (store) => store.range(range));
-  for (const found of kvs) host.terminal.print(Buffer.from(found.key).toString());
+  for (const entry of kvs) host.terminal.print(Buffer.from(entry.key).toString());
   if (count === 0) host.terminal.progress('no keys');
   if (count > kvs.length)
     host.terminal.progress(`and ${count - kvs.length} more; use a longer prefix to narrow the list`);

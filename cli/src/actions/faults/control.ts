@@ -105,12 +105,12 @@ async function controlEach(
 ): Promise<readonly AffectedComponent[]> {
   const names = new Set<string>();
   for (const target of targets) {
-    const found = resolveTargets(target, await componentsOnceElected(host, client, target));
-    if (found.length === 0)
+    const resolvedNames = resolveTargets(target, await componentsOnceElected(host, client, target));
+    if (resolvedNames.length === 0)
       throw new UsageError(`this cluster has no ${target}; 'kubelab status' lists its components`);
-    if (request.wholeNode && !found.every((name) => name.startsWith('node-')))
+    if (request.wholeNode && !resolvedNames.every((name) => name.startsWith('node-')))
       throw new UsageError(`--whole-node needs a node, but ${target} is not one`, 2);
-    for (const name of found) names.add(name);
+    for (const name of resolvedNames) names.add(name);
   }
   // Runs concurrently, because etcd members wait for each other at startup.
   return (await Promise.all([...names].map((name) => client.control({ ...request, name })))).flat();

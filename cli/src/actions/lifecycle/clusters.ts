@@ -10,14 +10,14 @@ export async function listClusters(
   output: 'table' | 'json',
 ): Promise<void> {
   const directories = new Set([...(await clusterDirectories(host)), dataDirectory]);
-  const found = await Promise.all(
+  const descriptions = await Promise.all(
     [...directories].flatMap((directory) =>
       [directory, clusterPaths(directory).compose].map((folder) =>
         describeCluster(host, folder, nameOf(host, directory)),
       ),
     ),
   );
-  const clusters = found.filter((cluster) => cluster !== undefined);
+  const clusters = descriptions.filter((cluster) => cluster !== undefined);
   if (output === 'json') return host.terminal.print(JSON.stringify(clusters, null, 2));
   if (clusters.length === 0)
     return host.terminal.progress(

@@ -36,12 +36,12 @@ export function trafficLine(terminal: Terminal, { timeMs, traffic }: TrafficReco
 export function connectionLine(terminal: Terminal, { timeMs, connection }: ConnectionRecord): string {
   const { id, service, questions, sentBytes, receivedBytes, durationMs } = connection;
   const { protocol, status, skipped, attempts } = lastHop(connection);
-  const found = questions.findLast(({ answer }) => answer === 'NOERROR');
+  const resolvedQuery = questions.findLast(({ answer }) => answer === 'NOERROR');
   const policy = attempts.find(({ result }) => result === 'connected')?.policy;
   const result = resultOf(connection);
   const notes = [
     remarkOn(connection),
-    found && `${found.server} resolved ${found.name}`,
+    resolvedQuery && `${resolvedQuery.server} resolved ${resolvedQuery.name}`,
     policy?.endsWith('allows it') && policy,
     skipped > 0 && `${skipped} earlier connections were not recorded`,
   ].filter(Boolean);

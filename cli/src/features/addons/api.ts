@@ -55,8 +55,8 @@ export async function fetchExisting(client: Client, objects: readonly KubeObject
     const { namespace, name } = object.metadata;
     return client.for(await kindOf(client, object)).get(namespace, name);
   };
-  const found = await Promise.all(objects.map((object) => read(object).catch(ignoreNotFound)));
-  return found.filter((object) => object !== undefined);
+  const liveObjects = await Promise.all(objects.map((object) => read(object).catch(ignoreNotFound)));
+  return liveObjects.filter((object) => object !== undefined);
 }
 
 export async function podsOf(client: Client, name: AddonName): Promise<Pod[]> {

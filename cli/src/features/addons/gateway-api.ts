@@ -60,8 +60,8 @@ async function fetchBody(http: Http, url: URL): Promise<Uint8Array> {
 /** Returns the named CRDs among the objects of a user's file. Throws UsageError if one is absent. */
 export function selectCrds(objects: readonly KubeObject[], names: readonly string[]): KubeObject[] {
   return names.map((name) => {
-    const found = objects.find((object) => isCrd(object) && object.metadata.name === name);
-    if (found === undefined) throw new UsageError(`the file does not contain the CRD ${name}. ${remedy}`);
-    return found;
+    const crd = objects.find((object) => isCrd(object) && object.metadata.name === name);
+    if (crd === undefined) throw new UsageError(`the file does not contain the CRD ${name}. ${remedy}`);
+    return crd;
   });
 }

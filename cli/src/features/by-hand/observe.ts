@@ -43,7 +43,7 @@ export async function observeMachine(host: CommandHost, cluster: ClusterOptions)
   const processes = await componentProcesses(cluster.dataDirectory);
   const components = possibleInstances(cluster).map(async (instance): Promise<ComponentFacts> => {
     const { name } = instance;
-    const pid = processes.find((found) => found.name === name)?.pid;
+    const pid = processes.find((candidate) => candidate.name === name)?.pid;
     const isStatic = await host.world.disk.exists(manifestPath(cluster, name));
     const errors = pid === undefined && !isStatic ? await linesOf(host, logPaths(cluster, name).errors) : [];
     return {

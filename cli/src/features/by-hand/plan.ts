@@ -45,8 +45,8 @@ export const isAdded = (cluster: ClusterOptions, name: string): boolean =>
 /** Throws UsageError if a by-hand cluster cannot have a component of that name. */
 export function requireInstance(cluster: ClusterOptions, name: string): Instance {
   const all = possibleInstances(cluster);
-  const found = all.find((instance) => instance.name === name);
-  if (found !== undefined) return found;
+  const match = all.find((instance) => instance.name === name);
+  if (match !== undefined) return match;
   const names = all.map((instance) => instance.name).join(', ');
   throw new UsageError(`unknown component '${name}'; choose from: ${names}`, 2);
 }

@@ -11,9 +11,9 @@ const logCommand = ({ name, isStatic }: ComponentFacts) =>
   isStatic ? `kubelab kubectl logs -n kube-system ${name}-${firstNode}` : `kubelab by-hand log ${name}`;
 
 export function factsOf({ components }: Facts, name: string): ComponentFacts {
-  const found = components.find((component) => component.name === name);
-  if (found === undefined) throw new Error(`there are no facts about ${name}`);
-  return found;
+  const match = components.find((component) => component.name === name);
+  if (match === undefined) throw new Error(`there are no facts about ${name}`);
+  return match;
 }
 
 /** Returns all problems, causes before their consequences. Each sentence ends with the remedy. */

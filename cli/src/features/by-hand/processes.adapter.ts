@@ -25,13 +25,13 @@ function ignoreInvisible(error: NodeJS.ErrnoException): undefined {
 export async function componentProcesses(dataDirectory: string): Promise<ComponentProcess[]> {
   const directory = await realpath(dataDirectory).catch(ignoreInvisible);
   const pids = ((await readdir('/proc').catch(ignoreInvisible)) ?? []).filter((name) => /^\d+$/.test(name));
-  const found: ComponentProcess[] = [];
+  const processes: ComponentProcess[] = [];
   // Reads the processes sequentially, because a machine may have more processes than the limit of open files.
   for (const pid of pids) {
     const component = await componentOf(Number(pid), directory).catch(ignoreInvisible);
-    if (component !== undefined) found.push(component);
+    if (component !== undefined) processes.push(component);
   }
-  return found;
+  return processes;
 }
 
 async function componentOf(

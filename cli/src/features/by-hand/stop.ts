@@ -24,8 +24,8 @@ export async function stopComponents(
   for (const stage of [...new Set(chosen.map(stageOf))].sort((a, b) => a - b))
     await Promise.all(
       chosen
-        .filter((found) => stageOf(found) === stage)
-        .map((found) => terminateProcess(world, found, stopGraceMs)),
+        .filter((target) => stageOf(target) === stage)
+        .map((target) => terminateProcess(world, target, stopGraceMs)),
     );
   return running.length > 0;
 }

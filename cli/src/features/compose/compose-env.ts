@@ -56,11 +56,11 @@ export function findEnvSetting(text: string, name: string): { value: string; lin
  */
 export function envAddition(text: string, separator: string, present: readonly string[]): string {
   const setting = findEnvSetting(text, 'COMPOSE_FILE');
-  const found = defaultFiles.flatMap((names) => names.find((name) => present.includes(name)) ?? []);
+  const existingDefaults = defaultFiles.flatMap((names) => names.find((name) => present.includes(name)) ?? []);
   const extended = (files: string) => withTopologyFile(files, separator, topologyFileExpression);
   // Recomputes a line that kubelab wrote for the main file alone: the user may have added an override file.
-  const isDefault = setting === undefined || ['', extended(found[0] ?? '')].includes(setting.value);
-  const value = extended(isDefault ? found.join(separator) : setting.value);
+  const isDefault = setting === undefined || ['', extended(existingDefaults[0] ?? '')].includes(setting.value);
+  const value = extended(isDefault ? existingDefaults.join(separator) : setting.value);
   // A line in .env can only refer to variables that are defined above it.
   const prefixLine = findEnvSetting(text, 'KUBELAB_PORT_PREFIX')?.line ?? -1;
   if (setting?.value === value && setting.line > prefixLine) return '';

@@ -102,7 +102,7 @@ export async function chooseContainerSetup(
   const machineFingerprint = fingerprint(host, dataDirectory);
   const outcomes = await readOutcomes(disk, path, machineFingerprint);
   let isChanged = false;
-  const found = await detectContainerSupport(host, requirements, async (attempt) => {
+  const searchResult = await detectContainerSupport(host, requirements, async (attempt) => {
     const key = `${attempt.placement} ${attempt.ociRuntime}`;
     const cached = outcomes.get(key);
     // An empty string records a success.
@@ -117,9 +117,9 @@ export async function chooseContainerSetup(
     isChanged = true;
     return failure;
   });
-  if ('missing' in found) return found;
+  if ('missing' in searchResult) return searchResult;
   if (isChanged) await writeOutcomes(disk, path, machineFingerprint, outcomes);
-  const { placement, ociRuntime, failures, missingForMachine } = found;
+  const { placement, ociRuntime, failures, missingForMachine } = searchResult;
   if (missingForMachine.length > 0) onUnavailable('host access to pod IPs');
   for (const failure of failures) onUnavailable(`the ${failure.ociRuntime} runtime`);
   return { placement, ociRuntime };

@@ -92,12 +92,12 @@ async function examineContainers(
     abilities ??= result.abilities;
     return undefined;
   };
-  const found = await detectContainerSupport(host, { before, ociRuntime: undefined, ipv6: false }, attempt);
-  if ('missing' in found) return found;
+  const searchResult = await detectContainerSupport(host, { before, ociRuntime: undefined, ipv6: false }, attempt);
+  if ('missing' in searchResult) return searchResult;
   if (abilities === undefined) throw new Error('containers were found without a proof');
-  const { placement } = found;
-  const working = [found.ociRuntime];
-  const failures: RuntimeFailure[] = [...found.failures];
+  const { placement } = searchResult;
+  const working = [searchResult.ociRuntime];
+  const failures: RuntimeFailure[] = [...searchResult.failures];
   const untried = (await findOciRuntimes(world)).slice(failures.length + 1);
   for (const { name: ociRuntime } of untried) {
     const reason = await attempt({ placement, ociRuntime });
@@ -109,10 +109,10 @@ async function examineContainers(
   // why the host network is unavailable must then be looked up here.
   const keepsOwnNetwork = host.uid === 0 && before !== undefined && placement !== 'machine';
   return {
-    ...found,
+    ...searchResult,
     missingForMachine: keepsOwnNetwork
       ? await unmetRequirements(world, ['machine-network', 'rights'])
-      : found.missingForMachine,
+      : searchResult.missingForMachine,
     ...abilities,
     working,
     failures,

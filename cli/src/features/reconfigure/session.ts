@@ -55,14 +55,14 @@ export async function withChangeSession(
   words: readonly string[],
   work: (session: Session) => Promise<void>,
 ): Promise<number> {
-  const found = await requireCluster(host.world, dataDirectory);
-  if (found.cluster.fromMachine === true) {
+  const clusterBeforeLock = await requireCluster(host.world, dataDirectory);
+  if (clusterBeforeLock.cluster.fromMachine === true) {
     const { throughWrapper } = await import('../compose/through-wrapper.js');
     // Check first: the Compose project is found by its ports, which another cluster may be using.
-    await requireRunning(host.world, found);
-    return throughWrapper(host, found.cluster, words);
+    await requireRunning(host.world, clusterBeforeLock);
+    return throughWrapper(host, clusterBeforeLock.cluster, words);
   }
-  await withCommandLock(host, { of: found, command: words[0] ?? 'finish' }, async (lock) => {
+  await withCommandLock(host, { of: clusterBeforeLock, command: words[0] ?? 'finish' }, async (lock) => {
     // The command that held the lock may have changed the topology.
     const known = await requireCluster(host.world, dataDirectory);
     const { cluster, tls } = known;

@@ -52,22 +52,22 @@ export function compare(references: readonly Checkpoint[], actual: Checkpoint): 
 function compareCounts(expected: readonly State[], actual: State, object: string): Difference[] {
   for (const name of countNames) {
     const counts = expected.map((state) => state.counts(object)[name]);
-    const [wanted, found] = [counts[0] ?? 0, actual.counts(object)[name]];
-    if (!isConstant(counts) || found === wanted) continue;
-    return [{ in: name, object, path: '', text: `${object} ${countText(name, { wanted, found })}` }];
+    const [wanted, actualCount] = [counts[0] ?? 0, actual.counts(object)[name]];
+    if (!isConstant(counts) || actualCount === wanted) continue;
+    return [{ in: name, object, path: '', text: `${object} ${countText(name, { wanted, actualCount })}` }];
   }
   return [];
 }
 
 function countText(
   name: (typeof countNames)[number],
-  { wanted, found }: { wanted: number; found: number },
+  { wanted, actualCount }: { wanted: number; actualCount: number },
 ): string {
   const times = (count: number) => (count === 1 ? 'once' : `${count} times`);
-  if (name === 'existence' && found === 0) return 'is missing';
+  if (name === 'existence' && actualCount === 0) return 'is missing';
   if (name === 'existence' && wanted === 0) return 'exists only with faults';
   const verb = { existence: 'exists', creations: 'was created', deletions: 'was deleted' }[name];
-  return `${verb} ${times(found)} instead of ${times(wanted)}`;
+  return `${verb} ${times(actualCount)} instead of ${times(wanted)}`;
 }
 
 function compareFields(expected: readonly State[], actual: State, object: string): Difference[] {
@@ -77,15 +77,15 @@ function compareFields(expected: readonly State[], actual: State, object: string
   const randomKeys = randomPrefixes(first, second);
   return pathsOf([...expected, actual], object).flatMap((path): Difference[] => {
     const values = expected.map((state) => state.fields(object).get(path));
-    const found = actual.fields(object).get(path);
-    if (values.includes(found)) return [];
-    if (!isConstant(values) && found !== undefined) return [];
+    const actualValue = actual.fields(object).get(path);
+    if (values.includes(actualValue)) return [];
+    if (!isConstant(values) && actualValue !== undefined) return [];
     if (values[0] === undefined && randomKeys.some((prefix) => path.startsWith(prefix))) return [];
     const isSecret = object.startsWith('secrets/') && path.startsWith('.data.');
     const text =
       isSecret || !isConstant(values)
-        ? `${found === undefined ? 'is absent' : 'has another value'}`
-        : `is ${excerpt(found, values[0])} instead of ${excerpt(values[0], found)}`;
+        ? `${actualValue === undefined ? 'is absent' : 'has another value'}`
+        : `is ${excerpt(actualValue, values[0])} instead of ${excerpt(values[0], actualValue)}`;
     return [{ in: 'field', object, path, text: `${object} ${path} ${text}` }];
   });
 }

@@ -111,7 +111,7 @@ export class State {
   }
 
   #withPlaceholders(text: string): string {
-    const placeholder = (found: string) => this.#placeholders.get(found) ?? found;
+    const placeholder = (match: string) => this.#placeholders.get(match) ?? match;
     const named = this.#generatedNames === undefined ? text : text.replace(this.#generatedNames, placeholder);
     return named
       .replace(uid, placeholder)

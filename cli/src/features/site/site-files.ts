@@ -74,23 +74,23 @@ export async function readSiteFiles(disk: Disk, root: string, custom: CustomFold
 }
 
 async function readFolder(disk: Disk, folder: string, format: Format): Promise<SiteFile[]> {
-  const found: SiteFile[] = [];
+  const siteFiles: SiteFile[] = [];
   for (const entry of await disk.list(folder)) {
     const main = format.mainFile(entry);
     if (main === undefined || !(await disk.exists(join(folder, main)))) continue;
     const file = await format.read(disk, join(folder, main));
     if (file === undefined) continue;
     const { text, files } = file;
-    found.push([main, text]);
+    siteFiles.push([main, text]);
     for (const [name, applied] of Object.entries(files)) {
       const path = posix.join(dirname(main), name);
       if (path.startsWith('../'))
         throw new UsageError(
           `${join(folder, main)} applies ${name}; a site publishes only files within ${folder}`,
         );
-      found.push([path, applied]);
+      siteFiles.push([path, applied]);
     }
   }
-  if (found.length === 0) throw new UsageError(`${folder} has no ${format.pattern}`);
-  return found;
+  if (siteFiles.length === 0) throw new UsageError(`${folder} has no ${format.pattern}`);
+  return siteFiles;
 }

@@ -54,19 +54,19 @@ interface Timeline extends ObjectStates {
 export async function readTimeline(request: TimelineRequest): Promise<Timeline> {
   const { host } = request;
   const { place, singular } = await withWaitNotice(host, 'the kind of the object', resolveObject(request));
-  const found = await withWaitNotice(host, 'the revisions', readStates(request, place));
-  if (found.states.length === 0) {
+  const objectStates = await withWaitNotice(host, 'the revisions', readStates(request, place));
+  if (objectStates.states.length === 0) {
     const scope = place.namespace === '' ? '' : ` in namespace ${place.namespace}`;
     throw new UsageError(
-      found.isStoreRead
+      objectStates.isStoreRead
         ? `there is no ${singular} "${place.name}"${scope}`
         : `etcd is not responding, and no change of ${singular} "${place.name}"${scope} is recorded`,
     );
   }
   return {
-    ...found,
+    ...objectStates,
     place,
-    spans: await withWaitNotice(host, 'the spans', readSpans(request, found.states)),
+    spans: await withWaitNotice(host, 'the spans', readSpans(request, objectStates.states)),
   };
 }
 

@@ -89,17 +89,17 @@ function stepsBetween(
   next: SpanRecord,
   stepMsMin: number,
 ): SpanRecord[] {
-  const found: SpanRecord[] = [];
+  const extraSteps: SpanRecord[] = [];
   const done = spans
     .filter((span) => span.parentSpanId === cause.spanId && span.endMs <= next.startMs && !isOffPath(span))
     .toSorted((a, b) => b.endMs - a.endMs);
   let untilMs = next.startMs;
   for (const span of done) {
     if (span.endMs > untilMs || span.endMs - span.startMs < stepMsMin) continue;
-    found.unshift(span);
+    extraSteps.unshift(span);
     untilMs = span.startMs;
   }
-  return found;
+  return extraSteps;
 }
 
 export function formatTimeShares(steps: readonly PathStep[], totalMs: number): string {

@@ -129,10 +129,10 @@ function withDependencies(
 }
 
 /** Marks a healthy finding as uncertain, because it is based on stale objects from before an API outage. */
-function markUnconfirmed(found: Finding): Finding {
-  if (isProblem(found)) return found;
-  const links = found.links.map((link, index) =>
+function markUnconfirmed(finding: Finding): Finding {
+  if (isProblem(finding)) return finding;
+  const links = finding.links.map((link, index) =>
     index === 0 ? { ...link, text: `is in an unknown state (last known: it ${link.text})` } : link,
   );
-  return { ...found, links, state: found.state === 'works' ? 'doubtful' : found.state };
+  return { ...finding, links, state: finding.state === 'works' ? 'doubtful' : finding.state };
 }

@@ -19,8 +19,8 @@ import type { LiveEvidence } from './read-evidence.js';
  */
 
 export function faultFinding({ id, text }: FaultRecord, state: Finding['state'] = 'broken'): Finding {
-  const found = finding(state, { kind: 'Fault', namespace: '', name: id }, `is active: ${text}`);
-  return { ...found, remedy: `To end the fault, run 'kubelab chaos heal ${id}'.`, isFault: true };
+  const baseFinding = finding(state, { kind: 'Fault', namespace: '', name: id }, `is active: ${text}`);
+  return { ...baseFinding, remedy: `To end the fault, run 'kubelab chaos heal ${id}'.`, isFault: true };
 }
 
 /** Returns undefined if the component is running, or its state is unknown. */
@@ -82,7 +82,7 @@ export async function podDisruption(
   const ref = refOf(pod);
   const nodeName = pod.spec?.nodeName;
   if (!nodeName) return undefined;
-  const found = evidence.faults.flatMap((record) => {
+  const findings = evidence.faults.flatMap((record) => {
     const impact = impactOn(record, pod);
     if (impact === undefined || (impact === 'peer' && !includesPeers)) return [];
     const text = `on ${nodeName} ${impact === 'total' ? 'does not respond' : 'has a disrupted network'}`;
@@ -90,6 +90,6 @@ export async function podDisruption(
   });
   const nodeFinding = await nodeDisruption(evidence, nodeName);
   if (nodeFinding !== undefined)
-    found.unshift(because(ref, `is on ${nodeName}`, { ...nodeFinding, state: 'doubtful' }));
-  return worst(found);
+    findings.unshift(because(ref, `is on ${nodeName}`, { ...nodeFinding, state: 'doubtful' }));
+  return worst(findings);
 }

@@ -69,17 +69,17 @@ export function explainConnection(
   const targetNamespace = toNamespace ?? source.namespace;
   const usesDefaultTargets = to === undefined && source.usual !== undefined;
   const targets = usesDefaultTargets ? source.usual.targets : [parseTarget(to ?? '')];
-  const found = targets.map((target) => {
+  const resolvedTargets = targets.map((target) => {
     const isMissing =
       usesDefaultTargets &&
       !objects.services.some((service) => isNamed(service, target.name, targetNamespace));
     if (isMissing) return { all: [], problem: `there is no Service ${target.name}` };
     return destinationsOf(objects, index, { target, namespace: targetNamespace });
   });
-  const problems = found.flatMap(({ problem }) => problem ?? []);
+  const problems = resolvedTargets.flatMap(({ problem }) => problem ?? []);
   const unfiltered = new Set<string>();
   const isDirect = targets.some(({ kind }) => kind !== 'service');
-  const results = found
+  const results = resolvedTargets
     .flatMap(({ all }) => all)
     .map((destination): DestinationResult => {
       const { protocol } = destination;

@@ -132,5 +132,5 @@ async function failureOf(
   const denial = service && (await diagnoseDenial(evidence, client, service));
   if (denial !== undefined) return denial;
   const findings = await findingsOf(evidence, server, { pods, port, isInternal: true });
-  return worst(findings.filter((found) => isProblem(found) && found.symptom !== 'deniedClients'));
+  return worst(findings.filter((finding) => isProblem(finding) && finding.symptom !== 'deniedClients'));
 }

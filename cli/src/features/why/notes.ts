@@ -87,7 +87,7 @@ export async function podNotes(
   findings: readonly Finding[],
 ): Promise<string[]> {
   const { nowMs } = evidence;
-  const links = findings.filter(({ state }) => state !== 'works').flatMap((found) => found.links);
+  const links = findings.filter(({ state }) => state !== 'works').flatMap((finding) => finding.links);
   const notes: string[] = [];
   for (const pod of pods) {
     const facts: string[] = [];

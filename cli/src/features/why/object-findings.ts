@@ -37,8 +37,8 @@ export async function findingsOf(
   scope: Scope,
 ): Promise<readonly Finding[]> {
   const objectFindings = await Promise.all(
-    (await diagnose(evidence, target, scope.port)).map((found) =>
-      withStrandedClients(evidence, withComponentFailure(evidence, found), { target, pods: scope.pods }),
+    (await diagnose(evidence, target, scope.port)).map((finding) =>
+      withStrandedClients(evidence, withComponentFailure(evidence, finding), { target, pods: scope.pods }),
     ),
   );
   return combine(objectFindings, await disruptionsOf(evidence, target, scope));
@@ -48,26 +48,26 @@ export async function findingsOf(
 function combine(objectFindings: readonly Finding[], disruptions: readonly Finding[]): readonly Finding[] {
   if (disruptions.length === 0) return objectFindings;
   const independent = objectFindings.filter(
-    (found) => isProblem(found) && !found.isFault && found.symptom !== 'unexplained',
+    (finding) => isProblem(finding) && !finding.isFault && finding.symptom !== 'unexplained',
   );
   const isCertain = ({ state, changes }: Finding) =>
     state === 'broken' && changes.some(({ isInferred }) => !isInferred);
   const all = [
     ...independent.filter(isCertain),
     ...disruptions,
-    ...independent.filter((found) => !isCertain(found)),
+    ...independent.filter((finding) => !isCertain(finding)),
   ];
   const isBroken = ({ state }: Finding) => state === 'broken';
   // A possible disruption must not hide an observed failure.
   if (all.some(isBroken) || !objectFindings.some(isBroken)) return all;
   return objectFindings.some(({ isFault }) => isFault)
-    ? all.map((found) => (found.isFault ? { ...found, state: 'broken' } : found))
+    ? all.map((finding) => (finding.isFault ? { ...finding, state: 'broken' } : finding))
     : [...objectFindings.filter(isBroken), ...all];
 }
 
-function withComponentFailure(evidence: LiveEvidence, found: Finding): Finding {
-  const failure = found.waitsFor && kindFailure(evidence, found.waitsFor);
-  return failure ? { ...failure, links: [...found.links, ...failure.links] } : found;
+function withComponentFailure(evidence: LiveEvidence, finding: Finding): Finding {
+  const failure = finding.waitsFor && kindFailure(evidence, finding.waitsFor);
+  return failure ? { ...failure, links: [...finding.links, ...failure.links] } : finding;
 }
 
 export async function podsOf(evidence: LiveEvidence, target: Target): Promise<Pod[]> {
@@ -76,13 +76,13 @@ export async function podsOf(evidence: LiveEvidence, target: Target): Promise<Po
     const service = await get(evidence, 'Service', target);
     return service ? (await podsBehind(evidence, service)).all : [];
   }
-  const found: Pod[] = [];
+  const ownedPods: Pod[] = [];
   for (const pod of await evidence.list('Pod', target.namespace)) {
     const podAndOwners = [refOf(pod), controllerOf(pod), refOf(await sourceOf(evidence, pod))];
     if (podAndOwners.some((member) => member?.kind === target.kind && member.name === target.name))
-      found.push(pod);
+      ownedPods.push(pod);
   }
-  return found;
+  return ownedPods;
 }
 
 async function disruptionsOf(
@@ -103,7 +103,7 @@ async function disruptionsOf(
     (pod) => !isFinished(pod) && (includesTerminating || !pod.metadata.deletionTimestamp),
   );
   const causes = (await Promise.all(running.map((pod) => podDisruption(evidence, pod, false)))).flatMap(
-    (found) => found ?? [],
+    (finding) => finding ?? [],
   );
   const cause = worst(causes);
   if (cause === undefined) return [];
@@ -122,7 +122,7 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
   const ingress = await get(evidence, 'Ingress', target);
   if (ingress === undefined) return [];
   const path = ['load-balancer', ...(hasOtherController(ingress) ? [] : ['cloud-controller-manager'])];
-  const found = path
+  const findings = path
     .flatMap((kind) => kindFailure(evidence, kind) ?? [])
     .map((cause) => because(target, 'cannot be reached', cause));
   for (const backend of backendsOf(ingress)) {
@@ -133,8 +133,8 @@ async function ingressDisruptions(evidence: LiveEvidence, target: Ref): Promise<
       : [];
     // An ingress controller connects to the pods directly.
     const podCauses = causes.filter(({ links }) => links.some(({ kind }) => kind === 'Pod'));
-    found.push(...podCauses.map((cause) => because(target, `has a problem with its backend ${name}`, cause)));
+    findings.push(...podCauses.map((cause) => because(target, `has a problem with its backend ${name}`, cause)));
   }
   // Remove duplicates, because one failed pod affects all ports of its Service in the same way.
-  return [...new Map(found.map((item) => [JSON.stringify(item.links), item])).values()];
+  return [...new Map(findings.map((item) => [JSON.stringify(item.links), item])).values()];
 }

@@ -74,7 +74,7 @@ export async function serviceDisruptions(
   const { all, ready } = await podsBehind(evidence, service);
   const podDisruptions = async (pods: readonly Pod[], includesPeers: boolean) =>
     (await Promise.all(pods.map((pod) => podDisruption(evidence, pod, includesPeers)))).flatMap(
-      (found) => found ?? [],
+      (disruption) => disruption ?? [],
     );
   if (readyCount(keyOf(service), await evidence.list('EndpointSlice', ref.namespace)) === 0) {
     const cause = worst(
@@ -95,7 +95,7 @@ export async function serviceDisruptions(
     responding.includes(true) || acceptsConnections(traffic, { nowMs, sinceMs: nowMs - recentMs });
   const isFailing = stalled > 0 || nowMs - (traffic.failures?.toMs ?? 0) < recentMs;
   const pathFindings = pathDisruptions(evidence, service, { isServing, isInternal });
-  const found: Finding[] = [];
+  const findings: Finding[] = [];
   const causes = await podDisruptions(ready, isFailing && !isServing);
   const cause = worst(causes);
   const suffix = stalled > 0 ? ` (${counted(stalled, 'stalled connection')})` : '';
@@ -106,20 +106,20 @@ export async function serviceDisruptions(
     const text = isTotal
       ? 'does not respond'
       : `sends traffic to failed pods: ${failedCount} of ${counted(ready.length, 'ready endpoint')}`;
-    found.push(because(ref, `${text}${suffix}`, cause));
+    findings.push(because(ref, `${text}${suffix}`, cause));
   } else if (cause !== undefined) {
     const isTotal = causes.length === ready.length && !isServing;
     const observed = isTotal ? 'cannot be reached' : 'fails for some connections';
     const expected = isTotal ? 'may be unreachable' : 'may fail for some connections';
-    found.push({
+    findings.push({
       ...because(ref, `${isFailing ? observed : expected}${suffix}`, cause),
       state: isFailing ? 'broken' : 'doubtful',
     });
   } else if (stalled > 0 && !isServing && pathFindings.length === 0) {
-    found.push({ ...finding('doubtful', ref, `may be unreachable${suffix}`), symptom: 'unexplained' });
+    findings.push({ ...finding('doubtful', ref, `may be unreachable${suffix}`), symptom: 'unexplained' });
   }
   const lostClientsFinding = await diagnoseLostClients(evidence, service);
-  return [...found, ...pathFindings, ...(lostClientsFinding ? [lostClientsFinding] : [])];
+  return [...findings, ...pathFindings, ...(lostClientsFinding ? [lostClientsFinding] : [])];
 }
 
 /** Counts stalled connections on the client side, because a dead server reports nothing. */
@@ -150,25 +150,25 @@ function pathDisruptions(
 ): Finding[] {
   const ref = refOf(service);
   const { type, clusterIP } = service.spec ?? {};
-  const found: Finding[] = [];
+  const findings: Finding[] = [];
   if (clusterIP !== 'None' && !evidence.isProxyInKernel) {
     const total = kindFailure(evidence, 'kube-proxy');
     // Ignore the kube-proxy of a failed node, because no clients are running there.
     const [partial] = instancesOf(evidence, 'kube-proxy')
       .filter((name) => !componentFailure(evidence, name.replace('kube-proxy', 'node')))
       .flatMap((name) => componentFailure(evidence, name) ?? []);
-    if (total) found.push(because(ref, 'cannot be reached: no kube-proxy is running', total));
+    if (total) findings.push(because(ref, 'cannot be reached: no kube-proxy is running', total));
     else if (partial && !isServing)
-      found.push({ ...because(ref, 'may be unreachable from some nodes', partial), state: 'doubtful' });
+      findings.push({ ...because(ref, 'may be unreachable from some nodes', partial), state: 'doubtful' });
   }
   const balancer =
     type === 'NodePort' || type === 'LoadBalancer' ? kindFailure(evidence, 'load-balancer') : undefined;
   if (balancer && !isInternal)
-    found.push(because(ref, 'cannot be reached from outside the cluster', balancer));
+    findings.push(because(ref, 'cannot be reached from outside the cluster', balancer));
   const dns = dnsDisruption(evidence, service);
   if (dns)
-    found.push(because(ref, `${dns.state === 'broken' ? 'cannot' : 'may not'} be resolved by name`, dns));
-  return found;
+    findings.push(because(ref, `${dns.state === 'broken' ? 'cannot' : 'may not'} be resolved by name`, dns));
+  return findings;
 }
 
 export function dnsDisruption(evidence: LiveEvidence, { metadata }: Service): Finding | undefined {

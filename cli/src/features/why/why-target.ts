@@ -36,8 +36,8 @@ export function parseTarget(text: string): Target {
     return { kind: 'address', name: address, port, protocol };
   }
   const [word = '', name = '', ...more] = host.split('/');
-  const found = findResourceByName(word.toLowerCase());
-  const kind = found === podKind ? 'pod' : found === serviceKind ? 'service' : undefined;
+  const kindInfo = findResourceByName(word.toLowerCase());
+  const kind = kindInfo === podKind ? 'pod' : kindInfo === serviceKind ? 'service' : undefined;
   if (kind === undefined || name === '' || more.length > 0) throw new UsageError(usage, 2);
   if (kind === 'pod' && port === undefined) throw new UsageError(usage, 2);
   return { kind, name, port, protocol };
@@ -75,8 +75,8 @@ export function podDestination(pod: Pod, { port = '', protocol }: Target): Desti
   const { phase = 'Pending', podIP: address = '' } = pod.status ?? {};
   const problem =
     phase === 'Running' && address !== '' ? undefined : `the pod is not running: its phase is ${phase}`;
-  const found = { name: `${namespace}/${name}`, address, port: number, protocol, problem };
-  return { all: [found], problem: undefined };
+  const destination = { name: `${namespace}/${name}`, address, port: number, protocol, problem };
+  return { all: [destination], problem: undefined };
 }
 
 export function chosenPort(
@@ -125,11 +125,11 @@ export function serviceDestinations(
   }
   const chosenProtocol = (chosen.protocol ?? 'TCP') as Protocol;
   const all = serviceSlices.flatMap((slice) => {
-    const found = slice.ports?.find(
+    const matchingPort = slice.ports?.find(
       (slicePort) =>
         (slicePort.name ?? '') === (chosen.name ?? '') && (slicePort.protocol ?? 'TCP') === chosenProtocol,
     );
-    const number = found?.port;
+    const number = matchingPort?.port;
     if (number === undefined) return [];
     return (slice.endpoints ?? []).flatMap((endpoint) =>
       endpointDestination(endpoint, number, chosenProtocol),
@@ -165,6 +165,6 @@ export function addressDestination(
 ): Destinations {
   const { to } = index.targetAt(address, Number(port));
   const name = 'pod' in to ? `${to.pod.metadata.namespace}/${to.pod.metadata.name}` : address;
-  const found = { name, address, port: Number(port), protocol, problem: undefined };
-  return { all: [found], problem: undefined };
+  const destination = { name, address, port: Number(port), protocol, problem: undefined };
+  return { all: [destination], problem: undefined };
 }

@@ -77,9 +77,9 @@ function apiServiceTarget({ spec }: APIService): string {
 }
 
 function apiServiceAvailable({ status }: APIService): string {
-  const found = (status?.conditions ?? []).find(({ type }) => type === 'Available');
-  if (found === undefined) return 'Unknown';
-  return found.status === 'True' ? 'True' : `${found.status} (${found.reason ?? ''})`;
+  const availableCondition = (status?.conditions ?? []).find(({ type }) => type === 'Available');
+  if (availableCondition === undefined) return 'Unknown';
+  return availableCondition.status === 'True' ? 'True' : `${availableCondition.status} (${availableCondition.reason ?? ''})`;
 }
 
 export const apiService: BuiltInKind = {

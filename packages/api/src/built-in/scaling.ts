@@ -17,9 +17,9 @@ function formatMetricValue(value: unknown, target: unknown): string {
     ['averageUtilization', 'averageValue', 'value'].find(
       (field) => isObject(target) && target[field] !== undefined,
     ) ?? 'value';
-  const found = isObject(value) ? value[field] : undefined;
-  if (found === undefined) return '<unknown>';
-  return field === 'averageUtilization' ? `${String(found)}%` : String(found);
+  const amount = isObject(value) ? value[field] : undefined;
+  if (amount === undefined) return '<unknown>';
+  return field === 'averageUtilization' ? `${String(amount)}%` : String(amount);
 }
 
 function averageSuffix(type: string, target: unknown): string {
@@ -32,8 +32,8 @@ function autoscalerTargets({ spec, status }: HorizontalPodAutoscaler): string {
   const all = (spec?.metrics ?? []).map((metric, index) => {
     const field = metric.type.charAt(0).toLowerCase() + metric.type.slice(1);
     const source = propertiesOf(metric)[field];
-    const found = status?.currentMetrics?.[index];
-    const sourceStatus: unknown = found === undefined ? undefined : propertiesOf(found)[field];
+    const metricStatus = status?.currentMetrics?.[index];
+    const sourceStatus: unknown = metricStatus === undefined ? undefined : propertiesOf(metricStatus)[field];
     const { name, target } = isObject(source) ? source : {};
     const current = isObject(sourceStatus) ? sourceStatus.current : undefined;
     const prefix = typeof name === 'string' ? `${name}: ` : '';

@@ -51,11 +51,11 @@ export function check(source: string, expr: Expr, declarations: Declarations): C
   const checker = new Checker(declarations);
   const type = checker.typeOf(expr);
   if (checker.problems.length > 0) throw new CompileError(source, checker.problems);
-  const { mapping, found, overloads, names, variables } = checker;
+  const { mapping, exprTypes, overloads, names, variables } = checker;
   return {
     expr,
     type: mapping.resolve(type, true),
-    typeOf: (part) => mapping.resolve(found.get(part) ?? types.dyn, true),
+    typeOf: (part) => mapping.resolve(exprTypes.get(part) ?? types.dyn, true),
     overloadsOf: (part) => overloads.get(part) ?? [],
     nameOf: (part) => names.get(part),
     variables,
@@ -66,7 +66,7 @@ export function check(source: string, expr: Expr, declarations: Declarations): C
 class Checker {
   readonly mapping = new TypeBindings();
   readonly problems: Problem[] = [];
-  readonly found = new Map<Expr, Type>();
+  readonly exprTypes = new Map<Expr, Type>();
   readonly overloads = new Map<Expr, readonly Overload[]>();
   readonly names = new Map<Expr, string>();
   readonly variables = new Set<string>();
@@ -85,10 +85,10 @@ class Checker {
    * calls would otherwise take exponential time.
    */
   typeOf(expr: Expr): Type {
-    const known = this.found.get(expr);
+    const known = this.exprTypes.get(expr);
     if (known !== undefined) return this.mapping.resolve(known);
     const type = this.#check(expr);
-    this.found.set(expr, type);
+    this.exprTypes.set(expr, type);
     return type;
   }
 

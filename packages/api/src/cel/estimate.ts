@@ -54,8 +54,8 @@ class Estimator {
   of(expr: Expr): Estimate {
     const known = this.#cache.get(expr);
     if (known !== undefined) return known;
-    const found = this.#estimate(expr);
-    const estimate = { ...found, size: found.size ?? sizeFor(found.source) ?? this.#sizeOfType(expr) };
+    const baseEstimate = this.#estimate(expr);
+    const estimate = { ...baseEstimate, size: baseEstimate.size ?? sizeFor(baseEstimate.source) ?? this.#sizeOfType(expr) };
     this.#cache.set(expr, estimate);
     return estimate;
   }
@@ -158,10 +158,10 @@ class Estimator {
       };
     if (overloads.length === 0) return { cost: sum(accessCost, total) };
     const operands = estimates.map((estimate, index) => this.#operand(all[index], estimate));
-    const found = overloads.map(({ cost }) => cost.estimate(operands));
-    const sizes = found.flatMap(({ size }) => size ?? []);
+    const overloadEstimates = overloads.map(({ cost }) => cost.estimate(operands));
+    const sizes = overloadEstimates.flatMap(({ size }) => size ?? []);
     const callEstimate = {
-      cost: sum(total, found.map(({ cost }) => cost).reduce(union)),
+      cost: sum(total, overloadEstimates.map(({ cost }) => cost).reduce(union)),
       size: sizes.length === 0 ? undefined : sizes.reduce(union),
     };
     if (name === '_[_]')

@@ -50,13 +50,13 @@ export function declare(
 export type Functions = ReadonlyMap<string, readonly Overload[]>;
 
 export function functionsOf(libraries: readonly Library[]): Functions {
-  const found = new Map<string, Overload[]>();
+  const overloadsByName = new Map<string, Overload[]>();
   for (const overload of libraries.flat()) {
-    const known = found.get(overload.name);
-    if (known === undefined) found.set(overload.name, [overload]);
+    const known = overloadsByName.get(overload.name);
+    if (known === undefined) overloadsByName.set(overload.name, [overload]);
     else known.push(overload);
   }
-  return found;
+  return overloadsByName;
 }
 
 const kindOfName: Readonly<Record<string, Type['kind']>> = {
@@ -71,9 +71,9 @@ const kindOfName: Readonly<Record<string, Type['kind']>> = {
 export function accepts({ kind, name }: Type, value: Value): boolean {
   if (kind === 'dyn' || kind === 'param' || kind === 'error') return true;
   if (kind === 'map' || kind === 'struct') return isMap(value);
-  const found = typeNameOf(value);
-  if (kind === 'opaque') return found === name;
-  return !(value instanceof Opaque) && (kindOfName[found] ?? found) === kind;
+  const valueTypeName = typeNameOf(value);
+  if (kind === 'opaque') return valueTypeName === name;
+  return !(value instanceof Opaque) && (kindOfName[valueTypeName] ?? valueTypeName) === kind;
 }
 
 function isMap(value: Value): value is MapValue {

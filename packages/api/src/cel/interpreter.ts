@@ -127,17 +127,17 @@ class Planner {
     if (isTest)
       return (run) => {
         const value = from(run);
-        const found = fieldOf(value, field);
+        const fieldValue = fieldOf(value, field);
         return value instanceof Optional
-          ? found instanceof Optional && found.value !== undefined
-          : found !== undefined;
+          ? fieldValue instanceof Optional && fieldValue.value !== undefined
+          : fieldValue !== undefined;
       };
     return (run) => {
       const value = from(run);
       run.charge(1);
-      const found = fieldOf(value, field);
-      if (found === undefined) throw new EvaluationError(`no such key: ${field}`);
-      return found;
+      const fieldValue = fieldOf(value, field);
+      if (fieldValue === undefined) throw new EvaluationError(`no such key: ${field}`);
+      return fieldValue;
     };
   }
 
@@ -370,8 +370,8 @@ function fieldOf(value: Value, field: string): Value | undefined {
 function optionalField(run: Run, value: Value, field: Value): Value {
   run.charge(1);
   if (value instanceof Optional && value.value === undefined) return value;
-  const found = fieldOf(value instanceof Optional ? (value.value ?? null) : value, String(field));
-  return found === undefined ? Optional.none : new Optional(found);
+  const fieldValue = fieldOf(value instanceof Optional ? (value.value ?? null) : value, String(field));
+  return fieldValue === undefined ? Optional.none : new Optional(fieldValue);
 }
 
 function* elementsOf(range: Value, hasTwoVariables: boolean): Iterable<readonly [Value, Value]> {

@@ -47,9 +47,9 @@ export function tokenize(source: string): Token[] {
   let at = 0;
   const match = (pattern: RegExp) => {
     pattern.lastIndex = at;
-    const found = pattern.exec(source);
-    if (found !== null) at = pattern.lastIndex;
-    return found;
+    const tokenMatch = pattern.exec(source);
+    if (tokenMatch !== null) at = pattern.lastIndex;
+    return tokenMatch;
   };
   for (;;) {
     match(space);
@@ -79,8 +79,8 @@ function wordOrSymbol(match: (pattern: RegExp) => RegExpExecArray | null, at: nu
   }
   const escaped = match(quoted);
   if (escaped !== null) return { type: 'quoted', text: escaped[1] ?? '', at };
-  const found = match(symbol);
-  if (found !== null) return { type: 'symbol', text: found[0], at };
+  const tokenMatch = match(symbol);
+  if (tokenMatch !== null) return { type: 'symbol', text: tokenMatch[0], at };
   const letter = String.fromCodePoint(source.codePointAt(at) ?? 0);
   throw new SyntaxProblem(at, `Syntax error: token recognition error at: '${letter}'`);
 }

@@ -66,8 +66,8 @@ class Parser {
   }
 
   #is(text: string): boolean {
-    const { type, text: found } = this.#token;
-    return type === 'symbol' && found === text;
+    const { type, text: tokenText } = this.#token;
+    return type === 'symbol' && tokenText === text;
   }
 
   #accept(text: string): Token | undefined {
@@ -75,9 +75,9 @@ class Parser {
   }
 
   #expect(text: string): Token {
-    const { text: found, at } = this.#token;
+    const { text: tokenText, at } = this.#token;
     if (this.#is(text)) return this.#take();
-    throw new SyntaxProblem(at, `Syntax error: mismatched input '${found}' expecting '${text}'`);
+    throw new SyntaxProblem(at, `Syntax error: mismatched input '${tokenText}' expecting '${text}'`);
   }
 
   #expr(): Expr {

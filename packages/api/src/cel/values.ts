@@ -378,8 +378,8 @@ const longUnits: readonly (readonly [pattern: RegExp, nanos: bigint])[] = [
 /** Strings with the OpenAPI format `duration` may also be written like `3 days`. */
 function parseLongDuration(text: string): Duration {
   const parts = [...text.matchAll(/(?<!\d)(\d+)\s*([A-Za-z\u00b5]+)/g)].map(([, count = '0', unit = '']) => {
-    const found = longUnits.find(([pattern]) => pattern.test(unit.toLowerCase()));
-    return found === undefined ? undefined : BigInt(count) * found[1];
+    const unitEntry = longUnits.find(([pattern]) => pattern.test(unit.toLowerCase()));
+    return unitEntry === undefined ? undefined : BigInt(count) * unitEntry[1];
   });
   const isLong = parts.length > 0 && /^[\d\sA-Za-z\u00b5]+$/.test(text) && !parts.includes(undefined);
   return isLong ? durationOf(parts.reduce<bigint>((a, b) => a + (b ?? 0n), 0n)) : parseDuration(text);

@@ -93,10 +93,10 @@ export function timeError(text: string, type: 'time' | 'microTime'): string {
   for (const part of parts) {
     const form =
       part === 'Z07:00' ? '(\\.\\d+)?(Z|[+-]\\d\\d:\\d\\d)' : part.replace('.', '\\.').replace(/\d/g, '\\d');
-    const [found] = new RegExp(`^${form}`).exec(rest) ?? [];
-    if (found === undefined)
+    const [matchedText] = new RegExp(`^${form}`).exec(rest) ?? [];
+    if (matchedText === undefined)
       return `parsing time "${text}" as "${parts.join('')}": cannot parse "${rest}" as "${part}"`;
-    rest = rest.slice(found.length);
+    rest = rest.slice(matchedText.length);
   }
   return `parsing time "${text}": ${rest === '' ? 'out of range' : `extra text: "${rest}"`}`;
 }

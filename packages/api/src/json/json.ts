@@ -99,7 +99,7 @@ export function isDeeperThan(value: unknown, levels: number): boolean {
  * only once, and strings are skipped as a whole.
  */
 export function duplicateFields(text: string): string[] {
-  const found: string[] = [];
+  const duplicatePaths: string[] = [];
   const scopes: {
     readonly seen: Set<string> | undefined;
     readonly path: string;
@@ -138,14 +138,14 @@ export function duplicateFields(text: string): string[] {
         if (scope?.seen === undefined || !colon.test(text)) break;
         const key: unknown = JSON.parse(raw);
         scope.key = String(key);
-        if (scope.seen.has(scope.key)) found.push(join(scope.path, scope.key));
+        if (scope.seen.has(scope.key)) duplicatePaths.push(join(scope.path, scope.key));
         scope.seen.add(scope.key);
         break;
       }
       default:
     }
   }
-  return found;
+  return duplicatePaths;
 }
 
 function join(path: string, key: string): string {

@@ -109,14 +109,14 @@ export function applyLateRules(
     kind.kind === 'ReplicaSet' &&
     object.metadata.ownerReferences?.some((owner) => owner.kind === 'Deployment');
   const plan = planOf(cluster, kind.schema);
-  const found = collectMatches(
+  const matches = collectMatches(
     plan,
     isOwnedByDeployment || object.spec === old?.spec ? { ...object, spec: undefined } : object,
     [],
   );
-  if (found.length === 0) return [];
+  if (matches.length === 0) return [];
   const rulesToSkip = new Set(collectMatches(plan, old, []).map(([rule]) => rule));
-  const toApply = found.filter(([rule]) => !rulesToSkip.has(rule));
+  const toApply = matches.filter(([rule]) => !rulesToSkip.has(rule));
   for (const [rule, value] of toApply) rule.apply?.(value);
   return [...new Set(toApply.flatMap(([rule]) => rule.warning ?? []))];
 }
@@ -148,14 +148,14 @@ function planOf(cluster: Versioned, typeName: string): Plan {
 type Match = readonly [Rule, JsonObject];
 
 /** Appends each rule that applies, paired with the value that it applies to. */
-function collectMatches(plan: Plan, value: unknown, found: Match[]): Match[] {
-  if (Array.isArray(value)) for (const item of value) collectMatches(plan, item, found);
-  if (!isObject(value)) return found;
-  for (const rule of plan.rules) if (rule.applies(value)) found.push([rule, value]);
+function collectMatches(plan: Plan, value: unknown, matches: Match[]): Match[] {
+  if (Array.isArray(value)) for (const item of value) collectMatches(plan, item, matches);
+  if (!isObject(value)) return matches;
+  for (const rule of plan.rules) if (rule.applies(value)) matches.push([rule, value]);
   for (const field of plan.fields) {
     const inner = value[field.name];
     if (inner === undefined) continue;
-    collectMatches(field.plan, field.isMap && isObject(inner) ? Object.values(inner) : inner, found);
+    collectMatches(field.plan, field.isMap && isObject(inner) ? Object.values(inner) : inner, matches);
   }
-  return found;
+  return matches;
 }

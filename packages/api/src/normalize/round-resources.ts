@@ -26,14 +26,14 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
   if (kind.kind === 'ReplicaSet' && owners.some((owner) => owner.kind === 'Deployment')) return;
   const plan = planOf({ is: 'object', name: kind.schema });
   if (plan === undefined) return;
-  const found = collectSubMilliQuantities(
+  const quantities = collectSubMilliQuantities(
     plan,
     object.spec === old?.spec ? { ...object, spec: undefined } : object,
     [],
   );
-  if (found.length === 0) return;
+  if (quantities.length === 0) return;
   const stored = new Set(collectSubMilliQuantities(plan, old, []).map(({ text }) => text));
-  for (const { list, name, text } of found) if (!stored.has(text)) setField(list, name, roundUp(text, '1m'));
+  for (const { list, name, text } of quantities) if (!stored.has(text)) setField(list, name, roundUp(text, '1m'));
 }
 
 /**
@@ -63,21 +63,21 @@ function planOf(type: FieldType): Plan | undefined {
   return plans.get(type.name);
 }
 
-/** Appends the quantities that need rounding to `found`, and returns that array. */
+/** Appends the quantities that need rounding to `quantities`, and returns that array. */
 function collectSubMilliQuantities(
   plan: Plan,
   value: unknown,
-  found: SubMilliQuantity[],
+  quantities: SubMilliQuantity[],
 ): SubMilliQuantity[] {
-  if (Array.isArray(value)) for (const item of value) collectSubMilliQuantities(plan, item, found);
-  if (!isObject(value)) return found;
+  if (Array.isArray(value)) for (const item of value) collectSubMilliQuantities(plan, item, quantities);
+  if (!isObject(value)) return quantities;
   if (plan !== 'resources') {
-    for (const field of plan) collectSubMilliQuantities(field.plan, value[field.name], found);
-    return found;
+    for (const field of plan) collectSubMilliQuantities(field.plan, value[field.name], quantities);
+    return quantities;
   }
   for (const name in value) {
     const text = value[name];
-    if (typeof text === 'string' && roundUp(text, '1m') !== text) found.push({ list: value, name, text });
+    if (typeof text === 'string' && roundUp(text, '1m') !== text) quantities.push({ list: value, name, text });
   }
-  return found;
+  return quantities;
 }

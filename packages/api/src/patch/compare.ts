@@ -28,13 +28,13 @@ export interface Changes {
 export function compareObjects(typeName: string, before: JsonObject, after: JsonObject): Changes {
   const metadataOf = ({ metadata }: JsonObject) =>
     isObject(metadata) ? without(metadata, untrackedMetadata) : {};
-  const found = new Comparison();
-  found.value('f:metadata', { is: 'object', name: metadataType }, undefined, {
+  const comparison = new Comparison();
+  comparison.value('f:metadata', { is: 'object', name: metadataType }, undefined, {
     was: metadataOf(before),
     is: metadataOf(after),
   });
-  found.fields({ is: 'object', name: typeName }, without(before, untracked), without(after, untracked));
-  return found;
+  comparison.fields({ is: 'object', name: typeName }, without(before, untracked), without(after, untracked));
+  return comparison;
 }
 
 /** Whether the value is null, `{}` or `[]`. */

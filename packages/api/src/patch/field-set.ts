@@ -231,15 +231,15 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
 
 /** Returns the paths of all members, such as [`f:spec`, `f:replicas`]. */
 export function paths(set: FieldSet, prefix: readonly string[] = []): string[][] {
-  const found: string[][] = [];
+  const collectedPaths: string[][] = [];
   const visit = (node: FieldSet, path: readonly string[]) => {
     for (const [key, inner] of Object.entries(node))
-      if (key === self) found.push([...path]);
-      else if (isEmpty(inner)) found.push([...path, key]);
+      if (key === self) collectedPaths.push([...path]);
+      else if (isEmpty(inner)) collectedPaths.push([...path, key]);
       else visit(inner, [...path, key]);
   };
   visit(set, prefix);
-  return found;
+  return collectedPaths;
 }
 
 /** Formats a path like in conflict errors: `.spec.template.spec.containers[name="c"].image`. */

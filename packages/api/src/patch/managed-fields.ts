@@ -362,8 +362,8 @@ function repeatedIn(
       const inner = type.is === 'object' ? objectType(type.name).get(key) : undefined;
       const innerType = type.is === 'map' ? type.of : inner?.type;
       if (innerType === undefined) continue;
-      const found = repeatedIn(innerType, inner, item, [...path, `f:${key}`]);
-      if (found !== undefined) return found;
+      const duplicateMessage = repeatedIn(innerType, inner, item, [...path, `f:${key}`]);
+      if (duplicateMessage !== undefined) return duplicateMessage;
     }
   }
   if (!Array.isArray(value) || type.is !== 'list' || field?.listType === undefined) return undefined;
@@ -372,8 +372,8 @@ function repeatedIn(
     const element = elementOf(field, item);
     if (seen.has(element)) return `${pathText(path)}: duplicate entries for key ${pathText([element])}`;
     seen.add(element);
-    const found = repeatedIn(type.of, undefined, item, [...path, element]);
-    if (found !== undefined) return found;
+    const duplicateMessage = repeatedIn(type.of, undefined, item, [...path, element]);
+    if (duplicateMessage !== undefined) return duplicateMessage;
   }
   return undefined;
 }

@@ -140,8 +140,8 @@ function mergeList(
   for (const item of toMerge) {
     const [liveAt, patchAt] = [indexInLive(item), indexInPatch(item)];
     const at = liveAt >= 0 ? liveAt : (added.get(patchAt) ?? result.length);
-    const found = result[at];
-    result[at] = isObject(found) ? mergeObject(typeName, found, item) : withoutDirectives(item);
+    const existingItem = result[at];
+    result[at] = isObject(existingItem) ? mergeObject(typeName, existingItem, item) : withoutDirectives(item);
     if (liveAt < 0) added.set(patchAt, at);
   }
   return sortMergedList(result, order ?? toMerge, live, mergeKey);

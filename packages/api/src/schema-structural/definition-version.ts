@@ -128,12 +128,12 @@ function* selectableErrors(
   for (const [at, { jsonPath = '' }] of selectableFields.entries()) {
     const field = `${path}[${at}].jsonPath`;
     const invalid = (why: string) => fieldErrors.invalid(field, jsonPath, why);
-    const found = resolveFieldPath(root, jsonPath, { allowsBrackets: false });
+    const resolvedField = resolveFieldPath(root, jsonPath, { allowsBrackets: false });
     if (jsonPath === '') yield fieldErrors.required(field);
-    else if ('fault' in found) yield invalid(`is an invalid path: ${found.fault}`);
+    else if ('fault' in resolvedField) yield invalid(`is an invalid path: ${resolvedField.fault}`);
     else {
       if (/^\.metadata($|\.)/.test(jsonPath)) yield invalid('must not point to fields in metadata');
-      if (!['string', 'integer', 'boolean'].includes(found.schema.type ?? ''))
+      if (!['string', 'integer', 'boolean'].includes(resolvedField.schema.type ?? ''))
         yield invalid(
           'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.',
         );

@@ -71,22 +71,22 @@ function keyText(schema: Schema, item: JsonObject): string {
 
 /** Returns the direct subschemas of a schema, each with its relative path. */
 export function childSchemas(schema: Schema): [string, Schema][] {
-  const found: [string, Schema][] = [];
-  const add = (step: string, inner: Schema | undefined) => inner && found.push([step, inner]);
+  const schemas: [string, Schema][] = [];
+  const add = (step: string, inner: Schema | undefined) => inner && schemas.push([step, inner]);
   add('additionalProperties', additionalOf(schema));
   for (const [name, property] of propertiesOf(schema)) add(`properties[${name}]`, property);
   add('not', schema.not);
   for (const name of ['allOf', 'oneOf', 'anyOf'] as const)
     for (const [at, branch] of schema[name]?.entries() ?? []) add(`${name}[${at}]`, branch);
   add('items', itemsOf(schema));
-  return found;
+  return schemas;
 }
 
 /** Returns a schema and all schemas below it. */
 export function allSchemas(root: Schema): Schema[] {
-  const found = [root];
-  for (const schema of found) for (const [, inner] of childSchemas(schema)) found.push(inner);
-  return found;
+  const schemas = [root];
+  for (const schema of schemas) for (const [, inner] of childSchemas(schema)) schemas.push(inner);
+  return schemas;
 }
 
 /**

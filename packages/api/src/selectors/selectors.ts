@@ -129,9 +129,9 @@ function splitTerms(text: string): string[] {
 
 /** Commas, equals signs and backslashes must be escaped, and nothing else can be. */
 function unescaped(value: string): string {
-  return value.replace(/\\.?|=/gs, (found) => {
-    if (/^\\[,=\\]$/.test(found)) return found.slice(1);
-    const why = found === '=' ? 'unescaped character in value: 61' : `invalid escape sequence: ${found}`;
+  return value.replace(/\\.?|=/gs, (sequence) => {
+    if (/^\\[,=\\]$/.test(sequence)) return sequence.slice(1);
+    const why = sequence === '=' ? 'unescaped character in value: 61' : `invalid escape sequence: ${sequence}`;
     throw statusErrors.badRequest(`invalid field selector: ${why}`);
   });
 }

@@ -15,15 +15,15 @@ const none: readonly never[] = [];
 export function hostPortsOf(pod: Pod): readonly HostPort[] {
   const { containers = [], initContainers = [] } = pod.spec ?? {};
   const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always');
-  let found: HostPort[] | undefined;
+  let hostPorts: HostPort[] | undefined;
   for (const container of [...containers, ...sidecars]) {
     for (const { hostPort = 0, hostIP = '', protocol = 'TCP' } of container.ports ?? []) {
       if (hostPort <= 0) continue;
-      found ??= [];
-      found.push({ ip: hostIP === '' || hostIP === '::' ? everyAddress : hostIP, protocol, port: hostPort });
+      hostPorts ??= [];
+      hostPorts.push({ ip: hostIP === '' || hostIP === '::' ? everyAddress : hostIP, protocol, port: hostPort });
     }
   }
-  return found ?? none;
+  return hostPorts ?? none;
 }
 
 /** Whether a requested port is already in use, with the same protocol and an overlapping address. */

@@ -3,9 +3,9 @@ import type { Pod } from '../generated/types.js';
 /** Lists all objects to which a pod refers by name: `secrets/default/s`, `configmaps/default/c`. */
 export function referencedObjects({ metadata, spec }: Pod): string[] {
   if (spec === undefined) return [];
-  const found: string[] = [];
+  const references: string[] = [];
   const add = (resource: string, name: string | undefined) => {
-    if (name !== undefined && name !== '') found.push(`${resource}/${metadata.namespace ?? ''}/${name}`);
+    if (name !== undefined && name !== '') references.push(`${resource}/${metadata.namespace ?? ''}/${name}`);
   };
   add('serviceaccounts', spec.serviceAccountName);
   for (const secret of spec.imagePullSecrets ?? []) add('secrets', secret.name);
@@ -41,7 +41,7 @@ export function referencedObjects({ metadata, spec }: Pod): string[] {
       add('secrets', source?.secretRef?.name);
   }
   for (const claim of spec.resourceClaims ?? []) add('resourceclaims', claim.resourceClaimName);
-  return found;
+  return references;
 }
 
 /** Returns the first resource type that the pod refers to, such as `secrets`. */

@@ -33,8 +33,8 @@ export function validate(
     errors = errors.filter((error) => !preexisting.has(textOf(error)));
   }
   if (kind.custom === undefined) return errors;
-  const found = kind.custom.validate(object, old, { subresource, warn });
-  return errors.concat(subresource === 'status' ? found.map(relativeToStatus) : found);
+  const schemaErrors = kind.custom.validate(object, old, { subresource, warn });
+  return errors.concat(subresource === 'status' ? schemaErrors.map(relativeToStatus) : schemaErrors);
 }
 
 /**

@@ -54,8 +54,8 @@ function checkOwners(owners: Cursor<OwnerReference[]>): void {
       owner.invalid('/v1, Kind=Event is disallowed from being an owner');
     if (owner.fields.controller !== true) continue;
     if (controller !== undefined) {
-      const found = `Found "true" in references for ${controller} and ${kind}/${name}`;
-      owners.invalid(`Only one reference can have Controller set to true. ${found}`);
+      const conflictText = `Found "true" in references for ${controller} and ${kind}/${name}`;
+      owners.invalid(`Only one reference can have Controller set to true. ${conflictText}`);
     }
     controller ??= `${kind}/${name}`;
   }

@@ -32,8 +32,8 @@ const cacheSizeMax = 1_000;
 
 /** Returns undefined if the text is not a quantity. */
 export function parseQuantity(input: string): Quantity | undefined {
-  const found = cache.get(input);
-  if (found !== undefined) return found;
+  const cachedQuantity = cache.get(input);
+  if (cachedQuantity !== undefined) return cachedQuantity;
   const parsed = parseUncached(input);
   if (parsed === undefined) return undefined;
   if (cache.size >= cacheSizeMax) cache.clear();

@@ -25,8 +25,8 @@ let cachedSize = 0;
  */
 export function compilePattern(source: string, { prefersLongest = false } = {}): Pattern {
   const key = (prefersLongest ? 'L' : 'F') + source;
-  const found = cache.get(key);
-  if (found !== undefined) return found.pattern;
+  const cacheEntry = cache.get(key);
+  if (cacheEntry !== undefined) return cacheEntry.pattern;
   const size = programSize(source);
   if (size > programSizeMax)
     throw new SyntaxError(
@@ -37,9 +37,9 @@ export function compilePattern(source: string, { prefersLongest = false } = {}):
     test: (text) => pattern.matcher(text).find(),
     all: (text, max) => {
       const matcher = pattern.matcher(text);
-      const found: string[] = [];
-      while ((max < 0 || found.length < max) && matcher.find()) found.push(matcher.group() ?? '');
-      return found;
+      const matches: string[] = [];
+      while ((max < 0 || matches.length < max) && matcher.find()) matches.push(matcher.group() ?? '');
+      return matches;
     },
     replace: (text, replacement) => {
       const matcher = pattern.matcher(text);

@@ -252,9 +252,9 @@ export function firstDocument(text: string): string {
   // The pattern excludes line breaks, because `\s*` would take quadratic time on a run of empty lines.
   const content = /^[^\S\r\n\u2028\u2029]*[^\s#%]/m;
   let from = 0;
-  for (let found = marker.exec(text); found !== null; found = marker.exec(text)) {
-    const hasDocumentStarted = from > 0 || content.test(text.slice(0, found.index));
-    if (hasDocumentStarted) return text.slice(0, found.index);
+  for (let match = marker.exec(text); match !== null; match = marker.exec(text)) {
+    const hasDocumentStarted = from > 0 || content.test(text.slice(0, match.index));
+    if (hasDocumentStarted) return text.slice(0, match.index);
     from = marker.lastIndex;
   }
   return text;

@@ -71,11 +71,11 @@ function run(t: Test, row: Row): void {
   if (live === undefined) throw new Error('nothing was written');
   const { managedFields = [], ...metadata } = live.metadata;
   for (const [field, value] of Object.entries(becomes ?? {})) {
-    const found: unknown = field === 'metadata' ? metadata : live[field];
-    t.strictSame(JSON.parse(JSON.stringify(found ?? null)), JSON.parse(JSON.stringify(value ?? null)), field);
+    const actualValue: unknown = field === 'metadata' ? metadata : live[field];
+    t.strictSame(JSON.parse(JSON.stringify(actualValue ?? null)), JSON.parse(JSON.stringify(value ?? null)), field);
   }
   if (owners === undefined) return;
-  const found = managedFields.map(({ manager, operation, subresource, fieldsV1 }) => {
+  const actualOwners = managedFields.map(({ manager, operation, subresource, fieldsV1 }) => {
     const entryName = [manager, operation, subresource].filter((part) => part !== undefined).join(' ');
     return [
       entryName,
@@ -85,7 +85,7 @@ function run(t: Test, row: Row): void {
         .join(' '),
     ] as const;
   });
-  t.strictSame(Object.fromEntries(found), owners);
+  t.strictSame(Object.fromEntries(actualOwners), owners);
 }
 
 function performStep(kind: KindInfo, live: KubeObject | undefined, step: Step, stepIndex: number): KubeObject {

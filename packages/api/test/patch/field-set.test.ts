@@ -48,13 +48,13 @@ t.test('operations on field sets give the same results as on sets of paths', asy
       difference: inA.filter((path) => !inB.includes(path)),
       intersection: inA.filter((path) => inB.includes(path)),
     };
-    const found = {
+    const actual = {
       itself: members(a),
       union: members(union(a, b)),
       difference: members(difference(a, b)),
       intersection: members(intersection(a, b)),
     };
-    if (JSON.stringify(found) !== JSON.stringify(wanted)) t.strictSame(found, wanted, `seed ${seed}`);
+    if (JSON.stringify(actual) !== JSON.stringify(wanted)) t.strictSame(actual, wanted, `seed ${seed}`);
   }
 });
 

@@ -388,8 +388,8 @@ t.test('errors name the version if the schemas of the versions differ', async (t
 t.test('a webhook path with thousands of invalid segments produces only ten errors', async (t) => {
   const service = { namespace: 'n', name: 'n', path: `/a${'/'.repeat(20_000)}` };
   const webhook = { clientConfig: { service }, conversionReviewVersions: ['v1'] };
-  const found = validate(crdKind, crdWith({ conversion: { strategy: 'Webhook', webhook } }));
-  t.equal(found.filter(({ message }) => message.includes('segment[')).length, 10);
+  const errors = validate(crdKind, crdWith({ conversion: { strategy: 'Webhook', webhook } }));
+  t.equal(errors.filter(({ message }) => message.includes('segment[')).length, 10);
 });
 
 t.test('fields in anyOf at the root must also be described outside of it', async (t) => {

@@ -161,11 +161,11 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
 
 t.test('immutable fields', async (t) => {
   for (const [name, before, after, expectedErrors] of updates) {
-    const found = findings(
+    const actualErrors = findings(
       kindOf(name),
       { metadata: { name: 'x' }, ...after },
       { metadata: { name: 'x' }, ...before },
     );
-    t.strictSame(found.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(after).slice(0, 100)}`);
+    t.strictSame(actualErrors.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(after).slice(0, 100)}`);
   }
 });

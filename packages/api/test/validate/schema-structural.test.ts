@@ -158,9 +158,9 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
 
 t.test("values are validated with Kubernetes' error messages", async (t) => {
   for (const [schema, value, wanted] of values) {
-    const found = schemaValueErrors(object({ x: schema }), { x: value });
+    const errors = schemaValueErrors(object({ x: schema }), { x: value });
     t.strictSame(
-      found.map(({ field, message }) => `${field}: ${message}`),
+      errors.map(({ field, message }) => `${field}: ${message}`),
       wanted,
       `${JSON.stringify(schema)} ${JSON.stringify(value)?.slice(0, 60)}`,
     );

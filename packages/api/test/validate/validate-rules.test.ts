@@ -494,7 +494,7 @@ const kindOf = (name: string) => {
 
 t.test('objects of each kind get the expected validation errors', async (t) => {
   for (const [name, body, expectedErrors] of cases) {
-    const found = findings(kindOf(name), { metadata: { name: 'x' }, ...body });
-    t.strictSame(found.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(body).slice(0, 100)}`);
+    const errors = findings(kindOf(name), { metadata: { name: 'x' }, ...body });
+    t.strictSame(errors.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(body).slice(0, 100)}`);
   }
 });

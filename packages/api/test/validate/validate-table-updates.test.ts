@@ -157,8 +157,8 @@ for (const [name, resource, before, after, ...expectedErrors] of rows)
     const kind = findResourceByName(resource);
     if (kind === undefined) throw new Error(`no kind ${resource}`);
     // A row that expects a status error is validated as an update of the status subresource.
-    const found = findings(kind, after, before, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
+    const errorPrefixes = findings(kind, after, before, expectedErrors[0]?.startsWith('status.') ? 'status' : '').map(
       (text, index) => text.slice(0, expectedErrors[index]?.length),
     );
-    t.strictSame(found, expectedErrors);
+    t.strictSame(errorPrefixes, expectedErrors);
   });

@@ -3,12 +3,12 @@ import { findResourceByName, warningsFor } from '../../src/index.js';
 import { decodeWithDefaults, podWith } from '../support.js';
 
 const warningsOf = (kind: string, body: object, old?: object) => {
-  const found = findResourceByName(kind);
-  if (found === undefined) throw new Error(`no kind ${kind}`);
+  const kindInfo = findResourceByName(kind);
+  if (kindInfo === undefined) throw new Error(`no kind ${kind}`);
   return warningsFor(
-    found,
-    decodeWithDefaults(found, body),
-    old === undefined ? undefined : decodeWithDefaults(found, old),
+    kindInfo,
+    decodeWithDefaults(kindInfo, body),
+    old === undefined ? undefined : decodeWithDefaults(kindInfo, old),
   );
 };
 

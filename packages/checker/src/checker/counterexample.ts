@@ -96,8 +96,8 @@ function removeWithObservers<State, Operation>(
  * Formats a counterexample for a terminal: one line for each operation in order of its call, then the state
  * that the longest possible order leads to.
  */
-export function describeCounterexample<State, Operation>(found: Counterexample<State, Operation>): string[] {
-  const { model, history, order } = found;
+export function describeCounterexample<State, Operation>(counterexample: Counterexample<State, Operation>): string[] {
+  const { model, history, order } = counterexample;
   const startMs = Math.min(...history.map((entry) => entry.calledAtMs));
   const time = (ms: number) =>
     (ms === Number.POSITIVE_INFINITY ? '...' : (ms - startMs).toFixed(1)).padStart(9);
@@ -111,7 +111,7 @@ export function describeCounterexample<State, Operation>(found: Counterexample<S
     });
   const state = order.placed.at(-1)?.state ?? model.initial;
   return [
-    `no order explains these ${history.length} of ${found.operationsBefore} operations on ${found.partition} (${model.name}):`,
+    `no order explains these ${history.length} of ${counterexample.operationsBefore} operations on ${counterexample.partition} (${model.name}):`,
     ...lines.map((line) => `  ${line}`),
     `  after the ${order.placed.length} that could be placed, the state is ${model.describeState(state)}`,
   ];

@@ -60,14 +60,14 @@ export function checkLinearizable<State, Operation>(
     undecided,
   });
   for (const [partition, entries] of partitions) {
-    const found = searchOrder(model, entries, options);
-    configurations += found.configurations;
-    if (found.verdict === 'undecided') undecided.push(partition);
-    if (found.verdict === 'violation')
+    const order = searchOrder(model, entries, options);
+    configurations += order.configurations;
+    if (order.verdict === 'undecided') undecided.push(partition);
+    if (order.verdict === 'violation')
       return {
         verdict: 'violation',
         ...metrics(),
-        violation: { partition, history: historyUpTo(model, entries, found.failsAtMs) },
+        violation: { partition, history: historyUpTo(model, entries, order.failsAtMs) },
       };
   }
   return { verdict: undecided.length > 0 ? 'undecided' : 'linearizable', ...metrics() };

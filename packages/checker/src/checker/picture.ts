@@ -30,11 +30,11 @@ interface Bar {
  * operation that has no place in that order is red. A table lists the same operations.
  */
 export function counterexampleHtml<State, Operation>(
-  found: Counterexample<State, Operation>,
+  counterexample: Counterexample<State, Operation>,
   options: { readonly title: string; readonly notes?: readonly string[] },
 ): string {
-  const { model, history, order, partition } = found;
-  const bars = layOut(found);
+  const { model, history, order, partition } = counterexample;
+  const bars = layOut(counterexample);
   const stuck = bars.find((bar) => bar.isStuck);
   const last = order.placed.at(-1)?.state ?? model.initial;
   const explanation =
@@ -58,10 +58,10 @@ export function counterexampleHtml<State, Operation>(
 <main>
 <h1>${escapeHtml(options.title)}</h1>
 <p><strong>${escapeHtml(partition)}</strong> (${escapeHtml(model.name)}) is not linearizable.
-Of ${found.operationsBefore} operations these ${history.length} are enough to show it; none of them can be left out.</p>
+Of ${counterexample.operationsBefore} operations these ${history.length} are enough to show it; none of them can be left out.</p>
 <p>${explanation}</p>
 <div class="scroll">
-${counterexampleSvg(found)}
+${counterexampleSvg(counterexample)}
 </div>
 <p class="legend"><span class="key done"></span> placed, numbered in the order found
 <span class="key left"></span> not placed <span class="key red"></span> has no place
@@ -81,8 +81,8 @@ ${(options.notes ?? []).map((note) => `<p class="note">${escapeHtml(note)}</p>`)
 }
 
 /** The timeline alone, as an SVG with its own styles for light and dark mode. */
-export function counterexampleSvg<State, Operation>(found: Counterexample<State, Operation>): string {
-  const bars = layOut(found);
+export function counterexampleSvg<State, Operation>(counterexample: Counterexample<State, Operation>): string {
+  const bars = layOut(counterexample);
   const clients = [...new Set(bars.map((bar) => bar.entry.client))].sort();
   const left = 34 + Math.max(5, ...clients.map((client) => client.length)) * characterWidth;
   const edges = columnEdges(bars, left);
@@ -95,21 +95,21 @@ export function counterexampleSvg<State, Operation>(found: Counterexample<State,
       `<text class="client" x="${left - 14}" y="${y(row) + 15}" text-anchor="end">${escapeHtml(client)}</text>` +
       `<line class="lane" x1="${left}" x2="${width - 12}" y1="${y(row) + barHeight / 2}" y2="${y(row) + barHeight / 2}"/>`,
   );
-  const label = `${found.history.length} operations that no order explains`;
+  const label = `${counterexample.history.length} operations that no order explains`;
   const size = `viewBox="0 0 ${width} ${height}" width="${width}" height="${height}"`;
   return `<svg xmlns="http://www.w3.org/2000/svg" ${size} role="img" aria-label="${label}">
 <style>${svgStyle}</style>
 ${lanes.join('\n')}
-${ticks(bars, x, height, startOf(found.history))}
-${effectsSvg(found, bars, x, y)}
+${ticks(bars, x, height, startOf(counterexample.history))}
+${effectsSvg(counterexample, bars, x, y)}
 ${bars.map((bar) => barSvg(bar, x, y, width)).join('\n')}
-${orderSvg(found, bars, x, y)}
+${orderSvg(counterexample, bars, x, y)}
 <text class="client" x="${left - 14}" y="${topMargin - 18}" text-anchor="end">state</text>
 </svg>`;
 }
 
-function layOut<State, Operation>(found: Counterexample<State, Operation>): Bar[] {
-  const { model, history, order } = found;
+function layOut<State, Operation>(counterexample: Counterexample<State, Operation>): Bar[] {
+  const { model, history, order } = counterexample;
   const times = [
     ...new Set(history.flatMap((entry) => [entry.calledAtMs, entry.returnedAtMs]).filter(Number.isFinite)),
   ].sort((a, b) => a - b);
@@ -190,32 +190,32 @@ interface Step {
 
 /** The points of the timeline where the placed operations took effect. Their x positions only increase. */
 function steps<State, Operation>(
-  found: Counterexample<State, Operation>,
+  counterexample: Counterexample<State, Operation>,
   bars: readonly Bar[],
   x: (column: number) => number,
   y: (row: number) => number,
 ): Step[] {
   let stepX = 0;
-  return found.order.placed.flatMap(({ entry, state }) => {
+  return counterexample.order.placed.flatMap(({ entry, state }) => {
     const bar = bars.find((candidate) => candidate.entry === entry);
     if (bar === undefined) return [];
     stepX = Math.max(stepX + 16, x(bar.from) + 13);
     return [
-      { x: stepX, y: y(bar.row) + barHeight / 2, place: bar.place, state: found.model.describeState(state) },
+      { x: stepX, y: y(bar.row) + barHeight / 2, place: bar.place, state: counterexample.model.describeState(state) },
     ];
   });
 }
 
 /** Prints the state above each step that changed it, with a line down to that step. */
 function effectsSvg<State, Operation>(
-  found: Counterexample<State, Operation>,
+  counterexample: Counterexample<State, Operation>,
   bars: readonly Bar[],
   x: (column: number) => number,
   y: (row: number) => number,
 ): string {
   let nextFreeX = 0;
-  let before = found.model.describeState(found.model.initial);
-  return steps(found, bars, x, y)
+  let before = counterexample.model.describeState(counterexample.model.initial);
+  return steps(counterexample, bars, x, y)
     .filter((step) => {
       const changed = step.state !== before;
       before = step.state;
@@ -234,12 +234,12 @@ function effectsSvg<State, Operation>(
 }
 
 function orderSvg<State, Operation>(
-  found: Counterexample<State, Operation>,
+  counterexample: Counterexample<State, Operation>,
   bars: readonly Bar[],
   x: (column: number) => number,
   y: (row: number) => number,
 ): string {
-  const points = steps(found, bars, x, y);
+  const points = steps(counterexample, bars, x, y);
   const path = points.map((point, step) => `${step === 0 ? 'M' : 'L'}${point.x} ${point.y}`).join(' ');
   const dots = points.map(
     (point) =>

@@ -37,7 +37,7 @@ export function checkReads(
 }
 
 function findMismatch(read: RevisionRead, state: ReadonlyMap<string, WatchedEvent>): string | undefined {
-  const found = new Map(read.found.map((kv) => [kv.key, kv]));
+  const resultsByKey = new Map(read.found.map((kv) => [kv.key, kv]));
   for (const { key, value, modRevision } of read.found) {
     const event = state.get(key);
     if (event === undefined) return `${key} = ${value}, which was not there`;
@@ -45,7 +45,7 @@ function findMismatch(read: RevisionRead, state: ReadonlyMap<string, WatchedEven
       return `${key} = ${value} of revision ${modRevision}; it was ${event.value} of revision ${event.revision}`;
   }
   for (const [key, event] of state)
-    if (read.matches(key) && !found.has(key))
+    if (read.matches(key) && !resultsByKey.has(key))
       return `no ${key}; it was ${event.value} of revision ${event.revision}`;
   return undefined;
 }

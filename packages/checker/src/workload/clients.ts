@@ -134,10 +134,10 @@ class Client {
   async #readRegister(key = this.#registerKey()): Promise<void> {
     const { name, world, recorder } = this.#dependencies;
     const calledAtMs = world.clock.monotonicMs();
-    const found = await this.#range(key, false);
-    if (found === undefined) return;
+    const values = await this.#range(key, false);
+    if (values === undefined) return;
     const entry = { client: name, calledAtMs, returnedAtMs: world.clock.monotonicMs() };
-    recorder.registers.push({ ...entry, operation: { type: 'read', key, found: found.get(key) } });
+    recorder.registers.push({ ...entry, operation: { type: 'read', key, found: values.get(key) } });
   }
 
   async #swap(key: string): Promise<void> {
@@ -159,13 +159,13 @@ class Client {
     if (outcome === 'refused') return;
     const swapped = outcome === 'unknown' ? undefined : outcome.answer.succeeded;
     this.#recordWrites(outcome, [[key, value]]);
-    const found =
+    const readFields =
       outcome === 'unknown' || swapped === true
         ? {}
         : { found: valuesOf(outcome.answer).get(key), read: true };
     recorder.registers.push({
       client: name,
-      operation: { type: 'compareAndSwap', key, expected, value, swapped, ...found },
+      operation: { type: 'compareAndSwap', key, expected, value, swapped, ...readFields },
       calledAtMs,
       returnedAtMs: returnTimeMs(world, outcome),
     });
@@ -177,9 +177,9 @@ class Client {
     const draw = world.random.next();
     const calledAtMs = world.clock.monotonicMs();
     if (draw < 0.35) {
-      const found = await this.#range(`${set}/`, false, true);
-      if (found === undefined) return;
-      const elements = [...found.keys()].map((key) => key.slice(set.length + 1));
+      const values = await this.#range(`${set}/`, false, true);
+      if (values === undefined) return;
+      const elements = [...values.keys()].map((key) => key.slice(set.length + 1));
       const entry = { client: name, calledAtMs, returnedAtMs: world.clock.monotonicMs() };
       recorder.sets.push({ ...entry, operation: { type: 'list', set, found: elements } });
       return;

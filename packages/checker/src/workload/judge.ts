@@ -43,7 +43,7 @@ export interface Judgement {
 export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOptions = {}): Judgement {
   const toFinding = (property: string, message: string | undefined): Finding | undefined =>
     message === undefined ? undefined : { property, message, story: [] };
-  const found =
+  const otherFinding =
     (recorder.violation === undefined ? undefined : { ...recorder.violation, story: [] }) ??
     toFinding('watch', checkWatches(recorder.watches, recorder.writes)) ??
     toFinding(
@@ -60,7 +60,7 @@ export function judge(recorder: Recorder, bounds: LeaseBounds, options: CheckOpt
   // revisions is checked last.
   const finding =
     searches.find((search) => search.finding !== undefined)?.finding ??
-    found ??
+    otherFinding ??
     toFinding('order of revisions', checkRevisions(recorder.revisions));
   return {
     finding,
@@ -76,14 +76,14 @@ function search<State, Operation>(
 ): Pick<CheckResult<Operation>, 'undecided' | 'configurations'> & { readonly finding: Finding | undefined } {
   const { verdict, undecided, configurations } = checkLinearizable(model, history, options);
   if (verdict !== 'violation') return { undecided, configurations, finding: undefined };
-  const found = findCounterexample(model, history, options);
-  if (found === undefined) throw new Error('a non-linearizable history has no counterexample');
-  const timeline = describeCounterexample(found);
+  const counterexample = findCounterexample(model, history, options);
+  if (counterexample === undefined) throw new Error('a non-linearizable history has no counterexample');
+  const timeline = describeCounterexample(counterexample);
   const finding: Finding = {
     property: 'linearizability',
     message: timeline[0] ?? '',
     story: timeline.slice(1),
-    page: (notes) => counterexampleHtml(found, { title: 'Not linearizable', notes }),
+    page: (notes) => counterexampleHtml(counterexample, { title: 'Not linearizable', notes }),
   };
   return { undecided, configurations, finding };
 }

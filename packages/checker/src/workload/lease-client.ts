@@ -65,9 +65,9 @@ async function runOneLease(dependencies: LeaseClientDependencies, count: number)
   while (!stop() && lease.goneAtMs === undefined) {
     await world.timers.sleep(pollMs);
     const calledAtMs = now();
-    const found = await attempt(recorder, store.range({ key }, options));
-    if (typeof found !== 'string') {
-      if (found.answer.kvs.length > 0) lease.alive.push(calledAtMs);
+    const readResult = await attempt(recorder, store.range({ key }, options));
+    if (typeof readResult !== 'string') {
+      if (readResult.answer.kvs.length > 0) lease.alive.push(calledAtMs);
       else lease.goneAtMs = now();
     }
     if (lease.goneAtMs !== undefined) break;

@@ -70,13 +70,13 @@ export async function cacheUsage(directory: string): Promise<CacheUsage> {
 
 async function makePrivate(root: string, remove: RemoveFolder): Promise<void> {
   await mkdir(root, { recursive: true, mode: 0o700 });
-  const found = await lstat(root);
-  if (!found.isDirectory() || found.uid !== (process.getuid?.() ?? found.uid))
+  const stats = await lstat(root);
+  if (!stats.isDirectory() || stats.uid !== (process.getuid?.() ?? stats.uid))
     throw new DiskError('permission', root, `${root} is a link, or belongs to another user`);
   await chmod(root, 0o700);
   // If other users had write access, they could have forged unpacked layers and their checksums, so those
   // layers are deleted. Downloaded blobs stay, because their digests cannot be forged.
-  if ((found.mode & 0o022) !== 0) await remove(`${root}/unpacked`);
+  if ((stats.mode & 0o022) !== 0) await remove(`${root}/unpacked`);
 }
 
 /**
@@ -124,8 +124,8 @@ async function entriesOf(root: string): Promise<Entry[]> {
     for (const name of (await readdir(`${root}/${kind}`).catch(ignoreMissing)) ?? []) {
       const key: EntryKey = `${kind}/${name}`;
       const size = Number(await readFile(`${root}/${key}/${sizeFile}`, 'utf8').catch(ignoreMissing));
-      const found = await lstat(`${root}/${key}`).catch(ignoreMissing);
-      if (found) entries.push({ key, sizeBytes: size > 0 ? size : undefined, usedAtMs: found.mtimeMs });
+      const stats = await lstat(`${root}/${key}`).catch(ignoreMissing);
+      if (stats) entries.push({ key, sizeBytes: size > 0 ? size : undefined, usedAtMs: stats.mtimeMs });
     }
   }
   return entries;

@@ -55,7 +55,7 @@ export class ConnectionJoiner {
    * Returns the connections that are complete, oldest first. Pass Infinity to get incomplete connections too.
    */
   take(nowMs: number): ConnectionRecord[] {
-    const found: ConnectionRecord[] = [];
+    const completedRecords: ConnectionRecord[] = [];
     for (const role of roles)
       for (const [id, { record, sinceMs }] of this.#waiting) {
         if (record.hop.role !== role || nowMs - sinceMs < settleMs) continue;
@@ -67,9 +67,9 @@ export class ConnectionJoiner {
         const connection = this.#connectionOf(hops);
         if (connection === undefined) continue;
         for (const part of connection.hops) setBounded(this.#joined, part.id, connection);
-        found.push({ connection, ...message });
+        completedRecords.push({ connection, ...message });
       }
-    return found.sort((a, b) => a.timeMs - b.timeMs);
+    return completedRecords.sort((a, b) => a.timeMs - b.timeMs);
   }
 
   #hopsUpTo(hop: Hop): Connection['hops'] {

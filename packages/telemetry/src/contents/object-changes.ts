@@ -15,7 +15,7 @@ const listedFieldsMax = 3;
  * -> True`.
  */
 export function changesOf(before: unknown, after: unknown, hideValues = false): string[] {
-  const found: string[] = [];
+  const changes: string[] = [];
   const valueText = (value: unknown) => (hideValues ? '...' : shortened(value));
   const visit = (path: string, oldValue: unknown, newValue: unknown): void => {
     if (JSON.stringify(oldValue) === JSON.stringify(newValue)) return;
@@ -26,7 +26,7 @@ export function changesOf(before: unknown, after: unknown, hideValues = false): 
       return;
     }
     if (path === 'spec.taints') {
-      found.push(...taintChanges(oldValue, newValue));
+      changes.push(...taintChanges(oldValue, newValue));
       return;
     }
     const [a, b] = [fieldsOf(oldValue), fieldsOf(newValue)];
@@ -35,13 +35,13 @@ export function changesOf(before: unknown, after: unknown, hideValues = false): 
       for (const name of names)
         if (!ignoredFields.test(name))
           visit(childPath(path, name), a?.[name] ?? undefined, b[name] ?? undefined);
-    } else if (newValue === undefined) found.push(`${label} removed`);
+    } else if (newValue === undefined) changes.push(`${label} removed`);
     else if (oldValue === undefined)
-      found.push(b === undefined ? `${label} = ${valueText(newValue)}` : `${label} added`);
-    else found.push(`${label} ${valueText(oldValue)} -> ${valueText(newValue)}`);
+      changes.push(b === undefined ? `${label} = ${valueText(newValue)}` : `${label} added`);
+    else changes.push(`${label} ${valueText(oldValue)} -> ${valueText(newValue)}`);
   };
   visit('', before, after);
-  return found;
+  return changes;
 }
 
 function taintChanges(before: unknown, after: unknown): string[] {

@@ -200,8 +200,8 @@ export const realDisk: Disk = {
     }),
   fileSize: (path) =>
     withDiskErrors(path, async () => {
-      const found = await stat(path);
-      return found.isFile() ? found.size : undefined;
+      const stats = await stat(path);
+      return stats.isFile() ? stats.size : undefined;
     }),
   writeFileAtomic: (path, data, options) =>
     withDiskErrors(path, () => writeFileAtomic(path, data, options?.mode ?? 0o600)),

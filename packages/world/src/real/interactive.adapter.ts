@@ -54,12 +54,12 @@ function interactive(
 ): InteractiveProcess {
   stdin.on('error', () => undefined); // EPIPE: a child need not read its input.
   let commandPid: number | undefined;
-  void report.then((found) => {
-    commandPid = found?.pid;
+  void report.then((terminalInfo) => {
+    commandPid = terminalInfo?.pid;
   });
   const resize = async (size: TerminalSize) => {
-    const found = await report;
-    if (found !== undefined) await changeSize(found.terminal, size);
+    const terminalInfo = await report;
+    if (terminalInfo !== undefined) await changeSize(terminalInfo.terminal, size);
   };
   return {
     pid,

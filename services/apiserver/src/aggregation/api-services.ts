@@ -183,10 +183,10 @@ export class ApiServices {
   documents(custom: CustomDocuments): CustomDocuments {
     if (this.#extensions.size === 0) return custom;
     if (this.#documents?.custom === custom) return this.#documents.all;
-    const found = [...this.#extensions.values()].flatMap(({ path, documents }) =>
+    const documentEntries = [...this.#extensions.values()].flatMap(({ path, documents }) =>
       documents === undefined ? [] : [[path.slice(1), documents] as const],
     );
-    const all = found.length === 0 ? custom : withExtensions(custom, new Map(found));
+    const all = documentEntries.length === 0 ? custom : withExtensions(custom, new Map(documentEntries));
     this.#documents = { custom, all };
     return all;
   }
@@ -194,14 +194,14 @@ export class ApiServices {
   /** Updates `#extensions` to match the cached APIServices. */
   #sync(): void {
     const all = this.#dependencies.apiObjects.storage.cache(apiServiceKind).all();
-    const found = new Map(all.map(({ object }) => [object.metadata.name, object as APIService]));
+    const apiServicesByName = new Map(all.map(({ object }) => [object.metadata.name, object as APIService]));
     for (const [name, { server, apiService }] of this.#extensions)
-      if (connectionKey(found.get(name)) !== connectionKey(apiService)) {
+      if (connectionKey(apiServicesByName.get(name)) !== connectionKey(apiService)) {
         server.close();
         this.#extensions.delete(name);
         this.#documents = undefined;
       }
-    for (const [name, apiService] of found) {
+    for (const [name, apiService] of apiServicesByName) {
       const known = this.#extensions.get(name);
       if (known !== undefined) {
         known.apiService = apiService;
@@ -254,8 +254,8 @@ export class ApiServices {
   }
 
   #cached<T extends KubeObject>(kind: KindInfo, namespace: string, name: string): T | undefined {
-    const found = this.#dependencies.apiObjects.storage.cache(kind).get(objectKeyText(kind, namespace, name));
-    return found?.object as T | undefined;
+    const cacheEntry = this.#dependencies.apiObjects.storage.cache(kind).get(objectKeyText(kind, namespace, name));
+    return cacheEntry?.object as T | undefined;
   }
 
   async #reconcile(key: string): Promise<ReconcileResult | undefined> {
@@ -282,9 +282,9 @@ export class ApiServices {
       .page(namespace)
       .map(({ object }) => object as EndpointSlice)
       .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === serviceName);
-    const found = this.#cached<Service>(serviceKind, namespace, serviceName);
+    const backingService = this.#cached<Service>(serviceKind, namespace, serviceName);
     const fault =
-      checkService(extension.apiService, found, slices) ?? (await this.#checkDiscovery(extension));
+      checkService(extension.apiService, backingService, slices) ?? (await this.#checkDiscovery(extension));
     // The APIService was deleted or changed meanwhile.
     if (this.#extensions.get(name) !== extension) return {};
     await this.#updateAvailability(extension.apiService, fault ?? passed);

@@ -32,18 +32,18 @@ function swaggerPartOf(apiPath: string, document: unknown): SwaggerPart {
       isObject(item) && `${path}/`.startsWith(`${apiPath}/`) ? [[path, item]] : [],
     ),
   );
-  const found: Schemas = {};
+  const schemas: Schemas = {};
   const waiting = referencesIn(apiPaths);
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
-    if (name in found) continue;
+    if (name in schemas) continue;
     if (hasType(name)) {
-      collectSchemas({}, 'v2', name, found);
+      collectSchemas({}, 'v2', name, schemas);
       continue;
     }
-    found[name] = isObject(definitions) ? (definitions[name] ?? {}) : {};
-    waiting.push(...referencesIn(found[name]));
+    schemas[name] = isObject(definitions) ? (definitions[name] ?? {}) : {};
+    waiting.push(...referencesIn(schemas[name]));
   }
-  return { paths: apiPaths, definitions: found };
+  return { paths: apiPaths, definitions: schemas };
 }
 
 function referencesIn(value: unknown): string[] {

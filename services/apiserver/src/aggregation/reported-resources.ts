@@ -15,7 +15,7 @@ export function resourcesOf(
 ): readonly object[] | undefined {
   if (!isObject(document) || document.kind !== 'APIResourceList' || !Array.isArray(document.resources))
     return undefined;
-  const found = new Map<string, DiscoveredResource>();
+  const resourcesByName = new Map<string, DiscoveredResource>();
   const all = document.resources.filter(isObject).filter(({ name }) => typeof name === 'string');
   const responseKind = (reported: Record<string, unknown>) => ({
     group: textOf(reported.group) || group,
@@ -26,7 +26,7 @@ export function resourcesOf(
     reported.namespaced === true ? 'Namespaced' : 'Cluster';
   const isSubresource = ({ name }: Record<string, unknown>) => textOf(name).includes('/');
   for (const reported of all.filter((resource) => !isSubresource(resource)))
-    found.set(textOf(reported.name), {
+    resourcesByName.set(textOf(reported.name), {
       resource: textOf(reported.name),
       responseKind: responseKind(reported),
       scope: scope(reported),
@@ -38,15 +38,15 @@ export function resourcesOf(
   for (const reported of all.filter(isSubresource)) {
     const [resource = '', subresource = ''] = textOf(reported.name).split('/');
     // A subresource can exist without its resource.
-    const parent = found.get(resource) ?? {
+    const parent = resourcesByName.get(resource) ?? {
       resource,
       scope: scope(reported),
       singularResource: '',
       verbs: [],
     };
-    found.set(resource, parent);
+    resourcesByName.set(resource, parent);
     const entry = { subresource, responseKind: responseKind(reported), verbs: reported.verbs ?? [] };
     parent.subresources = [...(parent.subresources ?? []), entry];
   }
-  return [...found.values()];
+  return [...resourcesByName.values()];
 }

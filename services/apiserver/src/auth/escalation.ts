@@ -148,15 +148,15 @@ function covers(held: PolicyRule, needed: PolicyRule): boolean {
 
 /** Joins rules that differ only in their verb. */
 function compacted(rules: readonly PolicyRule[]): PolicyRule[] {
-  const found = new Map<string, PolicyRule>();
+  const rulesByKey = new Map<string, PolicyRule>();
   for (const { verbs, ...rest } of rules) {
     const key = JSON.stringify([rest.apiGroups, rest.resources, rest.resourceNames, rest.nonResourceURLs]);
-    const known = found.get(key)?.verbs ?? [];
+    const known = rulesByKey.get(key)?.verbs ?? [];
     // Rules for non-resource URLs are not joined, as in Kubernetes.
     const ruleKey = rest.nonResourceURLs === undefined ? key : `${key}${verbs.join()}`;
-    found.set(ruleKey, { ...rest, verbs: [...new Set([...known, ...verbs])] });
+    rulesByKey.set(ruleKey, { ...rest, verbs: [...new Set([...known, ...verbs])] });
   }
-  return [...found.values()];
+  return [...rulesByKey.values()];
 }
 
 function ruleText(rule: PolicyRule): string {

@@ -87,9 +87,9 @@ export class NodeGraph {
       const claimed = ephemeral === undefined ? persistentVolumeClaim?.claimName : `${metadata.name}-${name}`;
       const volume = claimed === undefined ? undefined : this.#volumeOf(metadata.namespace ?? '', claimed);
       const driver = csi?.driver ?? volume?.spec?.csi?.driver;
-      const found =
+      const csiDriver =
         driver === undefined ? undefined : this.#lookUp('storage.k8s.io', 'CSIDriver', '', driver);
-      const requests = (found as CSIDriver | undefined)?.spec.tokenRequests ?? [];
+      const requests = (csiDriver as CSIDriver | undefined)?.spec.tokenRequests ?? [];
       if (requests.some((request) => request.audience === audience)) return true;
     }
     return false;

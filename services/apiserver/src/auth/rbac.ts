@@ -68,9 +68,9 @@ export class Rbac {
     const isCluster = ref.kind === 'ClusterRole';
     const kind = isCluster ? clusterRoleKind : roleKind;
     const key = objectKeyText(kind, isCluster ? '' : namespace, ref.name);
-    const found = this.#storage.cache(kind).get(key);
-    if (found === undefined) return undefined;
-    const { rules } = found.object as ClusterRole;
+    const storedRole = this.#storage.cache(kind).get(key);
+    if (storedRole === undefined) return undefined;
+    const { rules } = storedRole.object as ClusterRole;
     return rules ?? [];
   }
 
@@ -96,9 +96,9 @@ export class Rbac {
     const indexes = [this.#clusterIndex(), ...(namespace === '' ? [] : [this.#localIndex(namespace)])];
     const names = [`User/${user.name}`, ...new Set(user.groups.map((group) => `Group/${group}`))];
     return indexes.flatMap((index) => {
-      const found = names.flatMap((name) => index?.get(name) ?? []);
+      const matches = names.flatMap((name) => index?.get(name) ?? []);
       // Remove duplicates: a binding may name both the user and their groups.
-      return found.filter(({ binding }, at) => found.findIndex((other) => other.binding === binding) === at);
+      return matches.filter(({ binding }, at) => matches.findIndex((other) => other.binding === binding) === at);
     });
   }
 

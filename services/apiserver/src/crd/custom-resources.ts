@@ -177,10 +177,10 @@ export class CustomResources {
   /** Applies changes from the cache, and starts the reconciliation of all definitions. */
   #sync(): void {
     if (this.#stopped) return;
-    const found = new Map(this.#definitions().map((definition) => [definition.metadata.name, definition]));
+    const definitionsByName = new Map(this.#definitions().map((definition) => [definition.metadata.name, definition]));
     let changed = false;
     for (const [name, entry] of this.#entries) {
-      const definition = found.get(name);
+      const definition = definitionsByName.get(name);
       if (definition !== undefined && isServedAlike(definition, entry.definition)) {
         this.#entries.set(name, { ...entry, definition });
         continue;
@@ -189,7 +189,7 @@ export class CustomResources {
       this.#entries.delete(name);
       changed = true;
     }
-    for (const [name, definition] of found) {
+    for (const [name, definition] of definitionsByName) {
       if (!this.#entries.has(name) && isTrue(definition, 'Established')) {
         this.#entries.set(name, this.#serve(definition));
         changed = true;
@@ -238,16 +238,16 @@ export class CustomResources {
   }
 
   #customGroupVersions(): { group: string; version: string; served: ServedVersion[] }[] {
-    const found = new Map<string, { group: string; version: string; served: ServedVersion[] }>();
+    const byGroupVersion = new Map<string, { group: string; version: string; served: ServedVersion[] }>();
     for (const served of this.#byResource.values()) {
       const { group, version } = served.kind;
-      const entry = found.get(`${group}/${version}`) ?? { group, version, served: [] };
+      const entry = byGroupVersion.get(`${group}/${version}`) ?? { group, version, served: [] };
       entry.served.push(served);
-      found.set(`${group}/${version}`, entry);
+      byGroupVersion.set(`${group}/${version}`, entry);
     }
     const byName = (a: ServedVersion, b: ServedVersion) => (a.kind.resource < b.kind.resource ? -1 : 1);
-    for (const { served } of found.values()) served.sort(byName);
-    return [...found.values()].sort((a, b) =>
+    for (const { served } of byGroupVersion.values()) served.sort(byName);
+    return [...byGroupVersion.values()].sort((a, b) =>
       a.group === b.group ? compareVersions(a.version, b.version) : a.group < b.group ? -1 : 1,
     );
   }

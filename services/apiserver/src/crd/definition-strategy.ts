@@ -51,8 +51,8 @@ export const definitionStrategy: Strategy = {
 function ruleErrors({ spec }: CustomResourceDefinition): FieldError[] {
   return versionSchemas(spec?.versions ?? []).flatMap(({ schema, path }) => {
     const { errors, costErrors, defaultErrors } = compileRules(schema, path);
-    const found = [...errors, ...costErrors];
-    return found.length > 0 ? found : defaultErrors();
+    const compileErrors = [...errors, ...costErrors];
+    return compileErrors.length > 0 ? compileErrors : defaultErrors();
   });
 }
 

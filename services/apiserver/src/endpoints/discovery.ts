@@ -67,10 +67,10 @@ function resourceList(
   group: string,
   version: string,
 ): ApiReply | undefined {
-  const found = all.find((served) => served.group === group && served.version === version);
-  if (found === undefined || !('kinds' in found)) return undefined;
-  const groupVersion = groupVersionOf(found);
-  const resources = inOrder(found.kinds).flatMap((kind) => [
+  const servedVersion = all.find((served) => served.group === group && served.version === version);
+  if (servedVersion === undefined || !('kinds' in servedVersion)) return undefined;
+  const groupVersion = groupVersionOf(servedVersion);
+  const resources = inOrder(servedVersion.kinds).flatMap((kind) => [
     plainResource(kind),
     ...kind.subresources.map((sub) => plainSubresource(kind, sub)),
   ]);

@@ -44,9 +44,9 @@ export function invalidPatch(why: string, badValue: unknown): ApiError {
  * through the JSON decoder. An example is `cannot restore slice from map`.
  */
 export function strategicPatchErrorText(decodingError: string): string {
-  const found = /cannot unmarshal (\w+) .*into Go struct field .* of type (\S+)$/.exec(decodingError);
-  if (found === null) return decodingError;
-  const [, type = '', name = ''] = found;
+  const match = /cannot unmarshal (\w+) .*into Go struct field .* of type (\S+)$/.exec(decodingError);
+  if (match === null) return decodingError;
+  const [, type = '', name = ''] = match;
   const wanted = goKindOf(name);
   const given = { array: 'slice', object: 'map', number: 'int64' }[type] ?? type;
   if (wanted === 'slice' || wanted === 'map') return `cannot restore ${wanted} from ${given}`;

@@ -65,11 +65,11 @@ export async function getObject(request: ObjectCall): Promise<ApiReply> {
     throw statusErrors.badRequest('the export parameter, deprecated since v1.14, is no longer supported');
   const notOlderThan = readResourceVersion(request.call.query);
   const { kind, namespace, name, apiObjects } = request;
-  const found = await (notOlderThan === undefined
+  const readResult = await (notOlderThan === undefined
     ? apiObjects.storage.read(kind, namespace, name)
     : readFromCache(request, notOlderThan));
-  if (found === undefined) throw statusErrors.notFound(kind, name);
-  return replyInForm(request, 200, found);
+  if (readResult === undefined) throw statusErrors.notFound(kind, name);
+  return replyInForm(request, 200, readResult);
 }
 
 /** Reads from the cache without querying the store, because every state since `revision` is new enough. */
@@ -77,8 +77,8 @@ async function readFromCache(request: ObjectCall, revision: number): Promise<Rea
   const { kind, namespace, name, apiObjects, call } = request;
   const cache = apiObjects.storage.cache(kind);
   await cache.waitFor(revision, call.signal);
-  const found = cache.get(objectKeyText(kind, namespace, name));
-  return found && { object: () => found.object, line: () => Buffer.concat([found.json, lineFeed]) };
+  const cachedObject = cache.get(objectKeyText(kind, namespace, name));
+  return cachedObject && { object: () => cachedObject.object, line: () => Buffer.concat([cachedObject.json, lineFeed]) };
 }
 
 export async function createObject(request: ObjectCall): Promise<ApiReply> {

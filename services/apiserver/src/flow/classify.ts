@@ -44,15 +44,15 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
     const key = `${user.name}\n${user.groups.join('\n')}`;
     const known = this.#candidates.get(key);
     if (known !== undefined) return known;
-    const found = this.#sorted.flatMap((candidate) => {
+    const candidates = this.#sorted.flatMap((candidate) => {
       const rules = (candidate.schema.spec?.rules ?? []).filter(({ subjects }) =>
         subjects.some((subject) => isSubject(subject, user)),
       );
       return rules.length === 0 ? [] : [{ schema: candidate, rules }];
     });
     if (this.#candidates.size >= usersMax) this.#candidates.clear();
-    this.#candidates.set(key, found);
-    return found;
+    this.#candidates.set(key, candidates);
+    return candidates;
   }
 }
 

@@ -59,6 +59,6 @@ export function borrowedLimits(demands: ReadonlyMap<string, Demand>, seats: numb
     if (sum(seatsAt(middle)) > seats) high = middle;
     else low = middle;
   }
-  const found = seatsAt(low);
-  return new Map(bounds.map(({ name }, index) => [name, Math.max(1, Math.round(found[index] ?? 0))]));
+  const allocations = seatsAt(low);
+  return new Map(bounds.map(({ name }, index) => [name, Math.max(1, Math.round(allocations[index] ?? 0))]));
 }

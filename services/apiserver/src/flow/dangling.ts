@@ -47,8 +47,8 @@ function withDangling(
 ): FlowSchemaCondition[] {
   const { name = '' } = spec?.priorityLevelConfiguration ?? {};
   const about = `This FlowSchema references the PriorityLevelConfiguration object named ${JSON.stringify(name)}`;
-  const found = levels.has(name)
+  const condition = levels.has(name)
     ? { status: 'False', reason: 'Found', message: `${about} and it exists` }
     : { status: 'True', reason: 'NotFound', message: `${about} but there is no such object` };
-  return withCondition(status?.conditions, { type: 'Dangling', ...found }, nowMs);
+  return withCondition(status?.conditions, { type: 'Dangling', ...condition }, nowMs);
 }

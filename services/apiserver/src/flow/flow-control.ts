@@ -201,12 +201,12 @@ export class FlowControl {
   /** Returns the cached objects plus missing mandatory defaults, or all defaults if the cache is empty. */
   #all<T extends KubeObject>(kind: typeof flowSchemaKind, defaultObjects: readonly T[]): readonly T[] {
     const cache = this.#storage.cache(kind);
-    const found = cache.all().map(({ object }) => object as T);
-    if (found.length === 0) return defaultObjects;
-    const names = new Set(found.map(({ metadata }) => metadata.name));
+    const cachedObjects = cache.all().map(({ object }) => object as T);
+    if (cachedObjects.length === 0) return defaultObjects;
+    const names = new Set(cachedObjects.map(({ metadata }) => metadata.name));
     const isMissing = ({ metadata: { name } }: T) =>
       ['exempt', 'catch-all'].includes(name) && !names.has(name);
-    return [...found, ...defaultObjects.filter(isMissing)];
+    return [...cachedObjects, ...defaultObjects.filter(isMissing)];
   }
 
   /** Lets busy levels borrow seats from those that do not need theirs. */

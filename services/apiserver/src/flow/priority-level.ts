@@ -85,10 +85,10 @@ export class PriorityLevel {
 
   /** The number of waiting requests by their FlowSchema. */
   waitingBySchema(): Map<string, number> {
-    const found = new Map<string, number>();
+    const counts = new Map<string, number>();
     for (const { waiting } of this.#queues.values())
-      for (const { schema } of waiting) found.set(schema, (found.get(schema) ?? 0) + 1);
-    return found;
+      for (const { schema } of waiting) counts.set(schema, (counts.get(schema) ?? 0) + 1);
+    return counts;
   }
 
   /**

@@ -31,9 +31,9 @@ export async function withVersions<T>(kind: KindInfo, work: (convert: ConvertVer
     try {
       return work((given, to) => {
         const objects = given.map(withoutManagedFields);
-        const found = known.get(keyOf(objects, to));
-        if (found === undefined) throw new ConversionNeeded(objects, to);
-        return found;
+        const convertedObjects = known.get(keyOf(objects, to));
+        if (convertedObjects === undefined) throw new ConversionNeeded(objects, to);
+        return convertedObjects;
       });
     } catch (error) {
       if (!(error instanceof ConversionNeeded) || kind.custom?.convert === undefined) throw error;

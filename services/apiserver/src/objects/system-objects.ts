@@ -57,8 +57,8 @@ export class SystemObjects {
     await Promise.all(
       wanted.map(async (object) => {
         const { namespace = '', name } = object.metadata;
-        const found = cache.get(objectKeyText(kind, namespace, name))?.copy();
-        if (found !== undefined) await this.#update(kind, found, object);
+        const existing = cache.get(objectKeyText(kind, namespace, name))?.copy();
+        if (existing !== undefined) await this.#update(kind, existing, object);
         else if (isDamaged) await this.ensure(kind, object);
         else await this.#create(kind, object);
       }),
@@ -97,9 +97,9 @@ export class SystemObjects {
   /** Creates the object if it is missing. Existing roles, bindings and endpoints are updated. */
   async ensure(kind: KindInfo, wanted: KubeObject): Promise<void> {
     const { namespace = '', name } = wanted.metadata;
-    const found = await this.find(kind, namespace, name);
-    if (found === undefined) await this.#create(kind, wanted);
-    else if (found !== 'undecodable') await this.#update(kind, found, wanted);
+    const existing = await this.find(kind, namespace, name);
+    if (existing === undefined) await this.#create(kind, wanted);
+    else if (existing !== 'undecodable') await this.#update(kind, existing, wanted);
   }
 
   async #create(kind: KindInfo, wanted: KubeObject): Promise<void> {
@@ -114,10 +114,10 @@ export class SystemObjects {
     }
   }
 
-  async #update(kind: KindInfo, found: KubeObject, wanted: KubeObject): Promise<void> {
+  async #update(kind: KindInfo, existing: KubeObject, wanted: KubeObject): Promise<void> {
     if (kind === namespaceKind || kind === serviceKind) return;
-    if (grantsPermissions(kind)) return this.#reconcilePermissions(kind, found, wanted);
-    if (hasDesiredContent(found, wanted)) return;
+    if (grantsPermissions(kind)) return this.#reconcilePermissions(kind, existing, wanted);
+    if (hasDesiredContent(existing, wanted)) return;
     const { namespace = '', name } = wanted.metadata;
     await this.#dependencies.apiObjects.mutate(
       this.#scope(),
@@ -134,17 +134,17 @@ export class SystemObjects {
   async keep(kind: KindInfo, wanted: KubeObject): Promise<void> {
     const { namespace = '', name } = wanted.metadata;
     const key = objectKeyText(kind, namespace, name);
-    const found = this.#dependencies.apiObjects.storage.cache(kind).get(key)?.object;
-    if (found === undefined || !hasDesiredContent(found, wanted)) await this.ensure(kind, wanted);
+    const existing = this.#dependencies.apiObjects.storage.cache(kind).get(key)?.object;
+    if (existing === undefined || !hasDesiredContent(existing, wanted)) await this.ensure(kind, wanted);
   }
 
   /** Adds missing rules or subjects. A binding to another role is deleted and created again. */
-  async #reconcilePermissions(kind: KindInfo, found: KubeObject, wanted: KubeObject): Promise<void> {
+  async #reconcilePermissions(kind: KindInfo, existing: KubeObject, wanted: KubeObject): Promise<void> {
     const { namespace = '', name } = wanted.metadata;
     const next = kind.kind.endsWith('Binding')
-      ? reconciledBinding(found as ClusterRoleBinding, wanted as ClusterRoleBinding)
-      : reconciledRole(found as ClusterRole, wanted as ClusterRole, withdrawnRules[name]);
-    if (next === found) return;
+      ? reconciledBinding(existing as ClusterRoleBinding, wanted as ClusterRoleBinding)
+      : reconciledRole(existing as ClusterRole, wanted as ClusterRole, withdrawnRules[name]);
+    if (next === existing) return;
     await this.#replace({ kind, namespace, name }, next);
     if (next === undefined) await this.ensure(kind, wanted);
   }
@@ -152,10 +152,10 @@ export class SystemObjects {
   /** Removes the binding subjects that an earlier release added by mistake. */
   async withdrawSubjects(): Promise<void> {
     for (const [name, subjects] of Object.entries(withdrawnSubjects)) {
-      const found = await this.find(clusterRoleBindingKind, '', name);
-      if (found === undefined || found === 'undecodable') continue;
-      const next = withoutSubjects(found as ClusterRoleBinding, subjects);
-      if (next !== found) await this.#replace({ kind: clusterRoleBindingKind, namespace: '', name }, next);
+      const existing = await this.find(clusterRoleBindingKind, '', name);
+      if (existing === undefined || existing === 'undecodable') continue;
+      const next = withoutSubjects(existing as ClusterRoleBinding, subjects);
+      if (next !== existing) await this.#replace({ kind: clusterRoleBindingKind, namespace: '', name }, next);
     }
   }
 
@@ -188,6 +188,6 @@ function contents(object: KubeObject): [string, unknown][] {
   return Object.entries(object).filter(([field]) => !['apiVersion', 'kind', 'metadata'].includes(field));
 }
 
-function hasDesiredContent(found: KubeObject, wanted: KubeObject): boolean {
-  return contents(wanted).every(([field, value]) => deepEqual(found[field], value));
+function hasDesiredContent(existing: KubeObject, wanted: KubeObject): boolean {
+  return contents(wanted).every(([field, value]) => deepEqual(existing[field], value));
 }

@@ -129,8 +129,8 @@ function operationsOf(dependencies: PathDependencies, verbs: readonly string[]):
   return {
     ...Object.fromEntries(
       verbs.flatMap((verb) => {
-        const found = operations[verb];
-        return found === undefined ? [] : [[found[0], operation(dependencies, found[1])]];
+        const methodAndAction = operations[verb];
+        return methodAndAction === undefined ? [] : [[methodAndAction[0], operation(dependencies, methodAndAction[1])]];
       }),
     ),
     parameters: [

@@ -26,10 +26,10 @@ const parsed = new Map<string, MessageSpec>();
 /** Looks for a type in the group of the containing message, then in meta, then in core. */
 export function lookUp(type: string, scope: string): MessageSpec | undefined {
   const scopes = scope === 'meta/v1' ? [scope] : [scope, 'meta/v1', 'core/v1'];
-  const found = scopes.find((scope) => messages[`${scope}.${type}`] !== undefined);
-  if (found === undefined) return undefined;
-  const key = `${found}.${type}`;
-  const spec = parsed.get(key) ?? { scope: found, fields: parseFields(messages[key] ?? '') };
+  const definingScope = scopes.find((scope) => messages[`${scope}.${type}`] !== undefined);
+  if (definingScope === undefined) return undefined;
+  const key = `${definingScope}.${type}`;
+  const spec = parsed.get(key) ?? { scope: definingScope, fields: parseFields(messages[key] ?? '') };
   parsed.set(key, spec);
   return spec;
 }

@@ -12,7 +12,7 @@ const pageSize = 500;
 
 /** All values of one kind at `revision`. */
 export interface LoadedState {
-  readonly found: readonly (StoredObject | UndecodableError)[];
+  readonly objects: readonly (StoredObject | UndecodableError)[];
   readonly revision: number;
 }
 
@@ -28,7 +28,7 @@ export async function readState(
 ): Promise<LoadedState | undefined> {
   const prefix = collectionPrefixText(kind);
   const rangeEnd = prefixEnd(bytesOf(prefix));
-  const found: (StoredObject | UndecodableError)[] = [];
+  const objects: (StoredObject | UndecodableError)[] = [];
   let key = bytesOf(prefix);
   let [revision, limit] = [0, pageSize];
   const pace = new Pace(eventLoopOf(world));
@@ -38,12 +38,12 @@ export async function readState(
     if (isCancelled()) return undefined;
     if (revision === 0) revision = header.revision;
     for (const kv of await convertValues(kind, kvs)) {
-      found.push(tryDecode(kind, kv));
+      objects.push(tryDecode(kind, kv));
       if (pace.due) await pace.rest();
     }
     if (isCancelled()) return undefined;
     const last = kvs.at(-1);
-    if (!more || last === undefined) return { found, revision };
+    if (!more || last === undefined) return { objects, revision };
     key = keyAfter(last.key);
     await pace.rest();
   }

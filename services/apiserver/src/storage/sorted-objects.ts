@@ -70,8 +70,8 @@ export class SortedObjects {
     if (last === undefined || last.key < key) return high;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      const found = this.#sorted[middle];
-      if (found !== undefined && found.key < key) low = middle + 1;
+      const candidate = this.#sorted[middle];
+      if (candidate !== undefined && candidate.key < key) low = middle + 1;
       else high = middle;
     }
     return low;

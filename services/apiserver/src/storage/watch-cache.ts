@@ -295,8 +295,8 @@ export class WatchCache implements FeedListener {
     const isOutdated = () => this.#stopped || loadNumber !== this.#loadCount;
     while (!isOutdated()) {
       try {
-        const found = await readState(this.#world, this.#store, this.kind, isOutdated);
-        if (found !== undefined) this.#replace(found);
+        const loadedState = await readState(this.#world, this.#store, this.kind, isOutdated);
+        if (loadedState !== undefined) this.#replace(loadedState);
         return;
       } catch (error) {
         if (error instanceof ApiError && !isOutdated()) {
@@ -314,10 +314,10 @@ export class WatchCache implements FeedListener {
     }
   }
 
-  #replace({ found, revision }: LoadedState): void {
+  #replace({ objects, revision }: LoadedState): void {
     this.#objects.clear();
     this.#undecodable.clear();
-    for (const decoded of found) {
+    for (const decoded of objects) {
       if (decoded instanceof UndecodableError) {
         this.#markUndecodable(decoded, undefined);
         continue;

@@ -11,9 +11,9 @@ const certificatesBySocket = new WeakMap<TLSSocket, PeerCertificate>();
  * as expensive as a small request.
  */
 export function peerCertificate(socket: TLSSocket): PeerCertificate {
-  const found = certificatesBySocket.get(socket) ?? subjectAndFingerprint(socket.getPeerCertificate());
-  certificatesBySocket.set(socket, found);
-  return found;
+  const certificate = certificatesBySocket.get(socket) ?? subjectAndFingerprint(socket.getPeerCertificate());
+  certificatesBySocket.set(socket, certificate);
+  return certificate;
 }
 
 /** Without a client certificate, Node.js returns an object without these fields, contrary to its type. */

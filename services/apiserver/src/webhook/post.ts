@@ -82,9 +82,9 @@ async function resolveService(
   lookup: Lookup,
   { namespace, name, port = 443 }: NonNullable<ClientConfig['service']>,
 ): Promise<Pick<WebhookTarget, 'connectTo' | 'endpointsVersion'>> {
-  const found = await lookup.get<Service>(serviceKind, namespace, name);
-  if (found === undefined) throw new Error(`service "${name}" not found`);
-  const { clusterIP = 'None', externalName = '', type, ports = [] } = found.spec ?? {};
+  const service = await lookup.get<Service>(serviceKind, namespace, name);
+  if (service === undefined) throw new Error(`service "${name}" not found`);
+  const { clusterIP = 'None', externalName = '', type, ports = [] } = service.spec ?? {};
   if (type === 'ExternalName') return { connectTo: { host: externalName, port } };
   if (clusterIP === 'None') throw new Error('cannot route to service with ClusterIP "None"');
   if (!ports.some((servicePort) => servicePort.port === port))

@@ -201,8 +201,8 @@ t.test('mutating policies apply through their bindings', async (t) => {
   );
   for (const [caseIndex, row] of rows.entries()) {
     const response = await send(caseIndex, row);
-    const found = row.resultPath === undefined ? failed(response) : response.at(row.resultPath);
-    t.strictSame(found, row.result, `${row.name}: ${response.text}`);
+    const actualResult = row.resultPath === undefined ? failed(response) : response.at(row.resultPath);
+    t.strictSame(actualResult, row.result, `${row.name}: ${response.text}`);
   }
 
   // Case 5 is 'an error rejects the request'.

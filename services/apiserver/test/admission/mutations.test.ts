@@ -7,9 +7,9 @@ import { pick } from '../harness.js';
 
 /** Tests how the CEL expressions of a MutatingAdmissionPolicy (KEP-3962) change a Deployment. */
 function kindOf(group: string, kind: string): KindInfo {
-  const found = findKind({ group, version: 'v1', kind });
-  if (found === undefined) throw new Error(`no ${kind}`);
-  return found;
+  const kindInfo = findKind({ group, version: 'v1', kind });
+  if (kindInfo === undefined) throw new Error(`no ${kind}`);
+  return kindInfo;
 }
 
 const deployment = (): KubeObject => ({
@@ -211,8 +211,8 @@ function outcome(expression: string): unknown {
 
 t.test('each mutation expression gives the expected object or error', async (t) => {
   for (const [name, expression, path, expected] of mutations) {
-    const found = outcome(expression);
-    const value = path === '' ? found : pick(found, path);
-    t.strictSame(value, expected, `${name}: ${JSON.stringify(found)}`);
+    const result = outcome(expression);
+    const value = path === '' ? result : pick(result, path);
+    t.strictSame(value, expected, `${name}: ${JSON.stringify(result)}`);
   }
 });

@@ -127,11 +127,11 @@ t.test('a policy accepts or denies an object', async (t) => {
     ],
   ];
   for (const [name, spec, expected] of cases) {
-    const found = evaluatePolicy(policy(spec), celBindings(object)).map(
+    const denials = evaluatePolicy(policy(spec), celBindings(object)).map(
       ({ reason, message }) => `${reason} ${message}`,
     );
-    t.equal(found.length, expected.length, `${name}: ${found.join('; ')}`);
-    for (const [index, text] of expected.entries()) t.ok(found[index]?.includes(text), `${name}: ${found[index]}`);
+    t.equal(denials.length, expected.length, `${name}: ${denials.join('; ')}`);
+    for (const [index, text] of expected.entries()) t.ok(denials[index]?.includes(text), `${name}: ${denials[index]}`);
   }
 });
 

@@ -254,9 +254,9 @@ t.test('a server responds in protobuf', async (t) => {
       [`${type};as=Table;g=meta.k8s.io;v=v1`, 406, 'application/json'],
       ['application/cbor', 406, 'application/json'],
     ];
-    for (const [wanted, code, found] of rows) {
+    for (const [wanted, code, expectedType] of rows) {
       const response = await call('GET', maps, { headers: { accept: wanted } });
-      t.strictSame([response.code, response.headers['content-type']], [code, found], wanted);
+      t.strictSame([response.code, response.headers['content-type']], [code, expectedType], wanted);
     }
   });
 

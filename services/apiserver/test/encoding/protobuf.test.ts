@@ -126,12 +126,12 @@ t.test('every protobuf message has the same fields as its JSON schema, recursive
     seen.add(schema);
     const fields = fieldsOf(key);
     for (const [name, { type }] of objectType(schema)) {
-      const found = fields.get(name);
-      const isTypeMeta = found === undefined && ['apiVersion', 'kind'].includes(name);
+      const protobufType = fields.get(name);
+      const isTypeMeta = protobufType === undefined && ['apiVersion', 'kind'].includes(name);
       const inner = objectTypeName(type);
-      if (found === undefined && !isTypeMeta) wrong.push(`${schema} has ${name}, ${key} has not`);
-      if (found !== undefined && inner !== undefined)
-        walk(inner, findMessageKey(found, key.split('.')[0] ?? '') ?? `no message ${found}`);
+      if (protobufType === undefined && !isTypeMeta) wrong.push(`${schema} has ${name}, ${key} has not`);
+      if (protobufType !== undefined && inner !== undefined)
+        walk(inner, findMessageKey(protobufType, key.split('.')[0] ?? '') ?? `no message ${protobufType}`);
     }
     for (const name of fields.keys())
       if (!objectType(schema).has(name)) wrong.push(`${key} has ${name}, ${schema} has not`);

@@ -86,8 +86,8 @@ async function check(t: Test, { call }: TestServer, rows: readonly Row[]): Promi
   for (const [index, [spec, expected]] of rows.entries()) {
     const body = { metadata: { name: `s${index}` }, spec: { ports: [{ port: 80 }], ...spec } };
     const response = await call('POST', services, { body });
-    const found = response.code === 201 ? familiesOf(response) : messageOf(response);
-    t.strictSame(found, expected, JSON.stringify(spec));
+    const actualResult = response.code === 201 ? familiesOf(response) : messageOf(response);
+    t.strictSame(actualResult, expected, JSON.stringify(spec));
     if (response.code !== 201) continue;
     t.equal(response.at('spec.clusterIPs.0'), response.at('spec.clusterIP'));
     // Skip the PUT if the spec sets ipFamilies: sending a single family again would release the second

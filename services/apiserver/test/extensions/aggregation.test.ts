@@ -217,10 +217,10 @@ t.test('an extension apiserver', async (t) => {
     t.equal((await call('GET', '/apis/wardle.example.com')).at('preferredVersion.version'), 'v1alpha1');
     t.equal((await call('GET', '/apis/wardle.example.com/v1alpha1')).at('kind'), 'APIResourceList');
     const all = await call('GET', '/apis', { headers: { accept: aggregated } });
-    const found = asArray(all.at('items')).find(
+    const wardleGroup = asArray(all.at('items')).find(
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
-    t.match(pick(found, 'versions.0'), {
+    t.match(pick(wardleGroup, 'versions.0'), {
       version: 'v1alpha1',
       freshness: 'Current',
       resources: [
@@ -251,10 +251,10 @@ t.test('an extension apiserver', async (t) => {
     await call('DELETE', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/wardle');
     await eventually('unavailable', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
     const all = await call('GET', '/apis', { headers: { accept: aggregated } });
-    const found = asArray(all.at('items')).find(
+    const wardleGroup = asArray(all.at('items')).find(
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
-    t.equal(pick(found, 'versions.0.freshness'), 'Stale');
+    t.equal(pick(wardleGroup, 'versions.0.freshness'), 'Stale');
     t.equal((await call('DELETE', `${apiServices}/${name}`)).code, 200);
     await eventually('the API is removed', async () => (await call('GET', flunders)).code === 404);
   });

@@ -118,8 +118,8 @@ t.test('a CRD appears in the v2 document, as JSON and protobuf, until the CRD is
 t.test('OpenAPI v2 lets the defaults and enums of a CRD schema have any type', async (t) => {
   const server = await readyServer();
   t.teardown(() => server.stop());
-  const found = await server.call('GET', '/openapi/v2', { headers: { accept: 'application/json' } });
-  const definitions = propertiesOf(pick(found.json, 'definitions'));
+  const response = await server.call('GET', '/openapi/v2', { headers: { accept: 'application/json' } });
+  const definitions = propertiesOf(pick(response.json, 'definitions'));
   const schemaPrefix = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1';
   const $ref = `#/definitions/${schemaPrefix}.JSON`;
   t.match(definitions[`${schemaPrefix}.JSONSchemaProps`], {

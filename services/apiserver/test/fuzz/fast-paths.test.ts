@@ -54,11 +54,11 @@ t.test('transcoding JSON gives the same message or error as encoding the object'
     .filter(({ kind }) => kind.kind !== 'CustomResourceDefinition')
     .map(({ kind, value }) => {
       const json = jsonText(servedForm(kind, value));
-      const found = outcomeOf(() => transcodeMessage(kind, Buffer.from(json)));
-      return { json, found, wanted: outcomeOf(() => encodeMessage(value)) };
+      const actualHex = outcomeOf(() => transcodeMessage(kind, Buffer.from(json)));
+      return { json, actualHex, wanted: outcomeOf(() => encodeMessage(value)) };
     });
   t.strictSame(
-    outcomes.find(({ found, wanted }) => found !== wanted),
+    outcomes.find(({ actualHex, wanted }) => actualHex !== wanted),
     undefined,
   );
   const errors = outcomes.filter(({ wanted }) => wanted.startsWith('error')).length;

@@ -34,21 +34,21 @@ const fieldsSetOnCreate: Readonly<Record<string, readonly string[]>> = {
 /**
  * Lists values that are missing or different in the response. Null and empty lists and maps may be omitted.
  */
-function lostFields(sent: unknown, found: unknown, path: string): string[] {
+function lostFields(sent: unknown, returnedValue: unknown, path: string): string[] {
   if (sent === null || sent === undefined) return [];
   if (Array.isArray(sent)) {
-    if (sent.length === 0 && (found ?? undefined) === undefined) return [];
-    if (!Array.isArray(found) || found.length !== sent.length) return [`${path}: ${JSON.stringify(found)}`];
-    return sent.flatMap((item, index) => lostFields(item, found[index], `${path}[${index}]`));
+    if (sent.length === 0 && (returnedValue ?? undefined) === undefined) return [];
+    if (!Array.isArray(returnedValue) || returnedValue.length !== sent.length) return [`${path}: ${JSON.stringify(returnedValue)}`];
+    return sent.flatMap((item, index) => lostFields(item, returnedValue[index], `${path}[${index}]`));
   }
   if (isObject(sent)) {
-    if (Object.keys(sent).length === 0 && found === undefined) return [];
-    if (!isObject(found)) return [`${path}: ${JSON.stringify(found)}`];
+    if (Object.keys(sent).length === 0 && returnedValue === undefined) return [];
+    if (!isObject(returnedValue)) return [`${path}: ${JSON.stringify(returnedValue)}`];
     return Object.entries(sent).flatMap(([key, value]) =>
-      lostFields(value, found[key], path === '' ? key : `${path}.${key}`),
+      lostFields(value, returnedValue[key], path === '' ? key : `${path}.${key}`),
     );
   }
-  return Object.is(sent, found) ? [] : [`${path}: ${JSON.stringify(sent)} became ${JSON.stringify(found)}`];
+  return Object.is(sent, returnedValue) ? [] : [`${path}: ${JSON.stringify(sent)} became ${JSON.stringify(returnedValue)}`];
 }
 
 function bodyOf(kind: (typeof kinds)[number], fields: Record<string, unknown>, name = 'sample') {

@@ -182,17 +182,17 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
     }
   }
   const names = [...expected.keys()].sort();
-  const found = sorted.slice('/p/');
+  const slicedObjects = sorted.slice('/p/');
   t.strictSame(
-    found.map(({ key }) => key),
+    slicedObjects.map(({ key }) => key),
     names.map((name) => `/p/${name}`),
   );
   t.strictSame(
-    found.map(({ revision }) => revision),
+    slicedObjects.map(({ revision }) => revision),
     names.map((name) => expected.get(name)),
   );
   const whole = sorted.all();
-  t.strictSame(whole, found);
+  t.strictSame(whole, slicedObjects);
   t.equal(sorted.all(), whole, 'all() returns the same array until an object changes');
   const middle = names[Math.floor(names.length / 2)] ?? '';
   t.equal(sorted.slice('/p/', `/p/${middle}`)[0]?.key, `/p/${names[names.indexOf(middle) + 1]}`);

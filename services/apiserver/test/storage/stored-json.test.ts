@@ -20,13 +20,13 @@ t.test('the JSON of a stored value contains the resourceVersion of the object', 
     ['{ "kind": "A", "metadata": {"name": "a"}}', undefined],
   ];
   for (const [value, json] of cases) {
-    const found = jsonOfValue(bytes(`${value}\n`), 7);
+    const actualJson = jsonOfValue(bytes(`${value}\n`), 7);
     t.equal(
       jsonOfValue(bytes(value), 7),
       undefined,
       'a value without the trailing line feed (the old format) needs full decoding',
     );
-    t.equal(found && Buffer.from(found).toString(), json, value);
+    t.equal(actualJson && Buffer.from(actualJson).toString(), json, value);
   }
 });
 

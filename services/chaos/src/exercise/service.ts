@@ -87,8 +87,8 @@ async function sourceOf(
   if (typeof name !== 'string' || !exerciseName.test(name))
     throw new WireError('invalidArgument', exerciseNameRule);
   if (typeof text === 'string') return { name, text, files: filesOfRequest(text, files) };
-  const found = await findExercise(disk, folders, name);
-  if (found !== undefined) return found;
+  const installedExercise = await findExercise(disk, folders, name);
+  if (installedExercise !== undefined) return installedExercise;
   throw new WireError(
     'notFound',
     `there is no exercise '${name}'; run 'kubelab exercise list' to see all exercises`,

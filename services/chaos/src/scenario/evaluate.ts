@@ -195,8 +195,8 @@ function podText(pod: Pod): string {
 }
 
 async function checkNode(name: string, wanted: boolean, client: Client): Promise<ConditionResult> {
-  const found = await client.for<Node>(nodeKind).get(undefined, name);
-  const nodeIsReady = isNodeReady(found);
+  const node = await client.for<Node>(nodeKind).get(undefined, name);
+  const nodeIsReady = isNodeReady(node);
   return { holds: nodeIsReady === wanted, saw: `${name} is ${nodeIsReady ? 'Ready' : 'NotReady'}` };
 }
 
@@ -291,11 +291,11 @@ async function checkObject(
 
 export function checkField(
   { name, path, test }: Condition & { is: 'object' },
-  found: KubeObject | undefined,
+  object: KubeObject | undefined,
 ): ConditionResult {
   const what = `${name.kind.kind} ${name.name}`;
-  if (found === undefined) return { holds: test.is === 'absent', saw: `${what} does not exist` };
-  const values = parseJsonPath(path)?.(found) ?? [];
+  if (object === undefined) return { holds: test.is === 'absent', saw: `${what} does not exist` };
+  const values = parseJsonPath(path)?.(object) ?? [];
   const saw = `${path} of ${what} is ${values.length === 0 ? 'absent' : values.map(textOf).join(', ')}`;
   return { holds: passes(test, values), saw };
 }

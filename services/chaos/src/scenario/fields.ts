@@ -55,7 +55,7 @@ export function requiredText(map: YamlMap, field: string): string {
 export function choice<T>(map: YamlMap, field: string, values: readonly [T, ...T[]]): T {
   const node = fieldOf(map, field);
   if (node === undefined) return values[0];
-  const found = values.find((value) => node.is === 'scalar' && value === node.value);
-  if (found === undefined) throw errorAt(node, `${field} must be one of ${values.join(', ')}`);
-  return found;
+  const chosenValue = values.find((value) => node.is === 'scalar' && value === node.value);
+  if (chosenValue === undefined) throw errorAt(node, `${field} must be one of ${values.join(', ')}`);
+  return chosenValue;
 }

@@ -425,16 +425,16 @@ export class StepParser {
   #objectName(value: unknown, namespace: unknown, valueNode: YamlNode): ObjectName {
     const [, resource = '', name = ''] = /^([\w.-]+)\/([\w.:-]+)$/.exec(String(value)) ?? [];
     const custom = { group: '', version: '', kind: resource, namespaced: true };
-    const found =
+    const kindInfo =
       findResourceByName(resource.toLowerCase()) ?? (this.#options.customKinds ? custom : undefined);
-    if (found === undefined || name === '')
+    if (kindInfo === undefined || name === '')
       throw errorAt(
         valueNode,
         `an object must be named as KIND/NAME, such as deployment/web, not '${String(value)}'`,
       );
-    const { group, version, kind } = found;
+    const { group, version, kind } = kindInfo;
     const inNamespace = typeof namespace === 'string' ? namespace : this.#namespace;
-    return { kind: { group, version, kind }, namespace: found.namespaced ? inNamespace : undefined, name };
+    return { kind: { group, version, kind }, namespace: kindInfo.namespaced ? inNamespace : undefined, name };
   }
 
   #list(value: unknown): readonly unknown[] {

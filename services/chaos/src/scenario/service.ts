@@ -130,12 +130,12 @@ async function readScenario(head: unknown, labs: Labs): Promise<Scenario> {
   const { scenario, files, lab, isFailoverTest } = isRecord(head) ? head : {};
   try {
     if (typeof lab === 'string') {
-      const found = await labs.read(lab);
-      if (found === undefined) {
+      const labScenario = await labs.read(lab);
+      if (labScenario === undefined) {
         const names = (await labs.list()).map(({ name }) => name).join(', ');
         throw new WireError('notFound', `there is no lab '${lab}'; available labs: ${names || 'none'}`);
       }
-      return found;
+      return labScenario;
     }
     if (typeof scenario !== 'string')
       throw new WireError(

@@ -158,11 +158,11 @@ function addressesOf(pods: readonly Pod[], family: string): string[] {
     .filter((ip) => ipFamilyOf(ip) === family);
 }
 
-function describeMismatch(what: string, found: readonly string[], wanted: readonly string[]): string[] {
+function describeMismatch(what: string, actualAddresses: readonly string[], wanted: readonly string[]): string[] {
   const text = (addresses: readonly string[]) => [...new Set(addresses)].sort().join(', ') || 'nothing';
-  return text(found) === text(wanted)
+  return text(actualAddresses) === text(wanted)
     ? []
-    : [`${what} list ${text(found)}, but the ready pods have ${text(wanted)}`];
+    : [`${what} list ${text(actualAddresses)}, but the ready pods have ${text(wanted)}`];
 }
 
 function isActive({ metadata, status }: Pod): boolean {

@@ -191,8 +191,8 @@ class IngressReconciler {
   #isManaged({ metadata, spec }: Ingress): boolean {
     const name = spec?.ingressClassName ?? metadata.annotations?.[ingressClassAnnotation];
     if (name === undefined || metadata.deletionTimestamp !== undefined) return false;
-    const found = this.#context.informer<IngressClass>(ingressClassKind).get(name);
-    return found?.spec?.controller === ingressControllerName;
+    const ingressClass = this.#context.informer<IngressClass>(ingressClassKind).get(name);
+    return ingressClass?.spec?.controller === ingressControllerName;
   }
 
   /**

@@ -14,16 +14,16 @@ export function certificatesOf(
   ingresses: readonly Ingress[],
   secretOf: (key: string) => Secret | undefined,
 ): Map<string, Certificate> {
-  const found = new Map<string, Certificate>();
+  const certificates = new Map<string, Certificate>();
   for (const { metadata, spec } of ingresses)
     for (const { hosts = [], secretName = '' } of spec?.tls ?? []) {
       const certificate = read(secretOf(`${metadata.namespace}/${secretName}`));
       if (certificate === undefined) continue;
       const names = hosts.length > 0 ? hosts : (spec?.rules ?? []).map(({ host = '' }) => host);
       for (const name of names.length > 0 ? names : [''])
-        if (!found.has(name.toLowerCase())) found.set(name.toLowerCase(), certificate);
+        if (!certificates.has(name.toLowerCase())) certificates.set(name.toLowerCase(), certificate);
     }
-  return found;
+  return certificates;
 }
 
 /**

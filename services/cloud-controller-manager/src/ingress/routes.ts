@@ -44,11 +44,11 @@ export class RouteTable {
   /** `host` has no port, and `path` no query. Returns undefined if no rule matches. */
   find(host: string, path: string): Target | undefined {
     const anyHost = this.#hosts.get('');
-    const found = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? anyHost;
-    const rule = found?.paths.find((candidate) =>
+    const hostRules = this.#hosts.get(host) ?? this.#hosts.get(wildcardOf(host)) ?? anyHost;
+    const rule = hostRules?.paths.find((candidate) =>
       candidate.isExact ? candidate.path === path : hasPrefix(path, candidate.path),
     );
-    return rule?.target ?? found?.fallback ?? anyHost?.fallback;
+    return rule?.target ?? hostRules?.fallback ?? anyHost?.fallback;
   }
 
   #add(ingress: Ingress): void {

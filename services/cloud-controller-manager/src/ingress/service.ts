@@ -52,9 +52,9 @@ export async function publishServer(
   const slices = client.for<EndpointSlice>(endpointSliceKind);
   const wanted = slice(server);
   try {
-    const found = await slices.get(namespace, name, call);
-    const { ports: foundPorts, endpoints } = found;
-    if (deepEqual({ ports: foundPorts, endpoints }, { ports: wanted.ports, endpoints: wanted.endpoints }))
+    const existingSlice = await slices.get(namespace, name, call);
+    const { ports: existingPorts, endpoints } = existingSlice;
+    if (deepEqual({ ports: existingPorts, endpoints }, { ports: wanted.ports, endpoints: wanted.endpoints }))
       return;
     await slices.patch({ namespace, name }, 'merge', wanted, call);
   } catch (error) {

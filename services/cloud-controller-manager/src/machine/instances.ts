@@ -22,8 +22,8 @@ export class MachineInstances implements Instances {
   }
 
   metadata({ metadata: { name } }: Node): Promise<InstanceMetadata | undefined> {
-    const found = { providerId: `${scheme}${name}`, instanceType: 'kubelab' };
-    return Promise.resolve(currentOf(this.#names).includes(name) ? found : undefined);
+    const instanceMetadata = { providerId: `${scheme}${name}`, instanceType: 'kubelab' };
+    return Promise.resolve(currentOf(this.#names).includes(name) ? instanceMetadata : undefined);
   }
 
   /**

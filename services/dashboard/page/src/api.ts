@@ -135,9 +135,9 @@ export async function list<T extends KubeObject>(
   query: RequestOptions['query'] = {},
   signal?: AbortSignal,
 ): Promise<KubeList<T>> {
-  const found = await json<KubeList<T>>(path, { query, ...(signal === undefined ? {} : { signal }) });
-  const type = { apiVersion: found.apiVersion, kind: found.kind.replace(/List$/, '') };
-  return { ...found, items: found.items.map((item) => ({ ...type, ...item })) };
+  const rawList = await json<KubeList<T>>(path, { query, ...(signal === undefined ? {} : { signal }) });
+  const type = { apiVersion: rawList.apiVersion, kind: rawList.kind.replace(/List$/, '') };
+  return { ...rawList, items: rawList.items.map((item) => ({ ...type, ...item })) };
 }
 
 const patchTypes = {

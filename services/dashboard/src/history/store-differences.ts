@@ -32,7 +32,7 @@ async function revisionsOf(
   revision: number,
   namespace: string | undefined,
 ): Promise<ObjectRevisions> {
-  const found = new Map<string, { place: ObjectLocation; modRevision: number }>();
+  const revisionsByObject = new Map<string, { place: ObjectLocation; modRevision: number }>();
   let key: Uint8Array = prefix;
   for (let read = 0; read < keysMax; ) {
     const { kvs, more } = await store.range(
@@ -48,10 +48,10 @@ async function revisionsOf(
     for (const { key: objectKey, modRevision } of kvs) {
       const place = parseObjectKey(Buffer.from(objectKey).toString());
       if (place === undefined || (namespace !== undefined && place.namespace !== namespace)) continue;
-      found.set(`${place.group}/${place.resource}/${place.namespace}/${place.name}`, { place, modRevision });
+      revisionsByObject.set(`${place.group}/${place.resource}/${place.namespace}/${place.name}`, { place, modRevision });
     }
     const last = kvs.at(-1);
-    if (!more || last === undefined) return found;
+    if (!more || last === undefined) return revisionsByObject;
     read += kvs.length;
     key = Uint8Array.from([...last.key, 0]);
   }

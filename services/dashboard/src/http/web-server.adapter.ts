@@ -275,20 +275,20 @@ function serveAsset(
 ) {
   if (request.method !== 'GET' && request.method !== 'HEAD')
     return sendText(response, 405, 'only GET is allowed\n');
-  const found = options.assets.get(path === '/' ? '/index.html' : path);
-  if (found === undefined) {
+  const asset = options.assets.get(path === '/' ? '/index.html' : path);
+  if (asset === undefined) {
     const built = options.assets.size > 0;
     return sendText(response, built ? 404 : 503, built ? `there is no ${path}\n` : notBuilt);
   }
   const headers = {
     ...pageHeaders,
-    'content-type': found.type,
-    etag: found.etag,
-    'cache-control': found.immutable ? 'public, max-age=31536000, immutable' : 'no-cache',
+    'content-type': asset.type,
+    etag: asset.etag,
+    'cache-control': asset.immutable ? 'public, max-age=31536000, immutable' : 'no-cache',
     vary: 'Accept-Encoding',
   };
-  if (request.headers['if-none-match'] === found.etag) return void response.writeHead(304, headers).end();
-  const { encoding, body } = bestEncoding(found, String(request.headers['accept-encoding'] ?? ''));
+  if (request.headers['if-none-match'] === asset.etag) return void response.writeHead(304, headers).end();
+  const { encoding, body } = bestEncoding(asset, String(request.headers['accept-encoding'] ?? ''));
   response.writeHead(200, {
     ...headers,
     'content-length': body.byteLength,

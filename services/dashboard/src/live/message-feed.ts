@@ -63,15 +63,15 @@ export class MessageFeed {
    */
   open(wanted: unknown): OpenedMessage {
     if (!isRecord(wanted)) throw new WireError('invalidArgument', 'expected { from, to, kind, key, timeMs }');
-    const [found] = this.archive.select(
+    const [matchingMessage] = this.archive.select(
       (message) =>
         Math.abs(message.timeMs - Number(wanted.timeMs)) < 1 &&
         (['from', 'to', 'kind', 'key', 'id'] as const).every(
           (name) => (wanted[name] ?? message[name]) === message[name],
         ),
     );
-    if (found === undefined) throw new WireError('notFound', 'this message is no longer kept');
-    return this.archive.open(found);
+    if (matchingMessage === undefined) throw new WireError('notFound', 'this message is no longer kept');
+    return this.archive.open(matchingMessage);
   }
 
   stop(): void {

@@ -35,8 +35,8 @@ export async function collectTrace(
     return { ...recorded, ...joinTrace(recorded.spans), silent: [] };
   const { values, missing } = await calls.query(calls.names, 'debug.spans', { traceId });
   const silent = missing.map(({ name }) => name);
-  const found = values.flatMap(({ value }) => (Array.isArray(value) ? value.filter(isSpan) : []));
-  const byId = new Map(found.map((span) => [span.spanId, span]));
+  const componentSpans = values.flatMap(({ value }) => (Array.isArray(value) ? value.filter(isSpan) : []));
+  const byId = new Map(componentSpans.map((span) => [span.spanId, span]));
   const spans = [...byId.values()].sort((a, b) => a.startMs - b.startMs);
   return { spans, ...joinTrace(spans), silent, isCut: false };
 }

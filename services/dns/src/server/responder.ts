@@ -164,8 +164,8 @@ export class Responder {
   ): Promise<Partial<Response>> {
     const { forwarder } = this.#options;
     const { answer } = await forwarder.query(queryFor(query, target), transport);
-    const found = decode(answer.message).answers ?? [];
-    return { answers: [...answers, ...found], isTruncated: answer.isTruncated };
+    const upstreamRecords = decode(answer.message).answers ?? [];
+    return { answers: [...answers, ...upstreamRecords], isTruncated: answer.isTruncated };
   }
 
   #record(query: Query, answer: Buffer | undefined, source: string): Buffer | undefined {

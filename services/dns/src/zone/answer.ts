@@ -69,11 +69,11 @@ function resolve(objects: ClusterObjects, zone: string, question: Question, alia
   if (kind === 'pod') return answerPod(objects, rest, question);
   if (kind !== 'svc') return noName;
   if (rest.length === 0) return noData;
-  const found = findTargets(objects, rest);
-  if (found === 'noName') return noName;
-  const targetRecords = answerTargets(found.targets, { name, type, zone });
+  const lookup = findTargets(objects, rest);
+  if (lookup === 'noName') return noName;
+  const targetRecords = answerTargets(lookup.targets, { name, type, zone });
   // A name can have only one CNAME, and no other records beside it.
-  const alias = found.targets.find(({ address }) => isIP(address) === 0)?.address;
+  const alias = lookup.targets.find(({ address }) => isIP(address) === 0)?.address;
   if (alias === undefined || aliases === aliasesMax) return targetRecords;
   const query = (requested: string) =>
     resolve(objects, zone, { labels: alias.split('.'), type: requested }, aliases + 1);

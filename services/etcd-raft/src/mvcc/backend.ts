@@ -106,8 +106,8 @@ export class MetaMap implements BackendMeta {
   }
 
   entries(prefix: string): readonly (readonly [string, Uint8Array])[] {
-    const found = [...this.#values].filter(([key]) => key.startsWith(prefix));
-    return found.sort(([a], [b]) => (a < b ? -1 : 1));
+    const matches = [...this.#values].filter(([key]) => key.startsWith(prefix));
+    return matches.sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
   get bytes(): number {

@@ -261,8 +261,8 @@ function newestOf(versions: Versions): Version {
 
 function liveVersion(versions: Versions | undefined, revision: number): Version | undefined {
   if (versions === undefined) return undefined;
-  const found = Array.isArray(versions) ? newestUpTo(versions, revision) : versions;
-  return found === undefined || found.deleted || found.main > revision ? undefined : found;
+  const version = Array.isArray(versions) ? newestUpTo(versions, revision) : versions;
+  return version === undefined || version.deleted || version.main > revision ? undefined : version;
 }
 
 function newestUpTo(versions: readonly Version[], revision: number): Version | undefined {

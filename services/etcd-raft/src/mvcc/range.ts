@@ -28,21 +28,21 @@ export function readRange(
   const isWanted = revisionFilter(request);
   // One key beyond the limit is enough to set `more`.
   const readMax = inKeyOrder ? limit + 1 : Number.POSITIVE_INFINITY;
-  const found: Version[] = [];
+  const matches: Version[] = [];
   let visited = 0;
   index.visit(range, revision, (version) => {
     visited += 1;
-    if (isWanted === undefined || isWanted(version)) found.push(version);
-    return found.length < readMax;
+    if (isWanted === undefined || isWanted(version)) matches.push(version);
+    return matches.length < readMax;
   });
-  const count = found.length < readMax ? visited : index.count(range, revision);
-  const ordered = inKeyOrder ? found : sorted(found, request, toKv);
+  const count = matches.length < readMax ? visited : index.count(range, revision);
+  const ordered = inKeyOrder ? matches : sorted(matches, request, toKv);
   const kvs: KeyValue[] = [];
   for (const version of ordered) {
     if (kvs.length >= limit) break;
     kvs.push(request.keysOnly === true ? withoutValue(toKv(version)) : toKv(version));
   }
-  return { kvs, more: found.length > limit, count };
+  return { kvs, more: matches.length > limit, count };
 }
 
 function readKey(
@@ -76,24 +76,24 @@ function revisionFilter(request: RangeRequest): ((version: Version) => boolean) 
  * For the target `key`, this is only called for descending order.
  */
 function sorted(
-  found: readonly Version[],
+  matches: readonly Version[],
   request: RangeRequest,
   toKv: (version: Version) => KeyValue,
 ): readonly Version[] {
   const sign = request.sortOrder === 'descend' ? -1 : 1;
   switch (request.sortTarget) {
     case 'version':
-      return found.toSorted((a, b) => sign * (a.version - b.version));
+      return matches.toSorted((a, b) => sign * (a.version - b.version));
     case 'createRevision':
-      return found.toSorted((a, b) => sign * (a.createRevision - b.createRevision));
+      return matches.toSorted((a, b) => sign * (a.createRevision - b.createRevision));
     case 'modRevision':
-      return found.toSorted((a, b) => sign * (a.main - b.main));
+      return matches.toSorted((a, b) => sign * (a.main - b.main));
     case 'value': {
-      const withValues = found.map((version) => ({ version, value: toKv(version).value }));
+      const withValues = matches.map((version) => ({ version, value: toKv(version).value }));
       withValues.sort((a, b) => sign * compareKeys(a.value, b.value));
       return withValues.map(({ version }) => version);
     }
     default:
-      return found.toReversed();
+      return matches.toReversed();
   }
 }

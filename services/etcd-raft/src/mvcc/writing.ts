@@ -104,19 +104,19 @@ export class Transaction {
   }
 
   deleteRange(operation: DeleteRangeOperation): OperationResponse {
-    const found: Version[] = [];
+    const matches: Version[] = [];
     const range = nameRange(operation);
     if (range === undefined) {
       const version = this.#target.currentVersion(keyName(operation.key));
-      if (version !== undefined) found.push(version);
+      if (version !== undefined) matches.push(version);
     } else
       this.#target.visit(range, (version) => {
-        found.push(version);
+        matches.push(version);
         return true;
       });
-    const prevKvs = operation.prevKv === true ? found.map((version) => this.#target.toKv(version)) : [];
-    for (const version of found) this.#delete(version);
-    return { type: 'deleteRange', deleted: found.length, prevKvs };
+    const prevKvs = operation.prevKv === true ? matches.map((version) => this.#target.toKv(version)) : [];
+    for (const version of matches) this.#delete(version);
+    return { type: 'deleteRange', deleted: matches.length, prevKvs };
   }
 
   deleteKeys(keys: readonly Key[]): void {
@@ -132,14 +132,14 @@ export class Transaction {
       const version = this.#target.currentVersion(keyName(compare.key));
       return compareHolds(compare, version === undefined ? undefined : this.#target.toKv(version));
     }
-    let found = false;
+    let hasKeys = false;
     let holds = true;
     this.#target.visit(range, (version) => {
-      found = true;
+      hasKeys = true;
       holds = compareHolds(compare, this.#target.toKv(version));
       return holds;
     });
-    return found ? holds : compareHolds(compare, undefined);
+    return hasKeys ? holds : compareHolds(compare, undefined);
   }
 
   /** Checks a put against the current state. */

@@ -127,21 +127,21 @@ export class AuthStore {
 
   /** Refuses a request without a user, with an unknown user, or authorized before the last change. */
   checkUser(principal: Principal): StoreError | undefined {
-    const found = this.#resolveUser(principal);
-    return 'error' in found ? found.error : undefined;
+    const lookup = this.#resolveUser(principal);
+    return 'error' in lookup ? lookup.error : undefined;
   }
 
   checkAdmin(principal: Principal): StoreError | undefined {
-    const found = this.#resolveUser(principal);
-    if ('error' in found) return found.error;
-    return found.user === undefined || isRoot(found.user) ? undefined : storeError('permissionDenied');
+    const lookup = this.#resolveUser(principal);
+    if ('error' in lookup) return lookup.error;
+    return lookup.user === undefined || isRoot(lookup.user) ? undefined : storeError('permissionDenied');
   }
 
   checkRange(principal: Principal, range: KeyRange, access: 'read' | 'write'): StoreError | undefined {
-    const found = this.#resolveUser(principal);
-    if ('error' in found) return found.error;
-    if (found.user === undefined || isRoot(found.user)) return undefined;
-    const permitted = covers(this.#permissions(found.user)[access], range);
+    const lookup = this.#resolveUser(principal);
+    if ('error' in lookup) return lookup.error;
+    if (lookup.user === undefined || isRoot(lookup.user)) return undefined;
+    const permitted = covers(this.#permissions(lookup.user)[access], range);
     return permitted ? undefined : storeError('permissionDenied');
   }
 

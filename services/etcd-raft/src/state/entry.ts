@@ -317,7 +317,7 @@ export function readTexts(reader: ByteReader): readonly string[] {
 }
 
 function pick<T>(options: readonly T[], index: number, what: string): T {
-  const found = options[index];
-  if (found === undefined) throw new BytesError(`${what} of unknown kind ${index}`);
-  return found;
+  const value = options[index];
+  if (value === undefined) throw new BytesError(`${what} of unknown kind ${index}`);
+  return value;
 }

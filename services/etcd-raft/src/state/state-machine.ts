@@ -241,9 +241,9 @@ export class StoreState implements StateMachine {
     return this.#done(index);
   }
 
-  #memberChangeResult(index: number, found: boolean): ApplyResult {
-    this.#membersChanged ||= found;
-    return this.#outcome(index, found ? undefined : storeError('memberNotFound'));
+  #memberChangeResult(index: number, memberExists: boolean): ApplyResult {
+    this.#membersChanged ||= memberExists;
+    return this.#outcome(index, memberExists ? undefined : storeError('memberNotFound'));
   }
 
   #outcome(index: number, error: StoreError | undefined): ApplyResult {

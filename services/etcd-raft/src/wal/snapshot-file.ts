@@ -348,9 +348,9 @@ function decodeHead(path: string, payload: Uint8Array): SnapshotMetadata | undef
   try {
     const reader = new ByteReader(payload);
     if (reader.uint() !== magic) return undefined;
-    const found = reader.uint();
-    if (found > version) throw new NewerFormatError(path, { found, known: version });
-    if (found < version) return undefined;
+    const foundFormat = reader.uint();
+    if (foundFormat > version) throw new NewerFormatError(path, { foundFormat, known: version });
+    if (foundFormat < version) return undefined;
     return { index: reader.uint(), term: reader.uint(), configuration: readConfiguration(reader) };
   } catch (error) {
     if (error instanceof BytesError) return undefined;

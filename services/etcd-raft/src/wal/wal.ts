@@ -272,9 +272,9 @@ function decodeRecord(path: string, bytes: Uint8Array, head: boolean): WalRecord
   if (head && (bits & recordFlags.segmentHead) === 0)
     throw new BytesError('it is of format 1, which is no longer read');
   if ((bits & recordFlags.segmentHead) !== 0) {
-    const found = reader.uint();
-    if (found > version) throw new NewerFormatError(path, { found, known: version });
-    if (found < version) throw new BytesError(`it is of format ${found}, which is no longer read`);
+    const foundFormat = reader.uint();
+    if (foundFormat > version) throw new NewerFormatError(path, { foundFormat, known: version });
+    if (foundFormat < version) throw new BytesError(`it is of format ${foundFormat}, which is no longer read`);
   }
   if ((bits & ~(recordFlags.hardState | recordFlags.snapshot | recordFlags.segmentHead)) !== 0)
     throw new BytesError(`a record has the unknown flags ${bits}`);

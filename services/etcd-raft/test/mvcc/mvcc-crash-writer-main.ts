@@ -9,8 +9,8 @@ const { store } = openLmdb(directory, () => undefined);
 
 function commitNext(): void {
   const index = store.appliedIndex + 1;
-  const found = store.range({ key: bytes('sum') });
-  const sum = 'kvs' in found ? Number(text(found.kvs[0]?.value ?? bytes('0'))) : 0;
+  const result = store.range({ key: bytes('sum') });
+  const sum = 'kvs' in result ? Number(text(result.kvs[0]?.value ?? bytes('0'))) : 0;
   store.txn(request(put('n', `${index}`)), undefined);
   store.txn(request(put('sum', `${sum + index}`), put(`key-${index}`, 'v'.repeat(500))), undefined);
   store.meta.put('n', bytes(`${index}`));

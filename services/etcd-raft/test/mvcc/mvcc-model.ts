@@ -144,12 +144,12 @@ export class Model {
         case 'range':
           return this.#range(operation);
         case 'deleteRange': {
-          const found = sortedRange(this.#workingState, operation);
-          for (const kv of found) this.#delete(text(kv.key));
+          const matches = sortedRange(this.#workingState, operation);
+          for (const kv of matches) this.#delete(text(kv.key));
           return {
             type: 'deleteRange',
-            deleted: found.length,
-            prevKvs: operation.prevKv === true ? found : [],
+            deleted: matches.length,
+            prevKvs: operation.prevKv === true ? matches : [],
           };
         }
         default: {
@@ -227,8 +227,8 @@ function sortedRange(state: State, range: KeyRange): KeyValue[] {
 
 function holdsAll(request: TxnRequest, state: State): boolean {
   return request.compare.every((compare) => {
-    const found = sortedRange(state, compare);
-    return found.length === 0 ? holds(compare, undefined) : found.every((kv) => holds(compare, kv));
+    const matches = sortedRange(state, compare);
+    return matches.length === 0 ? holds(compare, undefined) : matches.every((kv) => holds(compare, kv));
   });
 }
 

@@ -31,8 +31,8 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
     t.ok(index > applied);
     t.equal(store.durableIndex, index);
     const value = (key: string): number => {
-      const found = store.range({ key: bytes(key) });
-      return 'kvs' in found ? Number(text(found.kvs[0]?.value ?? bytes(''))) : Number.NaN;
+      const result = store.range({ key: bytes(key) });
+      return 'kvs' in result ? Number(text(result.kvs[0]?.value ?? bytes(''))) : Number.NaN;
     };
     t.equal(value('n'), index);
     t.equal(value('sum'), (index * (index + 1)) / 2);

@@ -151,8 +151,8 @@ for (const kind of kinds)
     t.ok(store.bytesInUse <= store.bytes);
     store.txn(request(remove('k1'), put('k2', 'x')), undefined);
     store.commit(3);
-    const found = store.range({ key: bytes('k2') });
-    t.equal('kvs' in found && text(found.kvs[0]?.value ?? bytes('')), 'x');
+    const result = store.range({ key: bytes('k2') });
+    t.equal('kvs' in result && text(result.kvs[0]?.value ?? bytes('')), 'x');
     t.match(store.range(everything), { count: 29 });
     await end();
   });

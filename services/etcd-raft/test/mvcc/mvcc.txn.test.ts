@@ -94,10 +94,10 @@ t.test('nested comparisons see the state before the transaction; reads see its w
     undefined,
   );
   t.match(result, { revision: 2, responses: [{ type: 'put' }, { count: 1 }, { succeeded: false }] });
-  const found = store.range(everything);
-  if (found instanceof StoreError) throw found;
+  const rangeResult = store.range(everything);
+  if (rangeResult instanceof StoreError) throw rangeResult;
   t.strictSame(
-    found.kvs.map((kv) => `${text(kv.value)} ${kv.modRevision}`),
+    rangeResult.kvs.map((kv) => `${text(kv.value)} ${kv.modRevision}`),
     ['1 2', 'unseen 2'],
   );
   await end();

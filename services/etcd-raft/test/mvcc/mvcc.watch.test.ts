@@ -415,10 +415,10 @@ t.test('an interval index finds the same intervals as a full scan', async (t) =>
         all.push(action);
         index.add(action);
       } else {
-        const found = new Set<Interval>();
-        index.visit(action, (interval) => found.add(interval));
+        const foundIntervals = new Set<Interval>();
+        index.visit(action, (interval) => foundIntervals.add(interval));
         const wanted = all.filter(({ low, high }) => low <= action && (high === undefined || action < high));
-        if (found.size !== wanted.length || wanted.some((interval) => !found.has(interval))) return false;
+        if (foundIntervals.size !== wanted.length || wanted.some((interval) => !foundIntervals.has(interval))) return false;
       }
     }
     return true;

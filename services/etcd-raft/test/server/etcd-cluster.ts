@@ -125,9 +125,9 @@ export class EtcdCluster {
   }
 
   of(name: string): EtcdServer {
-    const found = this.members.get(name);
-    if (found === undefined) throw new Error(`${name} does not run`);
-    return found.server;
+    const member = this.members.get(name);
+    if (member === undefined) throw new Error(`${name} does not run`);
+    return member.server;
   }
 
   leaderName(): string | undefined {
@@ -139,8 +139,8 @@ export class EtcdCluster {
   }
 
   follower(): EtcdServer {
-    const found = [...this.members].find(([, { role }]) => role === 'follower');
-    return this.of(found?.[0] ?? 'no follower');
+    const member = [...this.members].find(([, { role }]) => role === 'follower');
+    return this.of(member?.[0] ?? 'no follower');
   }
 
   client(name: string): Store {

@@ -22,8 +22,8 @@ async function listMembers(group: EtcdCluster, server = group.leader()) {
 }
 
 async function idOf(group: EtcdCluster, name: string): Promise<string> {
-  const found = (await listMembers(group)).find(({ peerUrls }) => peerUrls[0] === urlOf(name)[0]);
-  return found?.id ?? '0'.repeat(16);
+  const member = (await listMembers(group)).find(({ peerUrls }) => peerUrls[0] === urlOf(name)[0]);
+  return member?.id ?? '0'.repeat(16);
 }
 
 t.test('members identify each other by name, and all compute the same ids', async (t) => {
@@ -170,8 +170,8 @@ t.test('peer URLs can be updated, and replication resumes once they are correct 
     const moved = memberNames.find((name) => name !== group.leaderName()) ?? '';
     const id = await idOf(group, moved);
     await group.leader().memberUpdate({ id, peerUrls: urlOf('elsewhere') }, caller());
-    const found = (await listMembers(group)).find((member) => member.id === id);
-    t.strictSame([found?.peerUrls, found?.name], [urlOf('elsewhere'), moved]);
+    const updatedMember = (await listMembers(group)).find((member) => member.id === id);
+    t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [urlOf('elsewhere'), moved]);
     await group.leader().memberUpdate({ id, peerUrls: urlOf(moved) }, caller());
     await group.leader().txn(txnOf(put('k', '1')), caller());
     t.equal(await get(group.of(moved), 'k'), '1');

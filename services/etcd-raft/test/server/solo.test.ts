@@ -37,9 +37,9 @@ t.test('a new store is empty at revision 1; a resolved transaction is visible', 
   t.strictSame(kvs, []);
   const response = await write(store, put('b', '1'), put('c', '2'));
   t.equal(response.header.revision, 2);
-  const found = await store.range(all);
+  const rangeResult = await store.range(all);
   t.strictSame(
-    found.kvs.map(({ key, value, modRevision }) => [textOf(key), textOf(value), modRevision]),
+    rangeResult.kvs.map(({ key, value, modRevision }) => [textOf(key), textOf(value), modRevision]),
     [
       ['b', '1', 2],
       ['c', '2', 2],

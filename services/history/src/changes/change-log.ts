@@ -30,7 +30,7 @@ export interface ChangeSearch extends Search {
 }
 
 /** A record whose object is only parsed if it is needed. */
-export interface FoundChange {
+export interface StoredChange {
   readonly change: Change & Pick<ChangeRecord, 'heartbeats'>;
   readonly line: string;
 }
@@ -58,7 +58,7 @@ const objectField = ',"object":';
  */
 export class ChangeLog implements LaneSink {
   readonly log: TaggedLog<ChangeHead>;
-  readonly #listeners: ((found: FoundChange) => void)[] = [];
+  readonly #listeners: ((record: StoredChange) => void)[] = [];
 
   constructor(log: TaggedLog<ChangeHead>) {
     this.log = log;
@@ -69,31 +69,31 @@ export class ChangeLog implements LaneSink {
   }
 
   /** Reports each change once it is stored. */
-  follow(listener: (found: FoundChange) => void): void {
+  follow(listener: (record: StoredChange) => void): void {
     this.#listeners.push(listener);
   }
 
   async append({ cursor }: Batch['head'], body: Uint8Array): Promise<void> {
-    const found = splitLines(body).map(parse);
-    const times = found.map(({ change }) => change.timeMs);
-    const revisions = found.map(({ change }) => change.revision);
+    const records = splitLines(body).map(parse);
+    const times = records.map(({ change }) => change.timeMs);
+    const revisions = records.map(({ change }) => change.revision);
     const head: ChangeHead = {
       fromMs: Math.min(...times),
       toMs: Math.max(...times),
       cursor,
       revisions: [Math.min(...revisions), Math.max(...revisions)],
-      byPrograms: found.every(isByProgram),
-      tags: tagHashes(found.flatMap(tagsOf)),
+      byPrograms: records.every(isByProgram),
+      tags: tagHashes(records.flatMap(tagsOf)),
     };
     await this.log.append(head, body);
-    for (const listener of this.#listeners) found.forEach(listener);
+    for (const listener of this.#listeners) records.forEach(listener);
   }
 
   /**
    * Yields the records that match the search's time range, revision range and `byPeople`, most recently
    * stored first. Callers apply all other filters.
    */
-  async *search(search: ChangeSearch): AsyncGenerator<FoundChange> {
+  async *search(search: ChangeSearch): AsyncGenerator<StoredChange> {
     const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = search;
     const { afterRevision = 0, untilRevision = Number.POSITIVE_INFINITY } = search;
     for await (const block of this.log.search(search)) {
@@ -101,26 +101,26 @@ export class ChangeLog implements LaneSink {
       if (highest <= afterRevision || lowest > untilRevision) continue;
       if (search.byPeople && block.head.byPrograms) continue;
       for (const line of linesOf(block).reverse()) {
-        const found = parse(line);
-        if (search.byPeople && isByProgram(found)) continue;
-        const { timeMs, revision } = found.change;
+        const record = parse(line);
+        if (search.byPeople && isByProgram(record)) continue;
+        const { timeMs, revision } = record.change;
         const isInPeriod = timeMs >= sinceMs && timeMs <= untilMs;
-        if (isInPeriod && revision > afterRevision && revision <= untilRevision) yield found;
+        if (isInPeriod && revision > afterRevision && revision <= untilRevision) yield record;
       }
     }
   }
 }
 
-function parse(line: string): FoundChange {
+function parse(line: string): StoredChange {
   const end = line.indexOf(objectField);
   return { change: JSON.parse(end < 0 ? line : `${line.slice(0, end)}}`), line };
 }
 
-function isByProgram({ change }: FoundChange): boolean {
+function isByProgram({ change }: StoredChange): boolean {
   return /^(system:|kubelab:|apiserver-\d+$)/.test(change.user);
 }
 
-export function recordOf({ line }: FoundChange): ChangeRecord {
+export function recordOf({ line }: StoredChange): ChangeRecord {
   return JSON.parse(line);
 }
 
@@ -133,10 +133,10 @@ export function involvedObjectOf({ object }: ChangeRecord): Readonly<Record<stri
   return propertiesOf(object?.involvedObject);
 }
 
-function tagsOf(found: FoundChange): string[] {
-  const { change } = found;
+function tagsOf(record: StoredChange): string[] {
+  const { change } = record;
   if (change.heartbeats !== undefined) return [tags.name(change.name)];
-  const { uid, name } = isEvent(change) ? involvedObjectOf(recordOf(found)) : {};
+  const { uid, name } = isEvent(change) ? involvedObjectOf(recordOf(record)) : {};
   return [
     tags.change,
     tags.name(change.name),

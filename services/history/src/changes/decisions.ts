@@ -37,8 +37,8 @@ export async function recordDecisions({ world, folder }: RecorderContext): Promi
         const uid = readString(fields, 'uid') ?? '';
         for await (const block of log.search({ tags: [uid], signal })) {
           const placements = linesOf(block).map(parse);
-          const found = placements.find((placement) => placement.uid === uid);
-          if (found !== undefined) return { decision: found.decision };
+          const match = placements.find((placement) => placement.uid === uid);
+          if (match !== undefined) return { decision: match.decision };
         }
         return {};
       },

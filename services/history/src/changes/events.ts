@@ -24,11 +24,11 @@ export async function listEvents(log: ChangeLog, { fields, reader, signal }: Que
   const uidOrName = objectFilter.uid ?? objectFilter.name;
   const tag = uidOrName === undefined ? tags.resource('events') : tags.about(uidOrName);
   const cutoffMs = () => latest.cutoffMs;
-  for await (const found of log.search({ ...readPeriod(fields), tags: [tag], cutoffMs, signal })) {
-    const { change, line } = found;
+  for await (const storedChange of log.search({ ...readPeriod(fields), tags: [tag], cutoffMs, signal })) {
+    const { change, line } = storedChange;
     if (!isEvent(change) || change.type === 'deleted') continue;
     if ((namespace ?? change.namespace) !== change.namespace) continue;
-    const record = recordOf(found);
+    const record = recordOf(storedChange);
     const subject = involvedObjectOf(record);
     if (
       Object.entries(objectFilter).some(([field, value]) => value !== undefined && subject[field] !== value)

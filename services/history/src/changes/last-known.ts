@@ -97,14 +97,14 @@ async function replay(
   };
   const requiredTags = [tags.resource(resource), ...(namespace ? [tags.namespace(namespace)] : [])];
   const search = { requiredTags, after: snapshot?.position, afterRevision: snapshot?.revision, signal };
-  for await (const found of changes.search(search)) {
-    const { change } = found;
+  for await (const storedChange of changes.search(search)) {
+    const { change } = storedChange;
     if (change.group !== group || change.resource !== resource || change.heartbeats !== undefined) continue;
     const key = change.namespace === '' ? change.name : `${change.namespace}/${change.name}`;
     if ((namespace ?? change.namespace) !== change.namespace || !isNewer(change, versions.get(key))) continue;
     versions.set(key, { revision: change.revision, timeMs: change.timeMs });
     objects.delete(key);
-    const object = change.type === 'deleted' ? undefined : recordOf(found).object;
+    const object = change.type === 'deleted' ? undefined : recordOf(storedChange).object;
     if (!isKubeObject(object)) continue;
     add(
       withoutFieldSets({

@@ -59,10 +59,10 @@ async function latestRecords(
   const heartbeats: ChangeRecord[] = [];
   const cutoffMs = () => latest.cutoffMs;
   const search = { ...readPeriod(fields), tags: [tags.name(place.name)], untilRevision, cutoffMs, signal };
-  for await (const found of log.search(search)) {
-    const { change, line } = found;
+  for await (const storedChange of log.search(search)) {
+    const { change, line } = storedChange;
     if (!isSameObject(change, place)) continue;
-    if (change.heartbeats === undefined) latest.add(recordOf(found), change.timeMs, Buffer.byteLength(line));
+    if (change.heartbeats === undefined) latest.add(recordOf(storedChange), change.timeMs, Buffer.byteLength(line));
     else if (heartbeats.length < heartbeatsMax) heartbeats.push(change);
   }
   const changes = latest.finish();

@@ -43,19 +43,19 @@ async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query
   const matches = traceFilter(readString(fields, 'search') ?? '', fields.failed === true);
   const isWanted = (trace: TraceSummary) =>
     trace.startMs >= sinceMs && trace.startMs <= untilMs && matches(trace);
-  const found = new Map<string, TraceSummary>();
+  const summaries = new Map<string, TraceSummary>();
   // Holds only start times, to compute the cutoff before which the search can skip blocks.
   const starts = new Latest<undefined>(limit);
   const cutoffMs = () => starts.cutoffMs - marginMs;
   const search = { sinceMs: sinceMs - marginMs, untilMs: untilMs + marginMs, cutoffMs, signal };
   for await (const { head } of log.search(search)) {
     for (const part of head.traces) {
-      if (!found.has(part.traceId) && isWanted(part)) starts.add(undefined, part.startMs, 0);
-      addSummary(found, part);
+      if (!summaries.has(part.traceId) && isWanted(part)) starts.add(undefined, part.startMs, 0);
+      addSummary(summaries, part);
     }
-    if (found.size >= summariesMax) break;
+    if (summaries.size >= summariesMax) break;
   }
-  return [...found.values()].filter(isWanted);
+  return [...summaries.values()].filter(isWanted);
 }
 
 export async function listSpans(log: SpanLog, { fields, reader, signal }: Query): Promise<SpanList> {

@@ -41,16 +41,16 @@ export function deletionOf(scope: Scope): Suspect {
 
 /** Returns the changes that match the suspects, oldest first. */
 export async function blame(evidence: Evidence, ...suspects: readonly Suspect[]): Promise<ObjectChange[]> {
-  const found: ObjectChange[] = [];
+  const changes: ObjectChange[] = [];
   const creations: ObjectChange[] = [];
   for (const suspect of suspects) {
     const [last, ...earlier] = matchingChanges(await evidence.edits(suspect), suspect);
     if (last === undefined) continue;
-    (last.type === 'created' && suspect.creation !== 'counts' ? creations : found).push(last);
+    (last.type === 'created' && suspect.creation !== 'counts' ? creations : changes).push(last);
     // If a workload never worked after several edits, any of them can be the cause.
-    if (suspect.isInferred) found.push(...earlier.filter((change) => isStillInEffect(change, last)));
+    if (suspect.isInferred) changes.push(...earlier.filter((change) => isStillInEffect(change, last)));
   }
-  return (found.length > 0 ? found : creations).sort((a, b) => a.timeMs - b.timeMs).slice(-changesMax);
+  return (changes.length > 0 ? changes : creations).sort((a, b) => a.timeMs - b.timeMs).slice(-changesMax);
 }
 
 /** Marks the inferred changes for which there is no evidence except their time. */
@@ -86,7 +86,7 @@ function isStillInEffect({ type, fields }: ObjectChange, last: ObjectChange): bo
 /** Returns the edits that match the suspect, latest first. */
 function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
   const { fields: wanted = /./, only = () => true, did = () => true, isInferred = false } = suspect;
-  const found: ObjectChange[] = [];
+  const changes: ObjectChange[] = [];
   for (const edit of edits.toReversed()) {
     const { kind, namespace, name, type, user, manager, timeMs } = edit.change;
     const [before, after] = [edit.before, edit.after].map((state) =>
@@ -103,7 +103,7 @@ function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange
         ? changedFields(edit).filter((change) => wanted.test(change.field) && only(change))
         : [];
       if (!hasFields || fields.length > 0)
-        found.push({
+        changes.push({
           kind,
           namespace,
           name,
@@ -118,5 +118,5 @@ function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange
     // Earlier edits belong to another object of this name.
     if (type === 'created' && suspect.name !== undefined) break;
   }
-  return found;
+  return changes;
 }

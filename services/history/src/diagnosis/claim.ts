@@ -12,16 +12,16 @@ import { kubectlArgsOf } from './words.js';
  * the edit of that template instead of the controller that created the PVC.
  */
 export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeClaim): Promise<Finding> {
-  const found = await diagnoseBinding(evidence, claim);
-  const last = found.changes.at(-1);
+  const diagnosis = await diagnoseBinding(evidence, claim);
+  const last = diagnosis.changes.at(-1);
   if (last?.kind !== claim.kind || last.type !== 'created' || !last.manager.endsWith('controller-manager'))
-    return found;
+    return diagnosis;
   const owner = (await evidence.list('StatefulSet', last.namespace)).find(({ metadata, spec }) =>
     spec?.volumeClaimTemplates?.some(
       (template) => last.name.replace(/-\d+$/, '') === `${template.metadata?.name}-${metadata.name}`,
     ),
   );
-  if (owner === undefined) return found;
+  if (owner === undefined) return diagnosis;
   const changes = await blame(evidence, {
     ...refOf(owner),
     fields: /^spec.volumeClaimTemplates/,
@@ -32,7 +32,7 @@ export async function diagnoseClaim(evidence: Evidence, claim: PersistentVolumeC
     isInferred: last.isInferred,
   });
   const remedy = `Its PVC remains until you delete it: 'kubectl delete ${kubectlArgsOf(last)}'.`;
-  return changes.length === 0 ? found : { ...found, changes, remedy };
+  return changes.length === 0 ? diagnosis : { ...diagnosis, changes, remedy };
 }
 
 async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim): Promise<Finding> {
@@ -48,11 +48,11 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   if (claim.status?.phase === 'Bound') return finding('works', ref, `is bound to the volume ${volumeName}`);
   const kind = volumeName === '' ? 'StorageClass' : 'PersistentVolume';
   const needed = { kind, namespace: '', name: volumeName || storageClassName };
-  const found = await get(evidence, kind, needed);
-  if (needed.name !== '' && found === undefined)
+  const classOrVolume = await get(evidence, kind, needed);
+  if (needed.name !== '' && classOrVolume === undefined)
     return because(ref, 'is not bound', await diagnoseMissing(evidence, needed, ref));
   const warning = await warningOf(evidence, claim, /Failed|Mismatch/);
-  if (warning !== undefined || found === undefined) {
+  if (warning !== undefined || classOrVolume === undefined) {
     const reason = warning?.message ?? 'it has no StorageClass, and no available PersistentVolume matches';
     return finding(
       'broken',
@@ -62,7 +62,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
     );
   }
   const needsPod =
-    found.volumeBindingMode === 'WaitForFirstConsumer' &&
+    classOrVolume.volumeBindingMode === 'WaitForFirstConsumer' &&
     claim.metadata.annotations?.['volume.kubernetes.io/selected-node'] === undefined;
   const isUsed = (await evidence.list('Pod', ref.namespace)).some((pod) =>
     claimNamesOf(pod).includes(ref.name),
@@ -72,7 +72,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
     ref,
     needsPod
       ? 'will be bound when a pod that uses it is scheduled (WaitForFirstConsumer)'
-      : `is waiting for ${found.provisioner ?? volumeName}`,
+      : `is waiting for ${classOrVolume.provisioner ?? volumeName}`,
   );
 }
 
@@ -92,7 +92,7 @@ export async function diagnoseClaims(
     volumes: await evidence.list('PersistentVolume'),
     attachments: await evidence.list('VolumeAttachment'),
   });
-  const found: Finding[] = [];
+  const findings: Finding[] = [];
   for (const chain of chains) {
     const ref = { kind: 'PersistentVolumeClaim', namespace, name: chain.name };
     const claimFinding = await (chain.claim
@@ -104,11 +104,11 @@ export async function diagnoseClaims(
         ? await blame(evidence, { ...referenceTo(source, chain.name), creation: 'never' })
         : [];
     if (claimFinding.state !== 'works')
-      found.push({
+      findings.push({
         ...claimFinding,
         changes: [...claimFinding.changes, ...referenceChanges].sort((a, b) => a.timeMs - b.timeMs),
       });
-    else if (isAwaited) found.push(finding('waiting', ref, `is ${text}`));
+    else if (isAwaited) findings.push(finding('waiting', ref, `is ${text}`));
   }
-  return worst(found);
+  return worst(findings);
 }

@@ -13,7 +13,7 @@ const atomicFields =
  * Lists the fields that an edit has changed. List items are identified by name: `spec.containers[web].image`.
  */
 export function changedFields({ change, before, after }: Edit): FieldChange[] {
-  const found: FieldChange[] = (change.changedKeys ?? []).map((key) => ({
+  const changes: FieldChange[] = (change.changedKeys ?? []).map((key) => ({
     field: `data.${key}`,
     old: hiddenValue,
     new: hiddenValue,
@@ -28,11 +28,11 @@ export function changedFields({ change, before, after }: Edit): FieldChange[] {
       const isSecret = isHiddenInReports(change.kind, field, [oldValue, newValue]);
       const text = (value: unknown) =>
         value === undefined ? undefined : isSecret ? hiddenValue : valueText(value);
-      found.push({ field, old: text(oldValue), new: text(newValue) });
+      changes.push({ field, old: text(oldValue), new: text(newValue) });
     }
   };
   visit('', before, after);
-  return found;
+  return changes;
 }
 
 function partsOf(value: unknown = {}): Map<string, unknown> | undefined {

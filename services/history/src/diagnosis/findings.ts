@@ -64,8 +64,8 @@ export function probablyBecause(symptom: Finding, cause: Finding): Finding {
   };
 }
 
-export function markExpected(found: Finding, isExpected = true): Finding {
-  return { ...found, isExpected: isExpected || undefined };
+export function markExpected(diagnosis: Finding, isExpected = true): Finding {
+  return { ...diagnosis, isExpected: isExpected || undefined };
 }
 
 /** A Service without pods is a problem for its clients, even if the cause is expected. */

@@ -29,16 +29,16 @@ export function diagnoseStrategy(workload: Workload): Finding | undefined {
  * the template has been corrected.
  */
 export function withStuckPodAdvice(
-  found: Finding,
+  diagnosis: Finding,
   { kind, spec, status }: Workload,
   pods: readonly Pod[],
 ): Finding {
-  const link = found.links.find((candidate) => candidate.kind === 'Pod');
-  if (kind !== 'StatefulSet' || spec?.podManagementPolicy === 'Parallel' || link === undefined) return found;
-  const isTemplateChange = found.changes
+  const link = diagnosis.links.find((candidate) => candidate.kind === 'Pod');
+  if (kind !== 'StatefulSet' || spec?.podManagementPolicy === 'Parallel' || link === undefined) return diagnosis;
+  const isTemplateChange = diagnosis.changes
     .at(-1)
     ?.fields.some(({ field }) => field.startsWith('spec.template'));
-  if (found.state !== 'broken' || !isTemplateChange) return found;
+  if (diagnosis.state !== 'broken' || !isTemplateChange) return diagnosis;
   const { labels } = pods.find(({ metadata }) => metadata.name === link.name)?.metadata ?? {};
   const lead =
     labels?.['controller-revision-hash'] === status?.updateRevision
@@ -47,5 +47,5 @@ export function withStuckPodAdvice(
   const advice =
     `${lead} delete the pod, because it blocks the StatefulSet's rollout: ` +
     `'kubectl delete ${kubectlArgsOf(link)}'.`;
-  return { ...found, remedy: [advice, found.remedy].filter(Boolean).join(' ') };
+  return { ...diagnosis, remedy: [advice, diagnosis.remedy].filter(Boolean).join(' ') };
 }

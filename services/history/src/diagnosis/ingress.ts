@@ -13,20 +13,20 @@ const adoptionMs = 30_000;
 export async function diagnoseIngress(evidence: Evidence, ingress: Ingress): Promise<Finding[]> {
   const ref = refOf(ingress);
   const classFinding = await diagnoseClass(evidence, ingress);
-  const found: Finding[] = classFinding
+  const findings: Finding[] = classFinding
     ? [{ ...because(ref, 'has no controller', classFinding), symptom: 'noRoute' }]
     : [];
   for (const backend of backendsOf(ingress)) {
     for (const cause of await diagnoseBackend(evidence, ref, backend)) {
       if (cause.state !== 'works')
-        found.push(because(ref, `has a problem with its backend ${backend.name}`, cause));
+        findings.push(because(ref, `has a problem with its backend ${backend.name}`, cause));
     }
   }
   for (const name of new Set(ingress.spec?.tls?.flatMap(({ secretName }) => secretName || []))) {
     const cause = await diagnoseCertificate(evidence, ingress, { ...ref, kind: 'Secret', name });
-    if (cause !== undefined) found.push(because(ref, 'cannot serve its TLS certificate', cause));
+    if (cause !== undefined) findings.push(because(ref, 'cannot serve its TLS certificate', cause));
   }
-  return found.length > 0 ? found : [finding('works', ref, 'has ready endpoints for all its backends')];
+  return findings.length > 0 ? findings : [finding('works', ref, 'has ready endpoints for all its backends')];
 }
 
 async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Finding | undefined> {
@@ -53,11 +53,11 @@ async function diagnoseCertificate(
   ingress: Ingress,
   secret: Ref,
 ): Promise<Finding | undefined> {
-  const found = await evidence.secretType(secret);
-  if (found === undefined) return undefined;
-  if (found.type === undefined) return diagnoseMissing(evidence, secret, refOf(ingress));
-  if (found.type === 'kubernetes.io/tls' || hasOtherController(ingress)) return undefined;
-  return finding('broken', secret, `has the type ${found.type} instead of kubernetes.io/tls`);
+  const secretInfo = await evidence.secretType(secret);
+  if (secretInfo === undefined) return undefined;
+  if (secretInfo.type === undefined) return diagnoseMissing(evidence, secret, refOf(ingress));
+  if (secretInfo.type === 'kubernetes.io/tls' || hasOtherController(ingress)) return undefined;
+  return finding('broken', secret, `has the type ${secretInfo.type} instead of kubernetes.io/tls`);
 }
 
 async function diagnoseBackend(

@@ -20,10 +20,10 @@ export async function diagnoseLostPod(
     .map((pod) => ({ pod, lostMs: timeOf(conditionOf(pod, 'Ready')?.lastTransitionTime) || 0 }))
     .sort((a, b) => b.lostMs - a.lostMs);
   for (const { pod, lostMs } of remaining) {
-    const found = await diagnosePod(evidence, pod);
-    if (found.isFault && (removal === undefined || removal.kind === 'Pod')) return found;
+    const podFinding = await diagnosePod(evidence, pod);
+    if (podFinding.isFault && (removal === undefined || removal.kind === 'Pod')) return podFinding;
     if (pod.metadata.deletionTimestamp || lostMs < (removal?.timeMs ?? 0)) continue;
-    return found.state === 'works' ? { ...found, state: 'off' } : found;
+    return podFinding.state === 'works' ? { ...podFinding, state: 'off' } : podFinding;
   }
   if (removal !== undefined && removal.kind !== 'Pod') return undefined;
   const edit = (await evidence.edits({ kind: 'Pod', namespace })).findLast(

@@ -38,14 +38,14 @@ export async function diagnosePlacement(evidence: Evidence, pod: Pod, source: Re
         ? 'is blocked by its schedulingGates'
         : `is waiting for the scheduler "${pod.spec?.schedulerName}"`;
     const only: Suspect['only'] = (change) => change.new !== '"default-scheduler"';
-    const found = finding(
+    const waitingFinding = finding(
       'waiting',
       ref,
       text,
       await blame(evidence, { ...source, fields: /schedulerName$/, only }),
     );
     const isDefault = reason !== 'SchedulingGated' && pod.spec?.schedulerName === 'default-scheduler';
-    return isDefault ? { ...markExpected(found, isNew(pod, evidence.nowMs)), waitsFor: 'scheduler' } : found;
+    return isDefault ? { ...markExpected(waitingFinding, isNew(pod, evidence.nowMs)), waitsFor: 'scheduler' } : waitingFinding;
   }
   const text = `cannot be scheduled: ${message.replace(/ (no new claims|preemption:).*/, '')}`;
   if (pod.status?.nominatedNodeName) return finding('waiting', ref, text);

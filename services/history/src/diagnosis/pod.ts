@@ -19,10 +19,10 @@ export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Pr
     .filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
     .sort((a, b) => Number(rank(a) < rank(b)) - Number(rank(a) > rank(b)));
   const examine = async (pod: Pod) => {
-    const found = await diagnosePod(evidence, pod);
-    return found.state === 'waiting' && isTerminatingOnTime(pod, evidence.nowMs)
-      ? markExpected(found)
-      : found;
+    const podFinding = await diagnosePod(evidence, pod);
+    return podFinding.state === 'waiting' && isTerminatingOnTime(pod, evidence.nowMs)
+      ? markExpected(podFinding)
+      : podFinding;
   };
   return worst(await Promise.all(unready.slice(0, podsMax).map(examine)));
 }
@@ -69,14 +69,14 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
 async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promise<Finding> {
   const ref = refOf(pod);
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
-  const found: Finding[] = [];
+  const findings: Finding[] = [];
   for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
     const status = statuses.find(({ name }) => name === container.name);
     const containerDiagnosis =
       status && (await diagnoseContainer({ evidence, pod, source, container, status }));
-    if (containerDiagnosis !== undefined) found.push(containerDiagnosis);
+    if (containerDiagnosis !== undefined) findings.push(containerDiagnosis);
   }
-  const containerFinding = worst(found);
+  const containerFinding = worst(findings);
   if (containerFinding !== undefined) return containerFinding;
   const starting = (text: string) => markExpected(finding('waiting', ref, text), isNew(pod, evidence.nowMs));
   if (pod.status?.phase === 'Running')

@@ -253,7 +253,7 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
   const pod = pods.find(({ metadata }) => metadata.name === backend?.name);
   const target = isUndeclared ? `${targetText(port)}, but ${declarationText(portCase)}` : targetText(port);
   const action = backend?.result === 'refused' ? 'refuses connections' : 'does not respond';
-  const found =
+  const diagnosis =
     pod === undefined || isUndeclared
       ? finding(
           state,
@@ -263,7 +263,7 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
         )
       : finding(state, refOf(pod), `${action} on port ${targetPortOf(port, pod)}`, changes);
   return {
-    ...found,
+    ...diagnosis,
     symptom: isUndeclared && changes.length > 0 ? undefined : 'unexplained',
     isPartial: acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 }) || undefined,
   };

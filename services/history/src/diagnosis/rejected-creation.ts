@@ -29,10 +29,10 @@ export async function diagnoseRejectedPods(
       : pods.some(({ metadata }) => timeOf(metadata.creationTimestamp) >= timeOf(warning?.lastTimestamp)) &&
         !(await stillExceedsQuota(evidence, { namespace: refOf(owner).namespace, message }));
     if (isOutdated) continue;
-    const found = await rejectionFinding(evidence, owner, { what: 'pods', message });
+    const diagnosis = await rejectionFinding(evidence, owner, { what: 'pods', message });
     // A Job that has some active pods still makes progress, so it does not count as broken.
-    const isSlowed = owner.kind === 'Job' && active.length > 0 && found.state === 'broken';
-    return isSlowed ? { ...found, state: 'doubtful' } : found;
+    const isSlowed = owner.kind === 'Job' && active.length > 0 && diagnosis.state === 'broken';
+    return isSlowed ? { ...diagnosis, state: 'doubtful' } : diagnosis;
   }
   return undefined;
 }
@@ -69,13 +69,13 @@ async function rejectionFinding(
   { what, message }: { readonly what: string; readonly message: string },
 ): Promise<Finding> {
   const changes = await blameRefusal(evidence, message, refOf(await sourceOf(evidence, owner)));
-  const found = finding(
+  const diagnosis = finding(
     changes ? 'broken' : 'waiting',
     refOf(owner),
     `cannot create ${what}: ${message}`,
     changes,
   );
-  return owner.kind === 'Pod' ? found : { ...found, symptom: 'podsRejected' };
+  return owner.kind === 'Pod' ? diagnosis : { ...diagnosis, symptom: 'podsRejected' };
 }
 
 /** Returns the number of pods below which the controller tries to create another. */

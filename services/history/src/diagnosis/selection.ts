@@ -20,13 +20,13 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
     (pod) => !isFinished(pod) && !pod.metadata.deletionTimestamp,
   );
   const isSelected = (object: KubeObject | undefined) => selects(service, object);
-  const found =
+  const backendFinding =
     worst(
       await Promise.all(workloads.filter(isSelected).map((workload) => diagnoseWorkload(evidence, workload))),
     ) ?? (await diagnosePods(evidence, pods.filter(isSelected)));
-  if (found !== undefined && found.state !== 'works') return [found];
-  if (found?.links[0]?.kind === 'Job') return [{ ...found, state: 'off' }];
-  if (found !== undefined || pods.some(isSelected))
+  if (backendFinding !== undefined && backendFinding.state !== 'works') return [backendFinding];
+  if (backendFinding?.links[0]?.kind === 'Job') return [{ ...backendFinding, state: 'off' }];
+  if (backendFinding !== undefined || pods.some(isSelected))
     return [
       {
         ...markExpected(

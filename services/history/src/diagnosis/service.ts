@@ -54,27 +54,27 @@ export async function diagnoseService(
   const portFindings = await Promise.all(ports.map((port) => diagnoseTargetPort(serviceCase, port)));
   const policy = await diagnosePolicies(evidence, service, pods, traffic);
   if (ready === 0) {
-    const wrongPort = portFindings.find((found) => found?.state === 'broken');
+    const wrongPort = portFindings.find((portFinding) => portFinding?.state === 'broken');
     const causes = wrongPort ? [wrongPort] : await diagnoseSelection(evidence, service);
     return [...causes.map(withoutPod), ...(policy ? [await withConnectionSymptom(serviceCase, policy)] : [])];
   }
-  const found: Finding[] = [];
+  const findings: Finding[] = [];
   const closed = usedPort ? undefined : await diagnoseClosedPort(evidence, service, traffic);
   for (const cause of [policy, closed]) {
-    if (cause !== undefined) found.push(await withConnectionSymptom(serviceCase, cause));
+    if (cause !== undefined) findings.push(await withConnectionSymptom(serviceCase, cause));
   }
   const local = await diagnoseTrafficPolicy(serviceCase);
-  if (local !== undefined) return [...found, await withConnectionSymptom(serviceCase, local)];
+  if (local !== undefined) return [...findings, await withConnectionSymptom(serviceCase, local)];
   for (const [index, { port, protocol = 'TCP' }] of ports.entries()) {
     const cause = portFindings[index];
     if (cause === undefined) continue;
-    if (fullService.spec?.ports?.length === 1) found.push(await withConnectionSymptom(serviceCase, cause));
+    if (fullService.spec?.ports?.length === 1) findings.push(await withConnectionSymptom(serviceCase, cause));
     else
-      found.push(
+      findings.push(
         because(ref, `${symptomText(cause, cause.isPartial === true)} on port ${port}/${protocol}`, cause),
       );
   }
-  if (found.length > 0) return found;
+  if (findings.length > 0) return findings;
   const { count = 0, denied = 0, toMs = 0 } = traffic.failures ?? {};
   if (serviceCase.pods.length === 0 && keepsFailing(traffic) && count > denied) {
     const isStale = evidence.nowMs - toMs > staleMs;

@@ -13,22 +13,22 @@ import { selects } from './workload-state.js';
  */
 export async function withStrandedClients(
   evidence: Evidence,
-  found: Finding,
+  diagnosis: Finding,
   { target, pods }: { readonly target: Target; readonly pods: readonly Pod[] },
 ): Promise<Finding> {
-  if (!found.isExpected || found.symptom === 'noPod') return found;
+  if (!diagnosis.isExpected || diagnosis.symptom === 'noPod') return diagnosis;
   const object = await get(evidence, target.kind, target);
   const slices = await evidence.list('EndpointSlice', target.namespace);
   const sinceMs = Math.min(
-    found.changes.at(-1)?.timeMs ?? evidence.nowMs,
+    diagnosis.changes.at(-1)?.timeMs ?? evidence.nowMs,
     ...pods.map(({ metadata }) => timeOf(metadata.creationTimestamp)),
   );
   for (const service of await evidence.list('Service', target.namespace)) {
     if (!selects(service, object) || readyCount(keyOf(service), slices) > 0) continue;
     const { succeededMs = 0, failedMs = 0 } = await evidence.traffic(keyOf(service));
     if (Math.max(succeededMs, failedMs) > sinceMs - staleMs) {
-      return because(refOf(service), 'was in use, and has no ready pod', markExpected(found, false));
+      return because(refOf(service), 'was in use, and has no ready pod', markExpected(diagnosis, false));
     }
   }
-  return found;
+  return diagnosis;
 }

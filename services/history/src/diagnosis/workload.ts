@@ -73,7 +73,7 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
   const failed = conditionOf(workload, 'Failed');
   const jobText = failed?.status === 'True' ? `has failed: ${failed.message}` : 'has not completed';
   const text = isJob ? jobText : isRollingOut(workload) ? `${count}, and its rollout is incomplete` : count;
-  const found =
+  const diagnosis =
     cause === undefined
       ? awaitsController(
           text,
@@ -84,8 +84,8 @@ export async function diagnoseWorkload(evidence: Evidence, workload: Workload): 
     failed?.status === 'True' ||
     conditionOf(workload, 'Progressing')?.reason === 'ProgressDeadlineExceeded'
   )
-    return { ...found, state: 'broken', isExpected: undefined, waitsFor: cause?.waitsFor };
-  return isMakingRoom(found, pods, evidence.nowMs) ? markExpected({ ...found, state: 'waiting' }) : found;
+    return { ...diagnosis, state: 'broken', isExpected: undefined, waitsFor: cause?.waitsFor };
+  return isMakingRoom(diagnosis, pods, evidence.nowMs) ? markExpected({ ...diagnosis, state: 'waiting' }) : diagnosis;
 }
 
 async function diagnoseAutoscaled(evidence: Evidence, workload: Workload): Promise<Finding | undefined> {
@@ -123,8 +123,8 @@ async function diagnoseEvictions(evidence: Evidence, pods: readonly Pod[]): Prom
   const isRepeated = evicted.some(
     (pod) => timeOf(conditionOf(pod, 'DisruptionTarget')?.lastTransitionTime) <= newestMs,
   );
-  const found = await diagnosePods(evidence, evicted);
-  return found && (isRepeated && evicted.length > 1 ? found : { ...found, state: 'waiting' });
+  const diagnosis = await diagnosePods(evidence, evicted);
+  return diagnosis && (isRepeated && evicted.length > 1 ? diagnosis : { ...diagnosis, state: 'waiting' });
 }
 
 /**

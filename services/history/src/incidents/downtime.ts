@@ -38,16 +38,16 @@ export class Downtime {
     await this.#record(instance, { ...this.unobservedExit(instance), text, timeMs: this.#exitMs() });
   }
 
-  /** Returns an inferred exit step for a component that is known to have exited before `foundMs`. */
-  unobservedExit(name: string, foundMs = this.#context.telemetry.journal.run): ExitStep {
+  /** Returns an inferred exit step for a component that is known to have exited before `detectedAtMs`. */
+  unobservedExit(name: string, detectedAtMs = this.#context.telemetry.journal.run): ExitStep {
     return {
       kind: 'component.ended',
       subject: `component/${name}`,
       text: 'goes down at this time or earlier, while history-0 is down',
       causes: signalsTo(name),
       earliestMs: this.#lastRun.aliveMs,
-      timeMs: foundMs - 1,
-      latestMs: foundMs - 1,
+      timeMs: detectedAtMs - 1,
+      latestMs: detectedAtMs - 1,
       inferred: true,
     };
   }
@@ -56,7 +56,7 @@ export class Downtime {
    * Call this when a component's journal is first opened. `run` is the start time of its current process, and
    * `earlierRun` identifies the process that was seen before the downtime.
    */
-  found(name: string, run: number, earlierRun: number | string | undefined): void {
+  onJournalOpened(name: string, run: number, earlierRun: number | string | undefined): void {
     const { telemetry, sources } = this.#context;
     const { aliveMs, isWithoutDown } = this.#lastRun;
     if (run === earlierRun || run < (aliveMs ?? 0)) {

@@ -88,7 +88,7 @@ export async function watchSources(
   return {
     opened: (name, number) => {
       const isAlreadyKnown = downtime.hasClusterRunOn && isExitKnown(name);
-      if (!runs.has(name) && name !== self && !isAlreadyKnown) downtime.found(name, number, earlierRun(name));
+      if (!runs.has(name) && name !== self && !isAlreadyKnown) downtime.onJournalOpened(name, number, earlierRun(name));
       if (runs.has(name) && runs.get(name) !== number)
         for (const watch of watches) if (watch.name === name) watch.restarted(number);
       runs.set(name, number);

@@ -65,7 +65,7 @@ const traceField =
 
 /** Returns the first trace ID in a line. An all-zero ID counts as absent. */
 export function findTraceId(text: string): string | undefined {
-  const found = traceField.exec(text);
-  const id = found?.[1] ?? found?.[2];
+  const match = traceField.exec(text);
+  const id = match?.[1] ?? match?.[2];
   return id === undefined || /^0+$/.test(id) ? undefined : id.toLowerCase();
 }

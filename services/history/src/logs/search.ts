@@ -107,9 +107,9 @@ function addToHistogram(
 
 async function gapsOf(gaps: Gaps, selection: Selection): Promise<Gap[]> {
   const originOf = ({ origin, source }: LogGap): Origin => origin ?? { component: source };
-  const found = await gaps.find(selection, (gap) => gap.lane === 'logs' && selection.selects(originOf(gap)));
+  const matchingGaps = await gaps.find(selection, (gap) => gap.lane === 'logs' && selection.selects(originOf(gap)));
   const readable: Gap[] = [];
-  for (const gap of found) {
+  for (const gap of matchingGaps) {
     const { source, lane, count, timeMs } = gap;
     if (await selection.mayRead(originOf(gap))) readable.push({ source, lane, count, timeMs });
   }

@@ -35,13 +35,13 @@ export async function recordMessages({ world, folder }: RecorderContext): Promis
     methods: {
       messages: async (query): Promise<StoredMessages> => {
         query.reader.requireOperator('messages');
-        const found = [
+        const results = [
           await latestMessages(elections, query, electionsBytesMax),
           await latestMessages(lastMessages, query, lastMessagesBytesMax),
         ];
         return {
-          records: found.flatMap(({ records }) => records),
-          isTruncated: found.some(({ isTruncated }) => isTruncated),
+          records: results.flatMap(({ records }) => records),
+          isTruncated: results.some(({ isTruncated }) => isTruncated),
         };
       },
     },

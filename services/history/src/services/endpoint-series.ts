@@ -66,14 +66,14 @@ export class EndpointSeries {
 
   /** Returns each Service's changes in a period, preceded by its last change before the period. */
   within({ sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number }): Map<string, Point[]> {
-    const found = new Map<string, Point[]>();
+    const pointsByService = new Map<string, Point[]>();
     for (const [service, { points }] of this.#entries) {
       const before = points.findLastIndex(({ timeMs }) => timeMs < sinceMs);
       const first = points[before]?.isDeleted ? before + 1 : Math.max(before, 0);
       const wanted = points.slice(first).filter(({ timeMs }) => timeMs <= untilMs);
-      if (wanted.length > 0) found.set(service, wanted);
+      if (wanted.length > 0) pointsByService.set(service, wanted);
     }
-    return found;
+    return pointsByService;
   }
 
   #add(service: string, point: Point): void {

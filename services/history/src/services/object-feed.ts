@@ -1,7 +1,7 @@
 import { ApiError, isKubeObject, type KindInfo, type KubeObject } from '@kubelab/api';
 import { type Client, keyOf } from '@kubelab/client';
 import { aborted, type Timer } from '@kubelab/world';
-import { type FoundChange, recordOf } from '../changes/change-log.js';
+import { type StoredChange, recordOf } from '../changes/change-log.js';
 import type { RecorderContext } from '../recorder.js';
 
 /**
@@ -66,11 +66,11 @@ export class ObjectFeed {
     this.#timer?.cancel();
   }
 
-  take(found: FoundChange): void {
-    const { group, resource, revision, timeMs, type } = found.change;
+  take(foundChange: StoredChange): void {
+    const { group, resource, revision, timeMs, type } = foundChange.change;
     for (const [kind, known] of this.#known) {
       if (kind.resource !== resource || kind.group !== group) continue;
-      const { object } = recordOf(found);
+      const { object } = recordOf(foundChange);
       if (!isKubeObject(object)) return;
       const last = known.get(keyOf(object));
       // Compare times too: after an etcd restore, a later write can have a lower revision.

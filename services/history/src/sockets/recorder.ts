@@ -24,11 +24,11 @@ export async function recordSockets({ sockets }: RecorderContext): Promise<Recor
         reader.requireOperator('the sockets of pods');
         const namespace = readString(fields, 'namespace');
         const pod = readString(fields, 'pod');
-        const found = sockets.list(
+        const matchingPods = sockets.list(
           (key) => (!namespace || key.startsWith(`${namespace}/`)) && (!pod || `/${key}`.endsWith(`/${pod}`)),
         );
         let entries = 0;
-        const pods = found.filter(({ listening, flows }) => {
+        const pods = matchingPods.filter(({ listening, flows }) => {
           entries += 1 + listening.length + flows.length;
           return entries <= entriesMax;
         });

@@ -61,7 +61,7 @@ export class DelayDevice {
   /** Returns the index of the interface behind each address of the node's pods. */
   async podInterfaces(): Promise<ReadonlyMap<string, number>> {
     const indexes = await this.#indexes();
-    const found = new Map<string, number>();
+    const indexByAddress = new Map<string, number>();
     for (const cidr of this.#podCidrs) {
       // `10.64.1.2 dev kl-1234abcd0102 scope link src 10.64.1.1`
       const routes = await this.#run(`${ipOf(cidr)} -o route show root ${cidr}`);
@@ -69,10 +69,10 @@ export class DelayDevice {
         const index = indexes.get(device);
         // Use the first route, which has the lowest metric. After a simulated power-off, an address has a
         // second route that only resets old connections.
-        if (index !== undefined && !found.has(address)) found.set(address, index);
+        if (index !== undefined && !indexByAddress.has(address)) indexByAddress.set(address, index);
       }
     }
-    return found;
+    return indexByAddress;
   }
 
   async #indexes(): Promise<ReadonlyMap<string, number>> {

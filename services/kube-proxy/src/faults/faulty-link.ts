@@ -107,12 +107,12 @@ export class FaultyLink implements Link {
 
   /** Returns the faults in this direction, and counts their hits. */
   #faultsOf(direction: TrafficDirection): ActivePodFault[] {
-    const found = this.#dependencies.faults().filter((active) => this.#isAffected(active, direction));
-    for (const active of found.filter((candidate) => !this.#hitBy.has(candidate))) {
+    const matchingFaults = this.#dependencies.faults().filter((active) => this.#isAffected(active, direction));
+    for (const active of matchingFaults.filter((candidate) => !this.#hitBy.has(candidate))) {
       this.#hitBy.add(active);
       this.#dependencies.hit(active, this.#connection);
     }
-    return found;
+    return matchingFaults;
   }
 
   #isAffected(active: ActivePodFault, direction: TrafficDirection): boolean {

@@ -73,9 +73,9 @@ export class HandleStream implements TcpStream {
   }
 
   #address(method: 'getpeername' | 'getsockname'): SocketAddress {
-    const found: HandleAddress = {};
-    if (!this.#isClosed) this.#handle[method](found);
-    return { address: found.address ?? '', port: found.port ?? 0 };
+    const socketAddress: HandleAddress = {};
+    if (!this.#isClosed) this.#handle[method](socketAddress);
+    return { address: socketAddress.address ?? '', port: socketAddress.port ?? 0 };
   }
 
   start(reader: StreamReader): void {

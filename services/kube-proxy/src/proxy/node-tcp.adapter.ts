@@ -84,7 +84,7 @@ export const nodeTcp: NodeTcp | undefined = loadNodeTcp();
 function loadNodeTcp(): NodeTcp | undefined {
   const tcp = binding('tcp_wrap');
   const stream = binding('stream_wrap');
-  const found = {
+  const candidate = {
     Tcp: tcp.TCP,
     socketType: propertiesOf(tcp.constants).SOCKET,
     ConnectRequest: tcp.TCPConnectWrap,
@@ -94,7 +94,7 @@ function loadNodeTcp(): NodeTcp | undefined {
     readBytesOrError: stream.kReadBytesOrError,
     lastWriteWasAsync: stream.kLastWriteWasAsync,
   };
-  return isNodeTcp(found) ? found : undefined;
+  return isNodeTcp(candidate) ? candidate : undefined;
 }
 
 function binding(name: string): Record<string, unknown> {
@@ -107,8 +107,8 @@ function binding(name: string): Record<string, unknown> {
   }
 }
 
-function isNodeTcp(found: { readonly [name in keyof NodeTcp]: unknown }): found is NodeTcp {
-  const { Tcp, ConnectRequest, WriteRequest, ShutdownRequest, state, ...indexes } = found;
+function isNodeTcp(candidate: { readonly [name in keyof NodeTcp]: unknown }): candidate is NodeTcp {
+  const { Tcp, ConnectRequest, WriteRequest, ShutdownRequest, state, ...indexes } = candidate;
   return (
     [ConnectRequest, WriteRequest, ShutdownRequest].every((exported) => typeof exported === 'function') &&
     state instanceof Int32Array &&

@@ -52,16 +52,16 @@ const removedWarning = (path: string) => dataGapWarning(path, 'was removed or re
 async function* pack(source: Buffer, path: string, walk: WalkState): Parts {
   if (path.length > pathBytesMax)
     throw new Error(`a path is longer than ${pathBytesMax} bytes: ${quoteTarName(path.slice(0, 200))}...`);
-  const found = await lstat(source).catch(ignoreIfChanged(path));
-  if (found === undefined) return yield removedWarning(path);
-  if (found.isSymbolicLink()) {
+  const linkStats = await lstat(source).catch(ignoreIfChanged(path));
+  if (linkStats === undefined) return yield removedWarning(path);
+  if (linkStats.isSymbolicLink()) {
     const target = await readlink(source, 'latin1').catch(ignoreIfChanged(path));
     if (target === undefined) return yield removedWarning(path);
-    return yield* asHardLink(path, found, walk) ?? [
-      tarHeader({ ...headerOf(path, found), type: 'symlink', target }),
+    return yield* asHardLink(path, linkStats, walk) ?? [
+      tarHeader({ ...headerOf(path, linkStats), type: 'symlink', target }),
     ];
   }
-  if (!(found.isFile() || found.isDirectory()))
+  if (!(linkStats.isFile() || linkStats.isDirectory()))
     return yield {
       isGap: false,
       text: `${quoteTarName(path)} was skipped: it is a socket, a pipe or a device`,

@@ -128,10 +128,10 @@ class Unpacker {
   async #linkedFile({ path, target }: TarEntry): Promise<Buffer> {
     const parts = target.split('/');
     for (let length = this.#volume.split('/').length + 1; length <= parts.length; length += 1) {
-      const found = await lstat(this.#pathOf(parts.slice(0, length).join('/')));
+      const stats = await lstat(this.#pathOf(parts.slice(0, length).join('/')));
       // Only on Linux does link() never follow a symbolic link, which could lead out of the volume.
-      const isLinkable = found.isFile() || (found.isSymbolicLink() && process.platform === 'linux');
-      if (!(length < parts.length ? found.isDirectory() : isLinkable))
+      const isLinkable = stats.isFile() || (stats.isSymbolicLink() && process.platform === 'linux');
+      if (!(length < parts.length ? stats.isDirectory() : isLinkable))
         throw new TarError(
           `${quoteTarName(path)} is a hard link to something other than a file of its volume`,
         );

@@ -11,9 +11,9 @@ export function pluginSockets(registry: string): PluginSockets {
       const sockets = new Map<string, string>();
       for (const name of (await readdir(registry).catch(ignoring('ENOENT'))) ?? []) {
         const path = `${registry}/${name}`;
-        const found = name.startsWith('.') ? undefined : await stat(path).catch(ignoring('ENOENT'));
+        const stats = name.startsWith('.') ? undefined : await stat(path).catch(ignoring('ENOENT'));
         // The inode and mtime change when a restarted plugin recreates its socket.
-        if (found?.isSocket()) sockets.set(path, `${found.ino} ${found.mtimeMs}`);
+        if (stats?.isSocket()) sockets.set(path, `${stats.ino} ${stats.mtimeMs}`);
       }
       return sockets;
     },

@@ -62,9 +62,9 @@ export class Freezer {
     await world.disk.makeDirectory(this.#folder);
     for (let search = 0; search < searchesMax; search += 1) {
       const known = new Set(processes.map(keyOf));
-      const found = (await this.#processesOf(containers)).filter((process) => !known.has(keyOf(process)));
-      if (found.length === 0 && search > 0) return containers;
-      processes.push(...found);
+      const newProcesses = (await this.#processesOf(containers)).filter((process) => !known.has(keyOf(process)));
+      if (newProcesses.length === 0 && search > 0) return containers;
+      processes.push(...newProcesses);
       await writeRecord(world, path, { containers, processes });
       for (const process of processes) await world.processes.signal(process, 'SIGSTOP');
     }

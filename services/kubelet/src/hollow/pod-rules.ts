@@ -186,9 +186,9 @@ function matchesGlob(pattern: string | undefined, text: string): boolean {
   if (last === undefined) return text === first;
   let position = first.length;
   for (const part of middle) {
-    const found = text.indexOf(part, position);
-    if (found < 0) return false;
-    position = found + part.length;
+    const partIndex = text.indexOf(part, position);
+    if (partIndex < 0) return false;
+    position = partIndex + part.length;
   }
   return text.startsWith(first) && text.slice(position).endsWith(last);
 }

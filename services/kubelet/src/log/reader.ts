@@ -20,8 +20,8 @@ export class LogReader {
   /** Returns the next entries, or an empty list if there are none yet. */
   async next(): Promise<LogEntry[]> {
     for (;;) {
-      const found = await this.#read();
-      if (found.length > 0) return found;
+      const entries = await this.#read();
+      if (entries.length > 0) return entries;
       const later = (await partsOf(this.#world, this.#logPath)).find((part) => part > this.#part);
       if (later === undefined) return [];
       // Read the current file once more: it may have grown just before the log was rotated.
@@ -40,10 +40,10 @@ export class LogReader {
       const size = (await this.#file?.size()) ?? 0;
       const data = (await this.#file?.read(0, size)) ?? new Uint8Array();
       const whole = data.subarray(0, data.lastIndexOf(10) + 1);
-      const found = tailOffset(whole, left, part === parts.at(-1));
-      this.#offset = found.offset;
-      if (found.left === undefined) return;
-      left = found.left;
+      const tail = tailOffset(whole, left, part === parts.at(-1));
+      this.#offset = tail.offset;
+      if (tail.left === undefined) return;
+      left = tail.left;
     }
   }
 
@@ -81,8 +81,8 @@ export async function logTail(
   let text = '';
   try {
     await reader.seekTail(linesMax);
-    for (let found = await reader.next(); found.length > 0; found = await reader.next())
-      for (const { content } of found) text += decoder.decode(content, { stream: true });
+    for (let entries = await reader.next(); entries.length > 0; entries = await reader.next())
+      for (const { content } of entries) text += decoder.decode(content, { stream: true });
   } finally {
     await reader.close();
   }

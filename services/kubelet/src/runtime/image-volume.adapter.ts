@@ -19,10 +19,10 @@ export async function imageVolumeFolder(
   if (image === undefined) throw failure(reference, 'the image is gone');
   const top = image.rootfs ?? image.folder;
   if (top === undefined) throw failure(reference, 'this node has only a stand-in for it, without its files');
-  const found = await pathWithin(await realpath(top), Buffer.from(subPath).toString('latin1'));
-  const isFolder = found && isUtf8(found) && (await lstat(found).catch(() => undefined))?.isDirectory();
+  const resolvedPath = await pathWithin(await realpath(top), Buffer.from(subPath).toString('latin1'));
+  const isFolder = resolvedPath && isUtf8(resolvedPath) && (await lstat(resolvedPath).catch(() => undefined))?.isDirectory();
   if (!isFolder) throw failure(reference, `the subPath "${subPath}" is not a folder of the image`);
-  return found.toString();
+  return resolvedPath.toString();
 }
 
 /**

@@ -242,10 +242,10 @@ export class Inventory<Sandbox extends KnownSandbox> {
 
   /** Returns the status of the containers of one sandbox, or of all. */
   async statuses(podSandboxId?: string): Promise<ContainerStatus[]> {
-    const found = [...this.#containers].filter(
+    const matchingContainers = [...this.#containers].filter(
       ([, file]) => podSandboxId === undefined || file.podSandboxId === podSandboxId,
     );
-    const statuses = await Promise.all(found.map(([id]) => this.status(id)));
+    const statuses = await Promise.all(matchingContainers.map(([id]) => this.status(id)));
     return statuses.filter((status) => status !== undefined);
   }
 }

@@ -19,11 +19,11 @@ export async function readSandbox<Sandbox extends PodSandbox>(
 ): Promise<Sandbox | undefined> {
   // If both files exist, the node was temporarily downgraded to kubelab 0.4.0, which writes only
   // sandbox.json. That file is then newer and may have another pod address, so it is read first.
-  const found =
+  const storedSandbox =
     (await readRecord<Sandbox>(world, `${directory}/${defaultFile}`)) ??
     (await readRecord<Sandbox>(world, `${directory}/${userNamespaceFile}`));
   // The data directory may have been moved or copied since the record was written.
-  return found && { ...found, directory };
+  return storedSandbox && { ...storedSandbox, directory };
 }
 
 export async function writeSandbox(world: World, sandbox: PodSandbox): Promise<void> {

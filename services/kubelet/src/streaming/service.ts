@@ -86,10 +86,10 @@ async function runningContainer(
   runtime: ContainerRuntime,
   { uid, container }: SessionRequest,
 ): Promise<ContainerStatus> {
-  const found = (await runtime.ListContainers(uid)).find(
+  const containerStatus = (await runtime.ListContainers(uid)).find(
     ({ name, state }) => name === container && state === 'CONTAINER_RUNNING',
   );
-  if (found !== undefined) return found;
+  if (containerStatus !== undefined) return containerStatus;
   throw new WireError('notFound', `container not found ("${container}")`);
 }
 

@@ -126,8 +126,8 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   t.strictSame(readdirSync(`${directory}/log`), ['0', '1']);
   const reader = new LogReader(world, `${directory}/log`);
   let count = 0;
-  for (let found = await reader.next(); found.length > 0; found = await reader.next())
-    for (const { content, endsLine } of found) {
+  for (let entries = await reader.next(); entries.length > 0; entries = await reader.next())
+    for (const { content, endsLine } of entries) {
       if (endsLine) count += 1;
       if (endsLine && content.length === 100 && Number(Buffer.from(content).toString()) !== count)
         t.fail('lost');

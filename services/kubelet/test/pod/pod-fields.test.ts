@@ -140,17 +140,17 @@ function fieldName(type: string, field: string): string {
   return `${isShared ? 'Container' : short}.${field}`;
 }
 
-function fieldsBelow(type: FieldType, found = new Set<string>()): Set<string> {
-  if (type.is === 'list' || type.is === 'map') return fieldsBelow(type.of, found);
+function fieldsBelow(type: FieldType, fieldNames = new Set<string>()): Set<string> {
+  if (type.is === 'list' || type.is === 'map') return fieldsBelow(type.of, fieldNames);
   if (type.is === 'object')
     for (const field of objectType(type.name).values()) {
       if (isAlphaField(type.name, field)) continue; // Alpha fields are never stored.
       const name = fieldName(type.name, field.name);
-      found.add(name);
+      fieldNames.add(name);
       if (!(name in handledElsewhere) && !(name in refused) && !(name in unenforced))
-        fieldsBelow(field.type, found);
+        fieldsBelow(field.type, fieldNames);
     }
-  return found;
+  return fieldNames;
 }
 
 /** Adds the fields that are read by name to `reads`. Copying or serializing an object reads none of them. */
@@ -282,9 +282,9 @@ t.test('a pod with a field that is not supported gets a warning, and does not st
   for (const [index, [spec, text]] of [...Object.values(refused), ...refusedValues].entries()) {
     const name = `refused-${index}`;
     await reconcile(name, { containers: [], ...container({}), ...spec });
-    const found = events.get(name) ?? [];
-    const isRefused = found.some((event) => event.startsWith('Warning') && event.includes(text));
-    t.ok(isRefused && !found.some((event) => event.includes('Started')), text, { found });
+    const podEvents = events.get(name) ?? [];
+    const isRefused = podEvents.some((event) => event.startsWith('Warning') && event.includes(text));
+    t.ok(isRefused && !podEvents.some((event) => event.includes('Started')), text, { found: podEvents });
   }
 });
 

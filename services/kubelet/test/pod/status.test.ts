@@ -308,9 +308,9 @@ t.test('durations are written in Go format', async (t) => {
 });
 
 t.test('a status and its conditions report observedGeneration', async (t) => {
-  const found = status({ ...pod(), metadata: { name: 'p', generation: 3 } }, {});
+  const result = status({ ...pod(), metadata: { name: 'p', generation: 3 } }, {});
   t.strictSame(
-    new Set([found, ...(found.conditions ?? [])].map((part) => part.observedGeneration)),
+    new Set([result, ...(result.conditions ?? [])].map((part) => part.observedGeneration)),
     new Set([3]),
   );
 });

@@ -41,8 +41,8 @@ class FakeSources implements EnvSources {
   persistentVolume = async (name: string) => this.#object(this.volumes.get(name), name);
   serviceAccountToken = async ({ audience }: { audience?: string | undefined }) => `token for ${audience}`;
 
-  #object(found: object | undefined, name: string) {
-    return found === undefined ? undefined : { apiVersion: 'v1', kind: 'X', metadata: { name }, ...found };
+  #object(fields: object | undefined, name: string) {
+    return fields === undefined ? undefined : { apiVersion: 'v1', kind: 'X', metadata: { name }, ...fields };
   }
 }
 
@@ -336,10 +336,10 @@ t.test('PVCs of the local provisioner follow a moved or copied data folder', asy
     const spec = { hostPath: { path: `${directory}/old/${name}` } };
     sources.claims.set('disk', { spec: { volumeName: name }, status: { phase: 'Bound' } });
     sources.volumes.set(name, { metadata: { name, annotations }, spec });
-    const found = await setUpVolumes(world, pod, sandbox, sources, {
+    const volumePaths = await setUpVolumes(world, pod, sandbox, sources, {
       localVolumeDirectory: `${directory}/new`,
     });
-    return found.get('data')?.slice(directory.length);
+    return volumePaths.get('data')?.slice(directory.length);
   };
   for (const path of ['new/pvc-moved', 'new/pvc-copied', 'old/pvc-copied'])
     await mkdir(`${directory}/${path}`, { recursive: true });
@@ -413,8 +413,8 @@ t.test('subPath and subPathExpr cannot leave their volume', async (t) => {
   t.match(mountsFor({ readOnly: true, recursiveReadOnly: 'Enabled' }), [{ recursiveReadOnly: true }]);
   const ifPossible = mount({ readOnly: true, recursiveReadOnly: 'IfPossible' });
   for (const recursiveReadOnlyMounts of [true, false]) {
-    const [found] = mountsOf(ifPossible, [], new Map([['v', '/host']]), {}, { recursiveReadOnlyMounts });
-    t.equal(found?.recursiveReadOnly === true, recursiveReadOnlyMounts);
+    const [resolvedMount] = mountsOf(ifPossible, [], new Map([['v', '/host']]), {}, { recursiveReadOnlyMounts });
+    t.equal(resolvedMount?.recursiveReadOnly === true, recursiveReadOnlyMounts);
   }
   for (const subPath of ['../x', 'a/../../x', '/etc'])
     t.throws(() => mountsFor({ subPath }), { name: 'ConfigError' });

@@ -340,12 +340,12 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       const recorded = await recordedProcess(world, `${folder}/init`);
       return recorded?.startToken === init.startToken ? undefined : recorded;
     };
-    let found = await findNewProcess();
-    for (let n = 0; n < 1_000 && found === undefined; n += 1) {
+    let newProcess = await findNewProcess();
+    for (let n = 0; n < 1_000 && newProcess === undefined; n += 1) {
       await world.timers.sleep(25);
-      found = await findNewProcess();
+      newProcess = await findNewProcess();
     }
-    t.ok(found, 'a new process runs');
+    t.ok(newProcess, 'a new process runs');
     await pod.ready();
   });
 

@@ -28,11 +28,11 @@ export const nodeFacilities: readonly Behaviour[] = [
             }),
           ],
         }).output();
-      const found = await Promise.all([
+      const outputs = await Promise.all([
         createPod('volume', { sizeLimit: '100Mi' }, {}),
         createPod('pod', {}, { memory: '64Mi' }),
       ]);
-      assert.deepEqual(found, ['2000\n100\n', '2000\n64\n']);
+      assert.deepEqual(outputs, ['2000\n100\n', '2000\n64\n']);
       await node.dropPods();
       const isMounted = async () =>
         (await readFile('/proc/self/mountinfo', 'utf8')).includes(`uid-${prefix}-`);

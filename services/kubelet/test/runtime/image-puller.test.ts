@@ -15,16 +15,16 @@ const waitingState = (kubelet: VirtualKubelet, name: string) => main(kubelet.pod
 function setUp(pull: (image: string, auth: AuthConfig | undefined) => Promise<void>) {
   const kubelet = virtualKubelet();
   const { runtime } = kubelet;
-  const found = { entrypoint: [], env: {}, workingDir: '', sizeBytes: 1234 };
+  const pulledImage = { entrypoint: [], env: {}, workingDir: '', sizeBytes: 1234 };
   const present = new Set<string>();
   const pulls: (string | undefined)[] = [];
-  runtime.ImageStatus = async (name) => (present.has(name) ? found : undefined);
+  runtime.ImageStatus = async (name) => (present.has(name) ? pulledImage : undefined);
   Object.assign(runtime, {
     PullImage: async (name: string, auth?: AuthConfig) => {
       pulls.push(auth?.username);
       await pull(name, auth);
       present.add(name);
-      return found;
+      return pulledImage;
     },
   });
   return { kubelet, pulls };

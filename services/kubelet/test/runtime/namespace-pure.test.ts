@@ -87,13 +87,13 @@ t.test('files that other users cannot read are hidden, except those that contain
   });
   for (const path of ['etc/a key', 'etc/ssl', 'opt/a key', 'opt/secrets', 'opt/node'])
     chmodSync(`${top}/${path}`, 0o700);
-  const found = await privateFiles(world, {
+  const hiddenPaths = await privateFiles(world, {
     configuration: `${top}/etc`,
     programs: [`${top}/opt`, `${top}/missing`],
     needed: [`${top}/opt/node/bin`],
   });
-  t.strictSame(found.files, [`${top}/etc/a key`]);
-  t.strictSame(found.directories, [`${top}/etc/ssl`, `${top}/opt/secrets`]);
+  t.strictSame(hiddenPaths.files, [`${top}/etc/a key`]);
+  t.strictSame(hiddenPaths.directories, [`${top}/etc/ssl`, `${top}/opt/secrets`]);
 });
 
 t.test('each node has distinct interface and cgroup names', async (t) => {

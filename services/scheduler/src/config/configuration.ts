@@ -156,14 +156,14 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
     // Plugins that are both inherited from multiPoint and enabled explicitly run first.
     const overriding = explicit.filter((name) => inherited.includes(name));
     const names = new Set([...overriding, ...inherited, ...explicit]);
-    const found: Plugin[] = [];
+    const pointPlugins: Plugin[] = [];
     for (const name of names) {
       const plugin = instances.get(name);
-      if (plugin !== undefined && implementsPoint(plugin, point)) found.push(plugin);
+      if (plugin !== undefined && implementsPoint(plugin, point)) pointPlugins.push(plugin);
       else if (explicit.includes(name))
         throw new ConfigError(`profile ${schedulerName}: plugin ${name} does not extend ${point}`);
     }
-    return found;
+    return pointPlugins;
   };
   const plugins = {
     preEnqueue: pluginsAt('preEnqueue'),

@@ -141,13 +141,13 @@ export class DeviceSearch {
         `${request}: asks for all devices, but resource pool ${id} is currently ${state}`,
       );
     }
-    const found = devices.filter(
+    const matchingDevices = devices.filter(
       (offered) =>
         (wantsAll || this.#isAvailable(alternative, offered)) && matchesDevice(alternative, offered),
     );
-    if (duplicate === undefined || found[0] === undefined) return found;
+    if (duplicate === undefined || matchingDevices[0] === undefined) return matchingDevices;
     throw new AllocationError(
-      `pool ${found[0].slice.pool.name} is invalid: duplicate device name ${duplicate}`,
+      `pool ${matchingDevices[0].slice.pool.name} is invalid: duplicate device name ${duplicate}`,
     );
   }
 }

@@ -97,12 +97,12 @@ export class NodeInfo {
   /** Removes a pod by its key. Returns false if the node does not have it. */
   removePod(key: string): boolean {
     const index = this.pods.findIndex((info) => info.key === key);
-    const found = this.pods[index];
-    if (found === undefined) return false;
+    const removedPod = this.pods[index];
+    if (removedPod === undefined) return false;
     this.pods.splice(index, 1);
     this.podCount -= 1;
-    this.#updateTotals(found, -1);
-    if (found.hostPorts.length > 0) this.hostPorts = this.pods.flatMap(({ hostPorts }) => hostPorts);
+    this.#updateTotals(removedPod, -1);
+    if (removedPod.hostPorts.length > 0) this.hostPorts = this.pods.flatMap(({ hostPorts }) => hostPorts);
     return true;
   }
 

@@ -110,9 +110,9 @@ function selectBestNode(
     } else if (total === highest) ties += 1;
   }
   let tiesToSkip = ties > 1 ? random.int(ties) : 0;
-  let found = totals.indexOf(highest);
-  for (; tiesToSkip > 0; tiesToSkip -= 1) found = totals.indexOf(highest, found + 1);
-  const node = nodes[found];
+  let bestIndex = totals.indexOf(highest);
+  for (; tiesToSkip > 0; tiesToSkip -= 1) bestIndex = totals.indexOf(highest, bestIndex + 1);
+  const node = nodes[bestIndex];
   if (node === undefined) throw new Error('there is no node to choose from');
   return node;
 }

@@ -44,7 +44,7 @@ export function isBound(claim: PersistentVolumeClaim): boolean {
 
 /** Returns the pod's PVCs, or an error message, worded as in Kubernetes, if a PVC is missing or unusable. */
 export function claimsOf(pod: Pod, listers: Pick<Listers, 'claims'>): PersistentVolumeClaim[] | string {
-  const found: PersistentVolumeClaim[] = [];
+  const podClaims: PersistentVolumeClaim[] = [];
   for (const { name, ephemeral } of claimNames(pod)) {
     const claim = listers.claims.get(`${pod.metadata.namespace ?? ''}/${name}`);
     if (claim === undefined) {
@@ -61,9 +61,9 @@ export function claimsOf(pod: Pod, listers: Pick<Listers, 'claims'>): Persistent
     );
     if (ephemeral && isOwnedByPod !== true)
       return `PVC ${pod.metadata.namespace ?? ''}/${name} was not created for pod ${pod.metadata.namespace ?? ''}/${pod.metadata.name} (pod is not owner)`;
-    found.push(claim);
+    podClaims.push(claim);
   }
-  return found;
+  return podClaims;
 }
 
 /** Returns whether the claim gets a volume only after its first pod has been scheduled. */

@@ -31,9 +31,9 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
     name,
     preFilter: ({ pod, claims }) => {
       if (claims.length === 0) return undefined;
-      const found = claimsOf(pod, listers);
-      if (typeof found === 'string') return { refused: unresolvable(name, found) };
-      const names = found.filter(isBound).map(({ spec }) => spec?.volumeName ?? '');
+      const pvcs = claimsOf(pod, listers);
+      if (typeof pvcs === 'string') return { refused: unresolvable(name, pvcs) };
+      const names = pvcs.filter(isBound).map(({ spec }) => spec?.volumeName ?? '');
       const missing = names.find((volume) => listers.volumes.get(volume) === undefined);
       if (missing !== undefined)
         return { refused: unresolvable(name, `persistentvolume "${missing}" not found`) };

@@ -109,8 +109,8 @@ export class NetworkClient {
   }
 
   #resolverOption(name: string, fallback: number): number {
-    const found = this.#options.dns?.options.find((option) => option.startsWith(`${name}:`));
-    const value = found?.slice(name.length + 1) ?? '';
+    const optionText = this.#options.dns?.options.find((option) => option.startsWith(`${name}:`));
+    const value = optionText?.slice(name.length + 1) ?? '';
     return /^\d{1,2}$/.test(value) ? Number(value) : fallback;
   }
 

@@ -65,7 +65,7 @@ const find: Program = (task, args) => {
   );
   const depthOf = (name: string) => name.split('/').filter(Boolean).length;
   const typeOf = (name: string) => (task.system.files.read(pathOf(task, name)) === undefined ? 'd' : 'f');
-  const found = (options.words.length === 0 ? ['.'] : options.words)
+  const matchingPaths = (options.words.length === 0 ? ['.'] : options.words)
     .flatMap((top) =>
       treeOf(task, top).filter(
         (name) => depthOf(name) - depthOf(top) <= options.number('maxdepth', name.length),
@@ -73,7 +73,7 @@ const find: Program = (task, args) => {
     )
     .filter((name) => options.all('type').every((type) => type === typeOf(name)))
     .filter((name) => options.all('name').every((pattern) => matchesWildcards(pattern, baseName(name))));
-  return printLines(task, found);
+  return printLines(task, matchingPaths);
 };
 
 /**

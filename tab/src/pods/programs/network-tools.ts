@@ -101,10 +101,10 @@ async function addressesOf(task: Task, name = ''): Promise<{ name: string; data:
     return [{ name, data: name.replace('localhost', '127.0.0.1') }];
   const lookup = await task.system.client.lookup(name, 'A');
   task.signal.throwIfAborted();
-  const found =
+  const records =
     lookup.outcome === 'found' ? lookup.answers.flatMap((answer) => (answer.type === 'A' ? answer : [])) : [];
-  if (found.length === 0) throw new ProgramError(`bad address '${name}'`);
-  return found;
+  if (records.length === 0) throw new ProgramError(`bad address '${name}'`);
+  return records;
 }
 
 /**

@@ -76,12 +76,12 @@ const time: Program = async (task, command) => {
 };
 
 const which: Program = (task, names) => {
-  const found = names.filter((name) => programNamed(task, name) !== undefined);
+  const knownNames = names.filter((name) => programNamed(task, name) !== undefined);
   printLines(
     task,
-    found.map((name) => `/bin/${name}`),
+    knownNames.map((name) => `/bin/${name}`),
   );
-  return found.length === names.length ? 0 : 1;
+  return knownNames.length === names.length ? 0 : 1;
 };
 
 export const runners: Readonly<Record<string, Program>> = {

@@ -62,16 +62,16 @@ function assign(group: PodGroup, needed: number, nodes: readonly PlannedNode[]):
   // instead.
   const listed = terms.flat().filter(({ key, operator }) => operator === 'In' && apart.includes(key));
   const wanted = Math.max(needed, ...listed.map(({ values }) => 2 * (values?.length ?? 0)));
-  let found = 0;
+  let assignedCount = 0;
   for (const node of nodes) {
-    if (found >= wanted) return;
+    if (assignedCount >= wanted) return;
     const fits = terms.some((term) => {
-      const labels = Object.fromEntries(term.flatMap((requirement) => labelFor(requirement, found)));
+      const labels = Object.fromEntries(term.flatMap((requirement) => labelFor(requirement, assignedCount)));
       return tryLabels(node, { ...labels, ...spec.nodeSelector }, [...node.groups, group]);
     });
     if (!fits) continue;
     node.groups.push(group);
-    found += 1;
+    assignedCount += 1;
   }
 }
 

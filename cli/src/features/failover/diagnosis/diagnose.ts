@@ -57,9 +57,9 @@ export function diagnose(result: CaseResult, lines: readonly string[], evidence:
     const candidates = rule(row)
       .filter(({ explains }) => explains?.length !== 0)
       .sort((a, b) => (b.explains?.length ?? 0) - (a.explains?.length ?? 0));
-    const found = weigh(row, mergeRepeated(candidates));
-    const explained = new Set(found.flatMap(({ explains = [] }) => explains));
-    findings.push(...found);
+    const ruleFindings = weigh(row, mergeRepeated(candidates));
+    const explained = new Set(ruleFindings.flatMap(({ explains = [] }) => explains));
+    findings.push(...ruleFindings);
     row = { ...row, symptoms: row.symptoms.filter((symptom) => !explained.has(symptom)) };
   }
   if (findings.length === 0 || row.symptoms.length > fullRow.symptoms.length / 2)

@@ -55,11 +55,11 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
     const services = await inNamespaces('Services', (name) => readServices(session, evidence, pods, name));
     return [{ services, why: await inNamespaces('Findings', (name) => readFindings(evidence, name)) }];
   });
-  const [found = { services: [], why: [] }] = await readOrRecordGap('Logs and Services', reading);
+  const [liveEvidence = { services: [], why: [] }] = await readOrRecordGap('Logs and Services', reading);
   return {
     workloads: await inNamespaces('Workloads', (name) => readWorkloads(session, name)),
     budgets: await inNamespaces('PodDisruptionBudgets', (name) => readBudgets(session, name)),
-    ...found,
+    ...liveEvidence,
     pods: pods.map((pod) => podRecord(pod, logs.get(pod) ?? [])),
     endpoints,
     nodes,

@@ -145,14 +145,14 @@ function requireWorkload(
   // An operator may create the workload for a custom resource.
   if (objects.some((object) => builtInKind(object) === undefined)) return;
   const wanted = `${kind.kind} ${namespace}/${name}`;
-  const found = objects
+  const definedWorkloads = objects
     .filter((object) => workloadKinds.includes(object.kind))
     .map((object) => `${object.kind} ${object.metadata.namespace ?? namespace}/${object.metadata.name}`);
-  if (!found.includes(wanted))
+  if (!definedWorkloads.includes(wanted))
     throw fieldError(
       root,
       'workload',
-      `the manifests have no ${wanted}; they have ${found.join(', ') || 'no workload'}`,
+      `the manifests have no ${wanted}; they have ${definedWorkloads.join(', ') || 'no workload'}`,
     );
 }
 

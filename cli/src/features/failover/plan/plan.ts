@@ -42,10 +42,10 @@ interface Source extends ManifestSource {
 
 /** Rejects with UsageError, UserFileError or DiskError. */
 export async function derivePlan(context: ManifestContext, request: PlanRequest): Promise<string> {
-  const { layouts: found, patches, alternatives } = await findSources(context.disk, request.app);
+  const { layouts: foundSources, patches, alternatives } = await findSources(context.disk, request.app);
   if (alternatives.length > 0)
     throw ambiguousSourceError('the folder has several overlays', alternatives, request);
-  const sources = await readSources({ ...context, namespace: request.namespace }, found, request);
+  const sources = await readSources({ ...context, namespace: request.namespace }, foundSources, request);
   const layouts = sources.filter((source) => !isVariant(source, sources, request.app));
   requireDistinct(layouts, request);
   const manifestObjects = layouts.flatMap((source) => source.objects);

@@ -33,15 +33,15 @@ export interface Sources {
 export async function findSources(disk: Disk, path: string): Promise<Sources> {
   const root = await detectSource(disk, path);
   if (root.type !== 'folder') return { layouts: [root], patches: [], alternatives: [] };
-  const found = await walk(disk, path);
+  const foundSources = await walk(disk, path);
   const includes = new Map<string, string[]>();
-  for (const { type, path } of found) {
+  for (const { type, path } of foundSources) {
     if (type === 'kustomization') includes.set(path, await includedBy(disk, path));
   }
   const included = [...includes.values()].flat();
   const layouts: ManifestSource[] = [];
   const patches: string[] = [];
-  for (const layout of found.filter(({ path }) => !included.includes(path))) {
+  for (const layout of foundSources.filter(({ path }) => !included.includes(path))) {
     layouts.push(...(layout.type === 'folder' ? await plainSources(disk, layout, patches) : [layout]));
   }
   const basesOf = (overlay: string): string[] =>
@@ -54,7 +54,7 @@ export async function findSources(disk: Disk, path: string): Promise<Sources> {
 }
 
 async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
-  const found: ManifestSource[] = [];
+  const foundSources: ManifestSource[] = [];
   const visit = async (path: string, depth: number): Promise<void> => {
     const names = await entriesOf(disk, path).catch(ifInaccessible);
     if (names === undefined) return;
@@ -62,7 +62,7 @@ async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
     const isKubelab = names.includes('kubelab.cmd');
     if (depth > 0 && (isKubelab || ignoredFolder.test(basename(path)))) return;
     const layout = await detectSource(disk, path);
-    if (found.push(layout) > foldersMax || depth > depthMax)
+    if (foundSources.push(layout) > foldersMax || depth > depthMax)
       throw new UserFileError(
         { file: root },
         'there are too many subfolders; pass the folder of the manifests to --app',
@@ -73,7 +73,7 @@ async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
     }
   };
   await visit(root, 0);
-  return found;
+  return foundSources;
 }
 
 /** Ignores a path that cannot be read, such as a dangling link or the data of a database container. */

@@ -114,10 +114,10 @@ export class FaultPhase {
       const missing = this.#nodes.find((name) => !ready.some(({ metadata }) => metadata.name === name));
       const incomplete = missing ? `${missing} is not Ready` : await applicationObstacle(session);
       readySinceMs = incomplete === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
-      const found = readySinceMs === undefined ? incomplete : await this.#client.healthObstacle(readySinceMs);
-      if (found !== undefined && session.test.isStrict && (await shouldGiveUp()))
-        throw this.#recoveryFailure(found, startedMs);
-      return found;
+      const currentObstacle = readySinceMs === undefined ? incomplete : await this.#client.healthObstacle(readySinceMs);
+      if (currentObstacle !== undefined && session.test.isStrict && (await shouldGiveUp()))
+        throw this.#recoveryFailure(currentObstacle, startedMs);
+      return currentObstacle;
     };
     const allowedMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyMs : 0;
     const obstacle = await pollUntilClear(session, findObstacle, Math.max(session.test.timeoutMs, allowedMs));

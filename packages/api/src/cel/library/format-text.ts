@@ -38,9 +38,9 @@ export function formatText(text: string, values: readonly Value[]): string {
 const parseError = (why: string) => new EvaluationError(`could not parse formatting string: ${why}`);
 
 function wrongTypeError(clause: string, wanted: string, value: Value): EvaluationError {
-  const found = typeNameOf(value);
+  const actualType = typeNameOf(value);
   return new EvaluationError(
-    `error during formatting: ${clause} clause can only be used on ${wanted}, was given ${found}`,
+    `error during formatting: ${clause} clause can only be used on ${wanted}, was given ${actualType}`,
   );
 }
 

@@ -10,7 +10,7 @@ function extremumFunctions(name: string, isBetter: (a: Value, b: Value) => boole
   const ofList = (list: readonly Value[]) => {
     const [first, ...others] = list;
     if (first === undefined) throw new EvaluationError(`math.@${name}(list) argument must not be empty`);
-    return others.reduce((found, candidate) => (isBetter(candidate, found) ? candidate : found), first);
+    return others.reduce((best, candidate) => (isBetter(candidate, best) ? candidate : best), first);
   };
   const title = name === 'min' ? 'least' : 'greatest';
   const ofPair = (a: Value, b: Value) => ofList([a, b]);

@@ -60,14 +60,14 @@ const formats: readonly NamedFormat[] = [
 export const namedFormatLibrary: Library = [
   ...formats.map((format) => declare(`format.${format.name}(): ${type}`, () => format)),
   declare(`format.named(string): optional<${type}>`, (name: string) => {
-    const found = formats.find((format) => format.name === name);
-    return found === undefined ? Optional.none : new Optional(found);
+    const namedFormat = formats.find((format) => format.name === name);
+    return namedFormat === undefined ? Optional.none : new Optional(namedFormat);
   }),
   declare(
     `${type}->validate(string): optional<list<string>>`,
     ({ problems }: NamedFormat, text: string) => {
-      const found = problems(text);
-      return found.length === 0 ? Optional.none : new Optional([...found]);
+      const messages = problems(text);
+      return messages.length === 0 ? Optional.none : new Optional([...messages]);
     },
     patternCost(([format = null]) => (format instanceof NamedFormat ? format.patternSize : 0)),
   ),

@@ -23,16 +23,16 @@ function element(container: Value, key: Value): Value | undefined {
 }
 
 function elementOrError(container: Value, key: Value): Value {
-  const found = element(container, key);
-  if (found !== undefined) return found;
+  const item = element(container, key);
+  if (item !== undefined) return item;
   const shown = key instanceof Uint ? String(key.value) : String(key);
   throw new EvaluationError(`${isList(container) ? 'index out of bounds' : 'no such key'}: ${shown}`);
 }
 
 function optionalElement(container: Value, key: Value): Optional {
   const inner = container instanceof Optional ? container.value : container;
-  const found = inner === undefined ? undefined : element(inner, key);
-  return found === undefined ? Optional.none : new Optional(found);
+  const item = inner === undefined ? undefined : element(inner, key);
+  return item === undefined ? Optional.none : new Optional(item);
 }
 
 export function isZero(value: Value): boolean {

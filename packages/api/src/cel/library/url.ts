@@ -45,13 +45,13 @@ function parseUrl(text: string): URL {
 
 function queryOf({ url, text }: Url): EntryMap {
   const query = url?.searchParams ?? new URLSearchParams(/^[^?#]*(\?[^#]*)/.exec(text)?.[1]);
-  const found = new Map<string, string[]>();
+  const valuesByKey = new Map<string, string[]>();
   for (const [key, value] of query) {
-    const values = found.get(key);
-    if (values === undefined) found.set(key, [value]);
+    const values = valuesByKey.get(key);
+    if (values === undefined) valuesByKey.set(key, [value]);
     else values.push(value);
   }
-  return new EntryMap(found);
+  return new EntryMap(valuesByKey);
 }
 
 /** Kubernetes' CEL library for URLs, such as `url(self.address).getHost()`. */

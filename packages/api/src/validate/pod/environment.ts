@@ -69,7 +69,7 @@ export function checkEnvironment(container: Cursor<Container>): void {
   for (const source of container.each('envFrom')) {
     source.given('prefix')?.format(variableName);
     const references = [source.given('configMapRef'), source.given('secretRef')].filter(
-      (found) => found !== undefined,
+      (reference) => reference !== undefined,
     );
     for (const reference of references) reference.need('name')?.format(asPrefix(dnsSubdomain));
     if (references.length === 0)

@@ -67,7 +67,7 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     const labelsOf = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
     const known = { labelsOf, equivalents: this.#equivalents };
-    const found: Bound<P, B>[] = [];
+    const matches: Bound<P, B>[] = [];
     for (const policy of byName(await this.#lookup.all<P>(this.#policyKind))) {
       const policyBindings = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name);
       const { matchConstraints = {} } = policy.spec ?? {};
@@ -80,10 +80,10 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
           matchResources === undefined ||
           (await selectedKind(attributes, matchCriteriaOf(matchResources), known)) !== undefined
         )
-          found.push({ policy, binding, as });
+          matches.push({ policy, binding, as });
       }
     }
-    return found;
+    return matches;
   }
 
   /** Returns the values of all CEL variables except `object`, `oldObject`, `params` and `variables`. */
@@ -123,8 +123,8 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     const namespace = kind.namespaced ? (paramRef.namespace ?? object.metadata.namespace ?? '') : '';
     if (kind.namespaced && namespace === '')
       return 'cannot use namespaced paramRef in policy binding that matches cluster-scoped resources';
-    const found = await this.#find(kind, namespace, paramRef);
-    if (found.length > 0) return found;
+    const paramObjects = await this.#find(kind, namespace, paramRef);
+    if (paramObjects.length > 0) return paramObjects;
     if (paramRef.parameterNotFoundAction === 'Allow') return [];
     return 'no params found for policy binding with `Deny` parameterNotFoundAction';
   }

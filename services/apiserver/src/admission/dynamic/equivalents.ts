@@ -7,9 +7,9 @@ import type { GroupVersion } from '../../request/group-version.js';
  */
 export class Equivalents {
   readonly #groupVersions: () => readonly GroupVersion[];
-  /** The served groups and versions for which `#found` was computed. */
+  /** The served groups and versions for which `#cache` was computed. */
   #seen: readonly GroupVersion[] = [];
-  #found = new Map<string, readonly KindInfo[]>();
+  #cache = new Map<string, readonly KindInfo[]>();
 
   constructor(groupVersions: () => readonly GroupVersion[]) {
     this.#groupVersions = groupVersions;
@@ -17,16 +17,16 @@ export class Equivalents {
 
   of(kind: KindInfo): readonly KindInfo[] {
     const all = this.#groupVersions();
-    if (all !== this.#seen) this.#found = new Map();
+    if (all !== this.#seen) this.#cache = new Map();
     this.#seen = all;
-    const known = this.#found.get(kind.schema);
+    const known = this.#cache.get(kind.schema);
     if (known !== undefined) return known;
     const storage = storageOf(kind);
-    const found = all
+    const otherVersions = all
       .flatMap(({ kinds }) => kinds)
       .filter((other) => other !== kind && storageOf(other) === storage);
-    this.#found.set(kind.schema, found);
-    return found;
+    this.#cache.set(kind.schema, otherVersions);
+    return otherVersions;
   }
 }
 

@@ -86,7 +86,7 @@ async function invocationsOf(
   attributes: Attributes,
   { selected, failures }: { readonly selected: readonly BoundPolicy[]; readonly failures: Failure[] },
 ): Promise<Invocation[]> {
-  const found: Invocation[] = [];
+  const invocations: Invocation[] = [];
   for (const selection of selected) {
     const params = await policies.params(attributes, selection);
     if (typeof params === 'string')
@@ -101,10 +101,10 @@ async function invocationsOf(
         const key = [selection.policy.metadata.name, selection.binding.metadata.name, namespace, name].join(
           '/',
         );
-        found.push({ ...selection, params: object, key });
+        invocations.push({ ...selection, params: object, key });
       }
   }
-  return found;
+  return invocations;
 }
 
 function recordFailure(

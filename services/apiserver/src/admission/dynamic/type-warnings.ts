@@ -50,13 +50,13 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
     return { kind, environment: new CelEnvironment({ variables: withVariables(known, variables) }) };
   });
   const warn = (fieldRef: string, expression = ''): ExpressionWarning[] => {
-    const found = checked.flatMap(({ kind: { group, version, kind }, environment }) => {
+    const messages = checked.flatMap(({ kind: { group, version, kind }, environment }) => {
       const compiled = expression === '' ? undefined : compile(environment, expression);
       return compiled instanceof CompileError
         ? [`${group}/${version}, Kind=${kind}: ${compiled.message}\n`]
         : [];
     });
-    return found.length === 0 ? [] : [{ fieldRef, warning: found.join('\n') }];
+    return messages.length === 0 ? [] : [{ fieldRef, warning: messages.join('\n') }];
   };
   return validations.flatMap(({ expression, messageExpression }, index) => [
     ...warn(`spec.validations[${index}].expression`, expression),
@@ -100,18 +100,18 @@ function kindOf({ customKind }: Served, apiVersion = '', kind = ''): KindInfo | 
 
 /** Returns the kinds that rules name without wildcards, sorted like in Kubernetes. */
 function kindsIn(rules: readonly NamedRuleWithOperations[], { groupVersions }: Served): KindInfo[] {
-  const found = new Set<KindInfo>();
+  const matchedKinds = new Set<KindInfo>();
   for (const { apiGroups = [], apiVersions = [], resources = [] } of rules) {
     if ([...apiGroups, ...apiVersions].some((name) => name.includes('*'))) continue;
     const named = groupVersions()
       .filter(({ group, version }) => apiGroups.includes(group) && apiVersions.includes(version))
       .flatMap(({ kinds }) => kinds.filter(({ resource }) => resources.includes(resource)))
       .slice(0, kindsMax);
-    for (const kind of named) found.add(kind);
+    for (const kind of named) matchedKinds.add(kind);
     if (named.length === kindsMax) break;
   }
   const keyOf = ({ group, version, kind }: KindInfo) => `${group}/${version}/${kind}`;
-  return [...found].sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+  return [...matchedKinds].sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }
 
 type Scalar = Extract<FieldType, { is: 'scalar' }>['scalar'];

@@ -23,8 +23,8 @@ export function persistentVolumeClaimResize({ storage }: PluginDependencies): Ad
         throw refuse('Only bound persistent volume claims can be expanded');
       const name =
         metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
-      const found = name === '' ? undefined : await lookup.get<StorageClass>(storageClassKind, '', name);
-      if (found?.allowVolumeExpansion === true) return;
+      const storageClass = name === '' ? undefined : await lookup.get<StorageClass>(storageClassKind, '', name);
+      if (storageClass?.allowVolumeExpansion === true) return;
       throw refuse(
         'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize',
       );

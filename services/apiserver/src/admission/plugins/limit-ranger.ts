@@ -44,10 +44,10 @@ export function limitRanger({ storage }: PluginDependencies): AdmissionPlugin {
       if ((!isPod && !isClaim) || object.metadata.deletionTimestamp !== undefined) return;
       for (const range of await rangesOf(attributes)) {
         const limits = range.spec?.limits ?? [];
-        const found = isPod
+        const rangeViolations = isPod
           ? podViolations(object as Pod, limits)
           : claimViolations(object as PersistentVolumeClaim, limits);
-        const messages = [...new Set(found)];
+        const messages = [...new Set(rangeViolations)];
         if (messages.length === 0) continue;
         const why = messages.length === 1 ? (messages[0] ?? '') : `[${messages.join(', ')}]`;
         throw statusErrors.forbidden(kind, object.metadata.name, why);

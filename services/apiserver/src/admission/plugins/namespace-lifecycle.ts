@@ -20,9 +20,9 @@ export function namespaceLifecycle({ storage }: PluginDependencies): AdmissionPl
       const { namespace = '' } = object.metadata;
       const name = shownName(object.metadata);
       if (operation !== 'CREATE' || !kind.namespaced) return;
-      const found = await lookup.get(namespaceKind, '', namespace);
-      if (found === undefined) throw statusErrors.notFound(namespaceKind, namespace);
-      if (found.metadata.deletionTimestamp === undefined) return;
+      const namespaceObject = await lookup.get(namespaceKind, '', namespace);
+      if (namespaceObject === undefined) throw statusErrors.notFound(namespaceKind, namespace);
+      if (namespaceObject.metadata.deletionTimestamp === undefined) return;
       const why = `unable to create new content in namespace ${namespace} because it is being terminated`;
       const message = `namespace ${namespace} is being terminated`;
       throw statusErrors.forbidden(kind, name, why, [

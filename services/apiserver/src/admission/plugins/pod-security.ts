@@ -60,16 +60,16 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
       const labels = await labelsOf(object.metadata.namespace ?? '');
       if (scope.annotate !== undefined) {
         const policy = policyOf(labels, 'audit');
-        const found = await violations(lookup, policy, pod);
-        if (found.length > 0)
-          scope.annotate(`${labelPrefix}audit-violations`, described('would violate', policy, found));
+        const podViolations = await violations(lookup, policy, pod);
+        if (podViolations.length > 0)
+          scope.annotate(`${labelPrefix}audit-violations`, described('would violate', policy, podViolations));
       }
       if (kind === podKind) {
         const policy = policyOf(labels, 'enforce');
         scope.annotate?.(`${labelPrefix}enforce-policy`, `${policy.level}:${policy.version}`);
-        const found = await violations(lookup, policy, pod);
-        if (found.length > 0)
-          throw statusErrors.forbidden(kind, object.metadata.name, described('violates', policy, found));
+        const podViolations = await violations(lookup, policy, pod);
+        if (podViolations.length > 0)
+          throw statusErrors.forbidden(kind, object.metadata.name, described('violates', policy, podViolations));
       }
       const policy = policyOf(labels, 'warn');
       const found = await violations(lookup, policy, pod);
@@ -88,13 +88,13 @@ async function violations(
   policy: Policy,
   pod: { readonly metadata: Partial<Pod['metadata']>; readonly spec: PodSpec },
 ): Promise<Violation[]> {
-  const found = evaluate(policy, pod, minorOf(lookup));
+  const podViolations = evaluate(policy, pod, minorOf(lookup));
   const name = pod.spec.runtimeClassName ?? '';
-  if (policy.level === 'privileged' || name === '') return found;
+  if (policy.level === 'privileged' || name === '') return podViolations;
   const selected = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
-  if (selected?.handler !== 'process') return found;
+  if (selected?.handler !== 'process') return podViolations;
   const detail = `pod must not use the RuntimeClass "${name}", which runs it as a process of the node`;
-  return [...found, { reason: 'host process', detail }];
+  return [...podViolations, { reason: 'host process', detail }];
 }
 
 /** A pod or pod template, already decoded and validated. */
@@ -145,9 +145,9 @@ async function validateNamespaceLabels(
   const podsByViolation = new Map<string, string[]>();
   for (const pod of pods) {
     if (pod.spec === undefined) continue;
-    const found = await violations(lookup, policy, { metadata: pod.metadata, spec: pod.spec });
-    if (found.length === 0) continue;
-    const reasons = found.map(({ reason }) => reason).join(', ');
+    const podViolations = await violations(lookup, policy, { metadata: pod.metadata, spec: pod.spec });
+    if (podViolations.length === 0) continue;
+    const reasons = podViolations.map(({ reason }) => reason).join(', ');
     podsByViolation.set(reasons, [...(podsByViolation.get(reasons) ?? []), pod.metadata.name]);
   }
   if (podsByViolation.size === 0) return;

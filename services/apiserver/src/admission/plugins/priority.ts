@@ -33,17 +33,17 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
         return;
       }
       const name = spec.priorityClassName ?? '';
-      const found =
+      const priorityClass =
         name === '' ? await globalDefault() : await lookup.get<PriorityClass>(priorityClassKind, '', name);
-      if (name !== '' && found === undefined)
+      if (name !== '' && priorityClass === undefined)
         throw statusErrors.forbidden(
           kind,
           shownName(metadata),
           `no PriorityClass with name ${name} was found`,
         );
-      if (found !== undefined) spec.priorityClassName = found.metadata.name;
-      const value = found?.value ?? 0;
-      const policy = found?.preemptionPolicy ?? 'PreemptLowerPriority';
+      if (priorityClass !== undefined) spec.priorityClassName = priorityClass.metadata.name;
+      const value = priorityClass?.value ?? 0;
+      const policy = priorityClass?.preemptionPolicy ?? 'PreemptLowerPriority';
       if (spec.priority !== undefined && spec.priority !== value) {
         const why = `the integer value of priority (${spec.priority}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`;
         throw statusErrors.forbidden(kind, shownName(metadata), why);

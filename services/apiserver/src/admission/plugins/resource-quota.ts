@@ -63,9 +63,9 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
       for (const { metadata } of await quotasFor(attributes)) {
         const { namespace = '', name } = metadata;
         // Read from the store: with an outdated quota from the cache, the transaction would fail.
-        const found = await storage.get(resourceQuotaKind, namespace, name);
-        if (found === undefined) continue;
-        const quota = found as ResourceQuota;
+        const storedQuota = await storage.get(resourceQuotaKind, namespace, name);
+        if (storedQuota === undefined) continue;
+        const quota = storedQuota as ResourceQuota;
         const used = charge(quota, attributes);
         if (used === undefined) continue;
         const key = objectKey(resourceQuotaKind, namespace, name);

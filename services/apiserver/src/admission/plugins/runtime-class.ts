@@ -21,8 +21,8 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
   const classOf = async ({ metadata, spec }: Pod) => {
     const name = spec?.runtimeClassName;
     if (!name) return undefined;
-    const found = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
-    if (found !== undefined) return found;
+    const podClass = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
+    if (podClass !== undefined) return podClass;
     throw statusErrors.forbidden(
       podKind,
       shownName(metadata),
@@ -43,16 +43,16 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
       const { metadata, spec } = object as Pod;
       if (spec === undefined) return;
       const refuse = (why: string) => statusErrors.forbidden(kind, shownName(metadata), why);
-      const found = await classOf(object);
-      if (found === undefined) return;
-      const overhead = found.overhead?.podFixed;
+      const podClass = await classOf(object);
+      if (podClass === undefined) return;
+      const overhead = podClass.overhead?.podFixed;
       if (overhead !== undefined) {
         if (!isSame(spec.overhead ?? overhead, overhead))
           throw refuse("pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
         spec.overhead = { ...overhead };
       }
-      if (found.scheduling === undefined) return;
-      const { nodeSelector = {}, tolerations = [] } = found.scheduling;
+      if (podClass.scheduling === undefined) return;
+      const { nodeSelector = {}, tolerations = [] } = podClass.scheduling;
       for (const [key, value] of Object.entries(nodeSelector)) {
         const podValue = getField(spec.nodeSelector, key);
         if (podValue !== undefined && podValue !== value)

@@ -80,16 +80,16 @@ export function evaluate(
 ): Violation[] {
   const minor = policy.version === 'latest' ? latestMinor : (minorOf(policy.version) ?? latestMinor);
   return (levels[policy.level] ?? restrictedChecks).flatMap((check) => {
-    const found = check({ ...pod, minor });
-    return found === undefined ? [] : [found];
+    const violation = check({ ...pod, minor });
+    return violation === undefined ? [] : [violation];
   });
 }
 
 /**
  * Returns a text such as `violates PodSecurity "restricted:latest": privileged (container "c" must not ...)`.
  */
-export function described(verb: string, { level, version }: Policy, found: readonly Violation[]): string {
-  const list = found.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`));
+export function described(verb: string, { level, version }: Policy, violations: readonly Violation[]): string {
+  const list = violations.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`));
   return `${verb} PodSecurity "${level}:${version}": ${list.join(', ')}`;
 }
 

@@ -20,14 +20,14 @@ export function bootstrapTokens(dependencies: {
   return async (token, audiences) => {
     const [, id = '', secret = ''] = tokenPattern.exec(token) ?? [];
     if (id === '') return undefined;
-    const found = (await dependencies.lookUp(secretKind, 'kube-system', `bootstrap-token-${id}`)) as
+    const secretObject = (await dependencies.lookUp(secretKind, 'kube-system', `bootstrap-token-${id}`)) as
       | Secret
       | undefined;
-    const data = (key: string) => Buffer.from(found?.data?.[key] ?? '', 'base64').toString();
+    const data = (key: string) => Buffer.from(secretObject?.data?.[key] ?? '', 'base64').toString();
     if (
-      found === undefined ||
-      found.metadata.deletionTimestamp !== undefined ||
-      found.type !== 'bootstrap.kubernetes.io/token' ||
+      secretObject === undefined ||
+      secretObject.metadata.deletionTimestamp !== undefined ||
+      secretObject.type !== 'bootstrap.kubernetes.io/token' ||
       data('token-id') !== id ||
       !constantTimeEqual(data('token-secret'), secret)
     )

@@ -112,8 +112,8 @@ async function boundObjectError(
   ] as const;
   for (const { what, kind, namespace: objectNamespace, bound } of checks) {
     if (bound === undefined) continue;
-    const found = await dependencies.lookUp(kind, objectNamespace, bound.name);
-    if (!stillExists(dependencies, found, bound.uid))
+    const currentObject = await dependencies.lookUp(kind, objectNamespace, bound.name);
+    if (!stillExists(dependencies, currentObject, bound.uid))
       return `the ${what} ${JSON.stringify(bound.name)} that it is bound to is gone`;
   }
   return undefined;
@@ -121,11 +121,11 @@ async function boundObjectError(
 
 function stillExists(
   dependencies: ServiceAccountTokenDependencies,
-  found: KubeObject | undefined,
+  currentObject: KubeObject | undefined,
   uid: string | undefined,
 ) {
-  if (found === undefined || found.metadata.uid !== uid) return false;
-  const deleted = found.metadata.deletionTimestamp;
+  if (currentObject === undefined || currentObject.metadata.uid !== uid) return false;
+  const deleted = currentObject.metadata.deletionTimestamp;
   return deleted === undefined || Date.parse(deleted) >= dependencies.world.clock.nowMs() - deletionLeewayMs;
 }
 

@@ -13,7 +13,7 @@ export type StaticTokens = ReadonlyMap<string, UserInfo>;
  * contain a token.
  */
 export function readStaticTokens(text: string): StaticTokens {
-  const found = new Map<string, UserInfo>();
+  const usersByDigest = new Map<string, UserInfo>();
   for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
     if (line.trim() === '' || line.startsWith('#')) continue;
     if (/(^|,)\s*"[^"]*$/.test(line) && line.split('"').length % 2 === 0)
@@ -25,13 +25,13 @@ export function readStaticTokens(text: string): StaticTokens {
         'a token, a user and a uid are needed, separated by commas',
       );
     const listedGroups = groups.split(',').flatMap((group) => (group.trim() === '' ? [] : [group.trim()]));
-    found.set(digestOf(token), {
+    usersByDigest.set(digestOf(token), {
       name,
       ...(uid === '' ? {} : { uid }),
       groups: [...listedGroups, 'system:authenticated'],
     });
   }
-  return found;
+  return usersByDigest;
 }
 
 export function staticTokens(tokens: StaticTokens): TokenVerifier {

@@ -119,16 +119,16 @@ interface SchemaLocation {
  * Collects the schemas that have rules, directly or in a nested schema, so that the compiler can skip the
  * rest of a large CRD.
  */
-function findSchemasWithRules(schema: Schema, found: Set<Schema>): boolean {
+function findSchemasWithRules(schema: Schema, schemasWithRules: Set<Schema>): boolean {
   let hasRules = (schema['x-kubernetes-validations'] ?? []).length > 0;
   const { properties = {} } = schema;
   for (const name of Object.keys(properties)) {
     const property = properties[name];
-    if (property !== undefined && findSchemasWithRules(property, found)) hasRules = true;
+    if (property !== undefined && findSchemasWithRules(property, schemasWithRules)) hasRules = true;
   }
   for (const inner of [itemsOf(schema), additionalOf(schema)])
-    if (inner !== undefined && findSchemasWithRules(inner, found)) hasRules = true;
-  if (hasRules) found.add(schema);
+    if (inner !== undefined && findSchemasWithRules(inner, schemasWithRules)) hasRules = true;
+  if (hasRules) schemasWithRules.add(schema);
   return hasRules;
 }
 
@@ -192,9 +192,9 @@ class Compiler {
     place: SchemaLocation,
   ): { type: Type; rules: CompiledRule[] } {
     if (validations.length === 0 || this.count > rulesMax) return { type: types.dyn, rules: [] };
-    const found = this.#types.of(schema, place.isResource, place.name) ?? { type: types.dyn, bytesMin: 2 };
+    const schemaType = this.#types.of(schema, place.isResource, place.name) ?? { type: types.dyn, bytesMin: 2 };
     // Rules are not evaluated for null.
-    const type = { ...found.type, isNullable: false };
+    const type = { ...schemaType.type, isNullable: false };
     const environments = [type, optionalOf(type)].map(
       (oldSelf) => new CelEnvironment({ variables: { self: type, oldSelf } }),
     );
@@ -203,14 +203,14 @@ class Compiler {
       const path = `${place.path}.x-kubernetes-validations[${index}]`;
       return environment === undefined
         ? []
-        : this.#rule(environment, { schema, found }, rule, { ...place, path });
+        : this.#rule(environment, { schema, schemaType }, rule, { ...place, path });
     });
     return { type, rules };
   }
 
   #rule(
     environment: CelEnvironment,
-    { schema, found }: { readonly schema: Schema; readonly found: SchemaType },
+    { schema, schemaType }: { readonly schema: Schema; readonly schemaType: SchemaType },
     rule: Rule,
     place: SchemaLocation,
   ): CompiledRule[] {
@@ -220,7 +220,7 @@ class Compiler {
       const field = `${path}.${what}`;
       const program = this.#compile(environment, rule, what, field);
       const cost = program?.estimate().max ?? 0;
-      this.costs.add(what, { field, cost, count: what === 'rule' ? count : 1, bytesMin: found.bytesMin });
+      this.costs.add(what, { field, cost, count: what === 'rule' ? count : 1, bytesMin: schemaType.bytesMin });
       return program;
     };
     const program = compile('rule');

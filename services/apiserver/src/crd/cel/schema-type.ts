@@ -52,9 +52,9 @@ export class SchemaTypes {
 
   #nullableOf(schema: Schema, isResource: boolean, name: string): SchemaType | undefined {
     if (isIntOrString(schema)) return { type: { ...types.dyn, sizeMax: requestBytesMax - 2 }, bytesMin: 1 };
-    const found = this.#ofType(schema, isResource, name);
-    if (found === undefined || schema.nullable !== true) return found;
-    return { ...found, type: { ...found.type, isNullable: true } };
+    const baseType = this.#ofType(schema, isResource, name);
+    if (baseType === undefined || schema.nullable !== true) return baseType;
+    return { ...baseType, type: { ...baseType.type, isNullable: true } };
   }
 
   #ofType(schema: Schema, isResource: boolean, name: string): SchemaType | undefined {
@@ -97,15 +97,15 @@ export class SchemaTypes {
     const fields = new Map<string, Field>();
     let bytesMin = 2;
     for (const [property, inner] of propertiesOf(isResource ? withResourceFields(schema) : schema)) {
-      const found = this.of(inner, isEmbedded(inner), propertyName(name, property));
-      if (found === undefined) continue;
-      const { type } = found;
+      const propertyType = this.of(inner, isEmbedded(inner), propertyName(name, property));
+      if (propertyType === undefined) continue;
+      const { type } = propertyType;
       const escaped = escapeName(property);
       if (escaped !== undefined) fields.set(escaped, { type, property });
       // Rules may also use the plain spelling of reserved names.
       if (isReserved(property)) fields.set(property, { type, property, isAlias: true });
       if (required.includes(property) && inner.default === undefined)
-        bytesMin += Buffer.byteLength(property) + found.bytesMin + 4;
+        bytesMin += Buffer.byteLength(property) + propertyType.bytesMin + 4;
     }
     return { type: structOf(name, fields), bytesMin };
   }

@@ -53,8 +53,8 @@ export async function componentStatuses(
     etcdStatus(dependencies.storage),
   ]);
   const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
-  const found = all.filter(({ metadata }) => info.name === '' || metadata.name === info.name);
-  if (found.length === 0) throw statusErrors.notFound(componentStatusKind, info.name);
+  const matchingStatuses = all.filter(({ metadata }) => info.name === '' || metadata.name === info.name);
+  if (matchingStatuses.length === 0) throw statusErrors.notFound(componentStatusKind, info.name);
   if (form.form === 'table') {
     const options = {
       nowMs: dependencies.world.clock.nowMs(),
@@ -62,11 +62,11 @@ export async function componentStatuses(
       metadata: {},
       version: form.version,
     };
-    return reply(call, 200, tableOf(columns, found, options), form);
+    return reply(call, 200, tableOf(columns, matchingStatuses, options), form);
   }
-  const [first] = found;
+  const [first] = matchingStatuses;
   if (info.name !== '' && first !== undefined) return reply(call, 200, first, form);
-  const items = found.filter(({ metadata }) => matchesAll(labels, metadata.labels ?? {}));
+  const items = matchingStatuses.filter(({ metadata }) => matchesAll(labels, metadata.labels ?? {}));
   const list = { kind: componentStatusKind.listKind, apiVersion: 'v1', metadata: {}, items };
   return reply(call, 200, list, jsonForm);
 }

@@ -101,10 +101,10 @@ export class MetricsApi {
     if (metricsKind === undefined || !metricsKind.verbs.includes(info.verb)) return undefined;
     const isPods = metricsKind.kind === 'PodMetrics';
     const reports = await this.#reports(apiObjects);
-    const found = isPods ? podMetrics(apiObjects, info, reports) : nodeMetrics(apiObjects, reports);
+    const allMetrics = isPods ? podMetrics(apiObjects, info, reports) : nodeMetrics(apiObjects, reports);
     const labels = parseLabelSelector(call.query.labelSelector?.[0] ?? '');
     const apiVersion = `${group}/${info.version}`;
-    const items = found
+    const items = allMetrics
       .filter(
         ({ metadata }) =>
           matchesAll(labels, metadata.labels) && (info.name === '' || metadata.name === info.name),

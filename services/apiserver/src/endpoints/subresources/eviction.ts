@@ -162,8 +162,8 @@ async function chargeBudget(request: ObjectCall, pod: Pod): Promise<PodDisruptio
     name: budget.metadata.name,
   };
   const scope = { ...request.scope, fieldManager: 'kube-apiserver' };
-  await request.apiObjects.mutate(scope, ref, 'status', (found) => {
-    consumeDisruption(found as PodDisruptionBudget, pod.metadata.name, request.world.clock.nowMs());
+  await request.apiObjects.mutate(scope, ref, 'status', (latestBudget) => {
+    consumeDisruption(latestBudget as PodDisruptionBudget, pod.metadata.name, request.world.clock.nowMs());
   });
   return undefined;
 }

@@ -146,8 +146,8 @@ export async function serviceTarget(
   const [host = ''] = endpoint.addresses;
   const pod = endpoint.targetRef?.kind === 'Pod' ? (endpoint.targetRef.name ?? '') : '';
   if (pod === '') return { host, port: number, done: () => {} };
-  const found = (await apiObjects.get({ kind: podKind, namespace, name: pod })) as Pod;
-  return throughKubelet(request, found, number, context, tls);
+  const endpointPod = (await apiObjects.get({ kind: podKind, namespace, name: pod })) as Pod;
+  return throughKubelet(request, endpointPod, number, context, tls);
 }
 
 /**

@@ -232,7 +232,7 @@ export function lastDue(
 }
 
 function latestBefore(schedule: Schedule, fromMs: number, nowMs: number): number {
-  let found = fromMs;
+  let latestRunMs = fromMs;
   for (let windowMs = 60_000; windowMs <= 2 * (nowMs - fromMs); windowMs *= 2) {
     let cursor = Math.max(fromMs, nowMs - windowMs);
     let last: number | undefined;
@@ -245,11 +245,11 @@ function latestBefore(schedule: Schedule, fromMs: number, nowMs: number): number
       cursor = next;
     }
     if (last !== undefined) {
-      found = last;
+      latestRunMs = last;
       break;
     }
   }
-  return found;
+  return latestRunMs;
 }
 
 async function runDue(

@@ -7,15 +7,15 @@ export const indexIgnoredKey = 'batch.kubernetes.io/job-index-ignored-failure-co
 
 /** Parses `1,3-5,7`. Ignores indexes that are not below `end`. */
 export function parseIndexes(text: string | undefined, end: number): Set<number> {
-  const found = new Set<number>();
+  const indexes = new Set<number>();
   for (const part of (text ?? '').split(',')) {
     const match = /^(\d+)(?:-(\d+))?$/.exec(part.trim());
     if (match === null) continue;
     const first = Number(match[1]);
     const last = Math.min(Number(match[2] ?? match[1]), end - 1);
-    for (let index = first; index <= last; index += 1) found.add(index);
+    for (let index = first; index <= last; index += 1) indexes.add(index);
   }
-  return found;
+  return indexes;
 }
 
 /** Formats indexes like Kubernetes: `1,2` for two consecutive ones, `1-3` for more. */

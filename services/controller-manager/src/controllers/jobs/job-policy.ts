@@ -62,10 +62,10 @@ function matchRule(rule: PodFailurePolicyRule, pod: Pod, ruleIndex: number): str
   }
   for (const pattern of onPodConditions ?? []) {
     const { type, status = 'True' } = pattern;
-    const found = pod.status?.conditions?.find(
+    const matchingCondition = pod.status?.conditions?.find(
       (condition) => condition.type === type && condition.status === status,
     );
-    if (found !== undefined) return `Pod ${namespace}/${name} has condition ${type} ${suffix}`;
+    if (matchingCondition !== undefined) return `Pod ${namespace}/${name} has condition ${type} ${suffix}`;
   }
   return undefined;
 }

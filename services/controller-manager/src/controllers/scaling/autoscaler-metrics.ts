@@ -30,7 +30,7 @@ export interface PodUsage {
 export function readPodMetrics(list: unknown, resource: string): Map<string, PodUsage> {
   const items: unknown = isObject(list) ? list.items : undefined;
   if (!Array.isArray(items)) throw new ApiError(unreadable);
-  const found = new Map<string, PodUsage>();
+  const usageByPod = new Map<string, PodUsage>();
   for (const item of items) {
     if (!isObject(item) || !isObject(item.metadata) || typeof item.metadata.name !== 'string') continue;
     const containers: unknown[] = Array.isArray(item.containers) ? item.containers : [];
@@ -42,9 +42,9 @@ export function readPodMetrics(list: unknown, resource: string): Map<string, Pod
     }
     const timestampMs = Date.parse(String(item.timestamp));
     const window = /^(\d+(?:\.\d+)?)s$/.exec(String(item.window));
-    found.set(item.metadata.name, { byContainer, timestampMs, windowMs: Number(window?.[1] ?? 0) * 1000 });
+    usageByPod.set(item.metadata.name, { byContainer, timestampMs, windowMs: Number(window?.[1] ?? 0) * 1000 });
   }
-  return found;
+  return usageByPod;
 }
 
 const unreadable = {

@@ -105,8 +105,8 @@ async function byCustomMetric(
     if (object !== undefined) {
       const { metric, describedObject, target } = object;
       const path = `${objectPath(reader, describedObject)}/${encodeURIComponent(metric.name)}`;
-      const [found] = await readMetric(reader, 'custom', path, { metricLabelSelector: selectorOf(metric) });
-      const { replicas, current } = byTotal(input, target, found?.value ?? 0);
+      const [metricValue] = await readMetric(reader, 'custom', path, { metricLabelSelector: selectorOf(metric) });
+      const { replicas, current } = byTotal(input, target, metricValue?.value ?? 0);
       const status = { type: 'Object', object: { metric, describedObject, current } };
       const what =
         target.averageValue === undefined
@@ -117,8 +117,8 @@ async function byCustomMetric(
     if (external !== undefined) {
       const { metric, target } = external;
       const path = `namespaces/${namespace}/${encodeURIComponent(metric.name)}`;
-      const found = await readMetric(reader, 'external', path, { labelSelector: selectorOf(metric) });
-      const total = found.reduce((sum, { value }) => sum + value, 0);
+      const metricValues = await readMetric(reader, 'external', path, { labelSelector: selectorOf(metric) });
+      const total = metricValues.reduce((sum, { value }) => sum + value, 0);
       const { replicas, current } = byTotal(input, target, total);
       const status = { type: 'External', external: { metric, current } };
       return { replicas, status, what: externalName(metric) };
@@ -149,12 +149,12 @@ async function byPods(
   metric: MetricIdentifier,
 ): Promise<Proposal | string> {
   const path = `namespaces/${reader.namespace}/pods/*/${encodeURIComponent(metric.name)}`;
-  const found = await readMetric(reader, 'custom', path, {
+  const metricValues = await readMetric(reader, 'custom', path, {
     labelSelector: input.podSelector,
     metricLabelSelector: selectorOf(metric),
   });
   const usage = new Map(
-    found.map(({ name, value }): [string, PodUsage] => [
+    metricValues.map(({ name, value }): [string, PodUsage] => [
       name,
       { byContainer: { '': value }, timestampMs: input.nowMs, windowMs: 0 },
     ]),
@@ -237,8 +237,8 @@ async function preferredVersion(
   call: CallContext,
 ): Promise<string | undefined> {
   try {
-    const found = await client.read(`/apis/${group}`, {}, call);
-    const preferred = isObject(found) ? found.preferredVersion : undefined;
+    const apiGroup = await client.read(`/apis/${group}`, {}, call);
+    const preferred = isObject(apiGroup) ? apiGroup.preferredVersion : undefined;
     return isObject(preferred) ? String(preferred.version) : undefined;
   } catch (error) {
     if (error instanceof ApiError && error.code === 404) return undefined;

@@ -193,11 +193,11 @@ async function scaleOfOwners(
     // Use the Deployment instead of its ReplicaSet, because a Deployment has several ReplicaSets during a
     // rollout.
     const top = setOwner?.kind === 'Deployment' ? setOwner : owner;
-    const found = await ignoringNotFound(getScale(context, { namespace, ...top }, call));
-    if (found?.scale.metadata.uid !== top.uid) return `found no controllers for pod "${pod.metadata.name}"`;
+    const ownerScale = await ignoringNotFound(getScale(context, { namespace, ...top }, call));
+    if (ownerScale?.scale.metadata.uid !== top.uid) return `found no controllers for pod "${pod.metadata.name}"`;
     // Marks the direct owner as visited. Only the top-level owner contributes its scale.
     counts.set(owner.uid, 0);
-    counts.set(top.uid, found.replicas);
+    counts.set(top.uid, ownerScale.replicas);
   }
   return [...counts.values()].reduce((sum, count) => sum + count, 0);
 }

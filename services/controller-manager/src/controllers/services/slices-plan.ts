@@ -53,9 +53,9 @@ export function planSlices(
       .map((slice) => {
         const before = slice.endpoints ?? [];
         const endpoints = before.flatMap((endpoint) => {
-          const found = missing.get(endpointKey(endpoint));
+          const desiredEndpoint = missing.get(endpointKey(endpoint));
           missing.delete(endpointKey(endpoint));
-          return found === undefined ? [] : [found];
+          return desiredEndpoint === undefined ? [] : [desiredEndpoint];
         });
         return { slice, endpoints, changed: !isLabelled(slice) || !deepEqual(before, endpoints) };
       });

@@ -156,9 +156,9 @@ function endpointsOf(
   const endpointPods = addresses.map((address) =>
     pods.find((pod) => pod.tone !== 'done' && pod.addresses.includes(address)),
   );
-  const found = endpointPods.filter((pod) => pod !== undefined);
+  const matchedPods = endpointPods.filter((pod) => pod !== undefined);
   return {
-    pods: found.length === 0 ? undefined : found,
+    pods: matchedPods.length === 0 ? undefined : matchedPods,
     endpoints: [...new Set(addresses.map((address, index) => endpointPods[index]?.name ?? address))],
   };
 }

@@ -172,11 +172,11 @@ export class ActivityLog {
   correct(steps: readonly IncidentStep[]): void {
     const corrected = this.#list.map((happening) => {
       const { name, step, atMs } = happening;
-      const found = steps.findLast(
+      const matchingStep = steps.findLast(
         ({ kind, instance, timeMs }) =>
           kind === step && instance === name && timeMs <= atMs && timeMs > atMs - lagMsMax,
       );
-      return found === undefined ? happening : { ...happening, atMs: found.timeMs };
+      return matchingStep === undefined ? happening : { ...happening, atMs: matchingStep.timeMs };
     });
     this.#setEntries(corrected);
   }

@@ -70,9 +70,9 @@ export class PodMoves {
   #takePredecessor({ owner, name }: PodCell): PodCell | undefined {
     const candidates = [...this.#lost.values()].map(({ pod }) => pod).filter((pod) => pod.owner === owner);
     // Prefer the lost pod of the same name, because a StatefulSet reuses names.
-    const found = candidates.find((pod) => pod.name === name) ?? candidates[0];
-    if (found !== undefined) this.#lost.delete(found.uid);
-    return found;
+    const predecessor = candidates.find((pod) => pod.name === name) ?? candidates[0];
+    if (predecessor !== undefined) this.#lost.delete(predecessor.uid);
+    return predecessor;
   }
 }
 

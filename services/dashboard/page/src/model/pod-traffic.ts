@@ -84,7 +84,7 @@ export function podLinksOf(all: readonly PodFlow[], cuts: readonly PodCut[], cha
     pairs.set(key, { from, to, flows: [...(pairs.get(key)?.flows ?? []), flow] });
   }
   const links = [...pairs].map(([key, { from, to, flows }]) => {
-    const cut = flows.map((flow) => cutOf(flow, cuts)).find((found) => found !== undefined);
+    const cut = flows.map((flow) => cutOf(flow, cuts)).find((candidate) => candidate !== undefined);
     const bytesPerSecond = flows.reduce((sum, flow) => sum + rateOf(flow), 0);
     return {
       key,

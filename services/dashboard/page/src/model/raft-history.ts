@@ -149,8 +149,8 @@ export class RaftHistory {
   step(atMs: number, direction: 1 | -1): number | undefined {
     const times = [...this.#members.values()].flatMap((samples) => {
       const index = indexAt(samples, direction === 1 ? atMs : atMs - 1);
-      const found = samples[direction === 1 ? index + 1 : index]?.atMs;
-      return found === undefined ? [] : [found];
+      const changeAtMs = samples[direction === 1 ? index + 1 : index]?.atMs;
+      return changeAtMs === undefined ? [] : [changeAtMs];
     });
     if (times.length === 0) return undefined;
     return direction === 1 ? Math.min(...times) : Math.max(...times);

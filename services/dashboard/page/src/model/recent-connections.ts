@@ -18,7 +18,7 @@ export function lastSeenMs({ startMs, durationMs }: Connection): number {
  */
 export function unresolvedFailures(oldestFirst: readonly Connection[]): Connection[] {
   const reached = new Set<string>();
-  const found = oldestFirst.toReversed().filter((connection) => {
+  const failures = oldestFirst.toReversed().filter((connection) => {
     const { service, hops } = connection;
     const names = ['', ...hops.flatMap(({ attempts }) => attempts.map(({ name }) => name))];
     const keys = names.map((name) => `${hops[0].clientPod} ${service} ${name}`);
@@ -26,7 +26,7 @@ export function unresolvedFailures(oldestFirst: readonly Connection[]): Connecti
     for (const key of keys) reached.add(key);
     return false;
   });
-  return found.reverse();
+  return failures.reverse();
 }
 
 /**

@@ -138,6 +138,6 @@ export function spanSubject({ attributes }: SpanRecord): string {
     'url.path',
     'raft.role',
   ];
-  const found = names.find((name) => attributes[name] !== undefined);
-  return found === undefined ? '' : objectOfPath(String(attributes[found]));
+  const attributeName = names.find((name) => attributes[name] !== undefined);
+  return attributeName === undefined ? '' : objectOfPath(String(attributes[attributeName]));
 }

@@ -30,9 +30,9 @@ async function readKinds(signal: AbortSignal): Promise<readonly Kind[]> {
 
 export async function loadKinds(signal: AbortSignal = new AbortController().signal): Promise<void> {
   try {
-    const found = await readKinds(signal);
+    const discoveredKinds = await readKinds(signal);
     kindsError.value = '';
-    if (JSON.stringify(found) !== JSON.stringify(kinds.value)) kinds.value = found;
+    if (JSON.stringify(discoveredKinds) !== JSON.stringify(kinds.value)) kinds.value = discoveredKinds;
   } catch (error) {
     if (signal.aborted) return;
     if (!(error instanceof Error)) throw error;

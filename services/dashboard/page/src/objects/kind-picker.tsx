@@ -16,7 +16,7 @@ export function KindPicker(props: {
   const [open, setOpen] = useState(false);
   const [text, setText] = useState('');
   const [activeIndex, setAt] = useState(0);
-  const found = open ? searchKinds(props.kinds, text) : [];
+  const matches = open ? searchKinds(props.kinds, text) : [];
   const show = () => {
     setText('');
     setAt(0);
@@ -29,9 +29,9 @@ export function KindPicker(props: {
     input.current?.blur();
   };
   const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key === 'Enter') pick(found[activeIndex]);
+    if (event.key === 'Enter') pick(matches[activeIndex]);
     else if (event.key === 'Escape') pick(undefined);
-    else if (event.key === 'ArrowDown') setAt(Math.min(found.length - 1, activeIndex + 1));
+    else if (event.key === 'ArrowDown') setAt(Math.min(matches.length - 1, activeIndex + 1));
     else if (event.key === 'ArrowUp') setAt(Math.max(0, activeIndex - 1));
     else return;
     event.preventDefault();
@@ -48,7 +48,7 @@ export function KindPicker(props: {
         aria-expanded={open}
         aria-controls={`${id}-list`}
         aria-autocomplete="list"
-        aria-activedescendant={open && found.length > 0 ? `${id}-${activeIndex}` : undefined}
+        aria-activedescendant={open && matches.length > 0 ? `${id}-${activeIndex}` : undefined}
         autocomplete="off"
         spellcheck={false}
         placeholder={title}
@@ -63,7 +63,7 @@ export function KindPicker(props: {
       />
       {open ? (
         <div class="o-picker-list" role="listbox" id={`${id}-list`} aria-label="Kinds">
-          {found.map((kind, index) => (
+          {matches.map((kind, index) => (
             <div
               tabIndex={-1}
               key={kindKey(kind)}
@@ -81,7 +81,7 @@ export function KindPicker(props: {
               <span class="muted o-right">{kind.shortNames.join(', ')}</span>
             </div>
           ))}
-          {found.length === 0 ? (
+          {matches.length === 0 ? (
             <p class="muted">No kind matches. Custom resources appear once their CRD is established.</p>
           ) : null}
         </div>

@@ -147,8 +147,8 @@ function Rows(props: {
     const projected = feed.items.items().map((row) => {
       return { ...row, cells: shown.map(({ cellOf }) => cellOf(row)) };
     });
-    const found = words.length === 0 ? projected : projected.filter((row) => matchesWords(row, words));
-    return order.column === -1 ? found : found.sort(compareRows(columns, order));
+    const matchingRows = words.length === 0 ? projected : projected.filter((row) => matchesWords(row, words));
+    return order.column === -1 ? matchingRows : matchingRows.sort(compareRows(columns, order));
   }, [version, columns, props.words, order]);
   const state = feed.state.value;
   const total = feed.items.size;

@@ -84,10 +84,10 @@ function Decisions({ pod }: { readonly pod: string }) {
   }, [pod, names.join()]);
   const queryNow = async () => {
     const [namespace = '', name = ''] = pod.split('/');
-    const found = await list(`/api/v1/namespaces/${namespace}/pods`, {
+    const podList = await list(`/api/v1/namespaces/${namespace}/pods`, {
       fieldSelector: `metadata.name=${name}`,
     });
-    const [current] = found.items;
+    const [current] = podList.items;
     if (current === undefined) throw new Error(`the pod ${pod} no longer exists`);
     const spec = { ...propertiesOf(current.spec), nodeName: undefined };
     const response = await callLeader(names, 'debug.whatIf', {

@@ -163,9 +163,9 @@ function UndoDialog(props: {
   const [chosen, setChosen] = useState(0);
   useEffect(() => {
     readRevisions(workload).then(
-      (found) => {
-        setRevisions(found);
-        setChosen(found[0]?.number ?? 0);
+      (loadedRevisions) => {
+        setRevisions(loadedRevisions);
+        setChosen(loadedRevisions[0]?.number ?? 0);
       },
       (failure: unknown) => setError(messageOf(failure)),
     );

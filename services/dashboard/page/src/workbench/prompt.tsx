@@ -32,10 +32,10 @@ function submit(): void {
 
 function browse(by: 1 | -1): void {
   const lines = [browsing.typed, ...commandHistory.value.toReversed()];
-  const found = lines[browsing.back + by];
-  if (found === undefined) return;
+  const historyLine = lines[browsing.back + by];
+  if (historyLine === undefined) return;
   browsing.back += by;
-  line.value = found;
+  line.value = historyLine;
 }
 
 async function complete(): Promise<void> {

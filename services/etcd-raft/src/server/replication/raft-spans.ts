@@ -70,14 +70,14 @@ export class RaftSpans {
   }
 
   #sampled(entries: readonly Entry[]): SampledEntry[] | undefined {
-    let found: SampledEntry[] | undefined;
+    let sampledEntries: SampledEntry[] | undefined;
     for (const { index, term, type, data } of entries) {
       const trace = type === 'normal' ? sampledTraceOf(data) : undefined;
       if (trace === undefined) continue;
-      found ??= [];
-      found.push({ trace, index, term });
+      sampledEntries ??= [];
+      sampledEntries.push({ trace, index, term });
     }
-    return found;
+    return sampledEntries;
   }
 }
 

@@ -25,10 +25,10 @@ export function recordedCausesOf(effect: Event, suspects: Suspects): Link[] {
 function resolve(reference: StepCause, effect: Event, suspects: Suspects): Suspect | undefined {
   let past: Suspect | undefined;
   for (const { name, ofReference } of ruleList) {
-    const found = ofReference?.(reference, effect, suspects);
-    if (found === undefined) continue;
-    const link = { cause: found.cause, toMs: found.toMs, rule: found.isObserved ? undefined : name };
-    if (!found.isOver) return link.cause.timeMs > (past?.cause.timeMs ?? -1) ? link : past;
+    const suspect = ofReference?.(reference, effect, suspects);
+    if (suspect === undefined) continue;
+    const link = { cause: suspect.cause, toMs: suspect.toMs, rule: suspect.isObserved ? undefined : name };
+    if (!suspect.isOver) return link.cause.timeMs > (past?.cause.timeMs ?? -1) ? link : past;
     past = link;
   }
   return past;

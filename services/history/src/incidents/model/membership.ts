@@ -57,9 +57,9 @@ function effectiveMs(change: Event, events: readonly Event[]): number {
 }
 
 /** Returns the spans that `find` gives for the instances of each period, clipped to that period. */
-export function perMembership<Found extends Span>(
+export function perMembership<FoundSpan extends Span>(
   periods: readonly Membership[],
-  find: (names: readonly string[]) => readonly Found[],
-): Found[] {
+  find: (names: readonly string[]) => readonly FoundSpan[],
+): FoundSpan[] {
   return periods.flatMap((period) => clipped(find(period.names), period));
 }

@@ -153,11 +153,11 @@ async function presenceOf(
 ): Promise<'present' | 'standIn' | 'absent' | 'damaged' | 'unpacking'> {
   const { event } = dependencies;
   try {
-    const found = await inspect(dependencies, image, containerMemory);
-    if (found === 'unpacking') return found;
-    if (found === undefined) return 'absent';
-    if (policy !== 'Always' && !(await mayUseCachedImage(dependencies, image, found))) return 'absent';
-    return found.isStandIn === true ? 'standIn' : 'present';
+    const imageStatus = await inspect(dependencies, image, containerMemory);
+    if (imageStatus === 'unpacking') return imageStatus;
+    if (imageStatus === undefined) return 'absent';
+    if (policy !== 'Always' && !(await mayUseCachedImage(dependencies, image, imageStatus))) return 'absent';
+    return imageStatus.isStandIn === true ? 'standIn' : 'present';
   } catch (error) {
     if (!(error instanceof RuntimeError)) throw error;
     const message = `Failed to inspect image "${image}": ${error.message}`;
@@ -185,18 +185,18 @@ async function inspect(
       ? containerMemory.inspection
       : { result: runtime.ImageStatus(image, runtimeHandler), waits: 0 };
   containerMemory.inspection = undefined;
-  const found = await new Promise<Image | undefined | 'unpacking'>((resolve, reject) => {
+  const imageStatus = await new Promise<Image | undefined | 'unpacking'>((resolve, reject) => {
     const timer = world.timers.setTimeout(() => resolve('unpacking'), unpackWaitMs);
     result.then(resolve, reject).finally(() => timer.cancel());
   });
-  if (found !== 'unpacking') return found;
+  if (imageStatus !== 'unpacking') return imageStatus;
   containerMemory.inspection = { image, result, waits: waits + 1 };
   if (waits === silentUnpackWaits) {
     const message = `Unpacking image "${image}"`;
     containerMemory.waiting = { reason: 'ContainerCreating', message };
     event('Normal', 'Unpacking', message);
   }
-  return found;
+  return imageStatus;
 }
 
 /**
@@ -249,16 +249,16 @@ async function startPull(
  */
 async function pullSecrets({ pod, secret, event }: ImagePullerDependencies): Promise<PullSecretData[]> {
   const names = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name]));
-  const found: (PullSecretData | undefined)[] = [];
-  for (const name of names) found.push(await secret(name));
-  const missing = names.filter((_, index) => found[index] === undefined);
+  const secretContents: (PullSecretData | undefined)[] = [];
+  for (const name of names) secretContents.push(await secret(name));
+  const missing = names.filter((_, index) => secretContents[index] === undefined);
   if (missing.length > 0)
     event(
       'Warning',
       'FailedToRetrieveImagePullSecret',
       `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`,
     );
-  return found.filter((data) => data !== undefined);
+  return secretContents.filter((data) => data !== undefined);
 }
 
 interface PullInput {

@@ -15,8 +15,8 @@ export async function runtimeHandlerOf(
   const name = pod.spec?.runtimeClassName ?? '';
   if (sandbox !== undefined) return sandbox.runtimeHandler ?? '';
   if (name === '') return '';
-  const found = await objects.runtimeClass(name, knownSinceMs);
-  if (found !== undefined) return found.handler;
+  const runtimeClass = await objects.runtimeClass(name, knownSinceMs);
+  if (runtimeClass !== undefined) return runtimeClass.handler;
   const why = `runtimeclass.node.k8s.io "${name}" not found`;
   throw new RuntimeError(`failed to get RuntimeClass ${name}: ${why}`);
 }

@@ -37,13 +37,13 @@ export function envSources(
       return map && (map.data ?? {});
     },
     secret: async (name) => {
-      const found = await secret(name);
-      return found && decodeSecretData(found.data ?? {});
+      const secretObject = await secret(name);
+      return secretObject && decodeSecretData(secretObject.data ?? {});
     },
     files: async (kind, name) => {
       if (kind === 'secret') {
-        const found = await secret(name);
-        return found && bytesOf(found.data ?? {}, 'base64');
+        const secretObject = await secret(name);
+        return secretObject && bytesOf(secretObject.data ?? {}, 'base64');
       }
       const map = await configMap(name);
       return map && { ...bytesOf(map.data ?? {}, 'utf8'), ...bytesOf(map.binaryData ?? {}, 'base64') };

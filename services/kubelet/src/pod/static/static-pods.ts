@@ -88,9 +88,9 @@ export class StaticPods {
 
   async #readFolder(): Promise<void> {
     const { directory = '', changed } = this.#options;
-    const found = await this.#folder.read(directory);
-    for (const key of new Set([...this.#pods.keys(), ...found.keys()])) {
-      const next = found.get(key);
+    const manifestPods = await this.#folder.read(directory);
+    for (const key of new Set([...this.#pods.keys(), ...manifestPods.keys()])) {
+      const next = manifestPods.get(key);
       if (next?.metadata.uid === this.#pods.get(key)?.metadata.uid) continue;
       if (next === undefined) this.#pods.delete(key);
       else this.#pods.set(key, next);

@@ -205,12 +205,12 @@ function resizeConditionsOf({ resizePending, containers }: PodView): PodConditio
 function gatesNotReady(pod: Pod): { reason: string; message: string } | undefined {
   const conditions = pod.status?.conditions ?? [];
   const unmetGates = (pod.spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
-    const found = conditions.find(({ type }) => type === conditionType);
-    if (found?.status === 'True') return [];
-    if (found === undefined)
+    const gateCondition = conditions.find(({ type }) => type === conditionType);
+    if (gateCondition?.status === 'True') return [];
+    if (gateCondition === undefined)
       return [`corresponding condition of pod readiness gate "${conditionType}" does not exist.`];
     return [
-      `the status of pod readiness gate "${conditionType}" is not "True", but ${found.status ?? 'Unknown'}`,
+      `the status of pod readiness gate "${conditionType}" is not "True", but ${gateCondition.status ?? 'Unknown'}`,
     ];
   });
   return unmetGates.length === 0

@@ -8,8 +8,8 @@ import { deepEqual, type Pod, type PodStatus } from '@kubelab/api';
 export function isCurrent(pod: Pod, { conditions = [] }: PodStatus): boolean {
   const known = pod.status?.conditions ?? [];
   return conditions.every(({ type, status }) => {
-    const found = known.find((condition) => condition.type === type);
-    return found === undefined || found.status === status;
+    const storedCondition = known.find((condition) => condition.type === type);
+    return storedCondition === undefined || storedCondition.status === status;
   });
 }
 

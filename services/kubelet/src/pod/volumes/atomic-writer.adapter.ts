@@ -75,9 +75,9 @@ async function linkVisibleNames(directory: string, files: VolumeFiles): Promise<
       await rm(join(directory, entry.name), { force: true });
   for (const name of wanted) {
     const path = join(directory, name);
-    const found = await lstat(path).catch(ignoreMissing);
-    if (found?.isSymbolicLink() === true) continue;
-    if (found !== undefined) await rm(path, { recursive: true, force: true });
+    const stats = await lstat(path).catch(ignoreMissing);
+    if (stats?.isSymbolicLink() === true) continue;
+    if (stats !== undefined) await rm(path, { recursive: true, force: true });
     await symlink(`..data/${name}`, path);
   }
 }
@@ -93,9 +93,9 @@ async function hasSameFiles(
   if (entries === undefined || entries.filter((entry) => entry.isFile()).length !== files.size) return false;
   const folder = await stat(directory);
   for (const [path, { data, mode, uid = folder.uid }] of files) {
-    const found = await stat(join(directory, path)).catch(ignoreMissing);
-    if (found?.uid !== uid || found.gid !== (gid ?? found.gid)) return false;
-    if ((found.mode & 0o777) !== (modeFor(mode, gid) & 0o777)) return false;
+    const stats = await stat(join(directory, path)).catch(ignoreMissing);
+    if (stats?.uid !== uid || stats.gid !== (gid ?? stats.gid)) return false;
+    if ((stats.mode & 0o777) !== (modeFor(mode, gid) & 0o777)) return false;
     if (!(await readFile(join(directory, path))).equals(data)) return false;
   }
   return true;

@@ -8,21 +8,21 @@ import { changeOwner, makeFolder, systemCodeOf, type VolumeOwner } from './volum
  */
 export async function checkHostPath(path: string, type: string): Promise<string | undefined> {
   if (type === '') return undefined;
-  let found = await stat(path).catch(ignoreMissing);
-  if (found === undefined && type === 'DirectoryOrCreate') await makeFolder(path);
-  if (found === undefined && type === 'FileOrCreate') {
+  let stats = await stat(path).catch(ignoreMissing);
+  if (stats === undefined && type === 'DirectoryOrCreate') await makeFolder(path);
+  if (stats === undefined && type === 'FileOrCreate') {
     await writeFile(path, '', { flag: 'a' });
     await chmod(path, 0o644);
   }
-  found ??= await stat(path).catch(ignoreMissing);
+  stats ??= await stat(path).catch(ignoreMissing);
   const checks: Readonly<Record<string, readonly [string, boolean | undefined]>> = {
-    DirectoryOrCreate: ['a directory', found?.isDirectory()],
-    Directory: ['a directory', found?.isDirectory()],
-    FileOrCreate: ['a file', found?.isFile()],
-    File: ['a file', found?.isFile()],
-    Socket: ['a socket file', found?.isSocket()],
-    CharDevice: ['a character device', found?.isCharacterDevice()],
-    BlockDevice: ['a block device', found?.isBlockDevice()],
+    DirectoryOrCreate: ['a directory', stats?.isDirectory()],
+    Directory: ['a directory', stats?.isDirectory()],
+    FileOrCreate: ['a file', stats?.isFile()],
+    File: ['a file', stats?.isFile()],
+    Socket: ['a socket file', stats?.isSocket()],
+    CharDevice: ['a character device', stats?.isCharacterDevice()],
+    BlockDevice: ['a block device', stats?.isBlockDevice()],
   };
   const [expected, matches] = checks[type] ?? ['of a known type', false];
   return matches === true ? undefined : `hostPath type check failed: ${path} is not ${expected}`;

@@ -115,14 +115,14 @@ async function applyFsGroupRecursively(path: Buffer, gid: number): Promise<void>
   const file = await open(path, pathOnly | constants.O_NOFOLLOW);
   try {
     const fdPath = `/proc/self/fd/${file.fd}`;
-    const found = await file.stat();
-    if (found.isSymbolicLink()) return await lchown(path, -1, gid).catch(ignoreUnchangeable);
-    for (const name of found.isDirectory() ? await readdir(fdPath, { encoding: 'buffer' }) : [])
+    const stats = await file.stat();
+    if (stats.isSymbolicLink()) return await lchown(path, -1, gid).catch(ignoreUnchangeable);
+    for (const name of stats.isDirectory() ? await readdir(fdPath, { encoding: 'buffer' }) : [])
       await applyFsGroupRecursively(Buffer.concat([Buffer.from(`${fdPath}/`), name]), gid).catch(
         ignoreUnchangeable,
       );
     await changeOwner(fdPath, { uid: undefined, gid });
-    await chmod(fdPath, (found.mode & 0o7777) | (found.isDirectory() ? 0o2770 : 0o660));
+    await chmod(fdPath, (stats.mode & 0o7777) | (stats.isDirectory() ? 0o2770 : 0o660));
   } finally {
     await file.close();
   }

@@ -105,10 +105,10 @@ export class HollowRuntime implements SimulatedRuntime {
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
     await this.StopPodSandbox(podSandboxId);
-    const found = this.#sandboxes.get(podSandboxId);
-    if (found === undefined) return;
+    const hollowSandbox = this.#sandboxes.get(podSandboxId);
+    if (hollowSandbox === undefined) return;
     this.#sandboxes.delete(podSandboxId);
-    if (!found.sandbox.hostNetwork) this.#addresses.delete(found.sandbox.ip);
+    if (!hollowSandbox.sandbox.hostNetwork) this.#addresses.delete(hollowSandbox.sandbox.ip);
   }
 
   async ListPodSandbox(): Promise<PodSandbox[]> {
@@ -139,11 +139,11 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   #addContainer(status: ContainerStatus): HollowContainer {
-    const found = this.#sandboxes.get(status.podSandboxId);
-    if (found === undefined) throw new RuntimeError(`sandbox "${status.podSandboxId}" not found`);
-    const life = lifecycleOf(found.sandbox.annotations, status.name, status.attempt);
+    const hollowSandbox = this.#sandboxes.get(status.podSandboxId);
+    if (hollowSandbox === undefined) throw new RuntimeError(`sandbox "${status.podSandboxId}" not found`);
+    const life = lifecycleOf(hollowSandbox.sandbox.annotations, status.name, status.attempt);
     const container = { status, life, startedMs: 0, end: undefined };
-    found.containers.set(status.id, container);
+    hollowSandbox.containers.set(status.id, container);
     return container;
   }
 
@@ -339,9 +339,9 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   #container(containerId: string): HollowContainer {
-    const found = this.#find(containerId);
-    if (found === undefined) throw new RuntimeError(`container "${containerId}" not found`);
-    return found;
+    const container = this.#find(containerId);
+    if (container === undefined) throw new RuntimeError(`container "${containerId}" not found`);
+    return container;
   }
 }
 

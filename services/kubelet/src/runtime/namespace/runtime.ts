@@ -289,8 +289,8 @@ export class NamespaceRuntime implements ContainerRuntime {
       ...startupFiles,
     ];
     // Remove the files that a kubelet left when it exited during a start.
-    const found = (await world.disk.list(directory)).filter((name) => staleFiles.includes(name));
-    await Promise.all(found.map((name) => world.disk.remove(`${directory}/${name}`)));
+    const leftoverFiles = (await world.disk.list(directory)).filter((name) => staleFiles.includes(name));
+    await Promise.all(leftoverFiles.map((name) => world.disk.remove(`${directory}/${name}`)));
     const target = {
       config,
       directory,

@@ -101,13 +101,13 @@ function outputOf(world: World, { directory, status }: AttachOptions, detached: 
 
 async function resize(world: World, directory: string, size: { columns: number; rows: number }) {
   const readReport = async () => terminalReport((await readText(world, `${directory}/tty`)) ?? '');
-  let found = await readReport();
-  for (let waitedMs = 0; found === undefined && waitedMs < terminalWaitMs; waitedMs += pollMs) {
+  let terminalInfo = await readReport();
+  for (let waitedMs = 0; terminalInfo === undefined && waitedMs < terminalWaitMs; waitedMs += pollMs) {
     await world.timers.sleep(pollMs);
-    found = await readReport();
+    terminalInfo = await readReport();
   }
-  if (found === undefined) return;
-  const [command = '', ...args] = resizeCommand(found.terminal, size);
+  if (terminalInfo === undefined) return;
+  const [command = '', ...args] = resizeCommand(terminalInfo.terminal, size);
   await world.processes.run({
     command,
     args,

@@ -289,10 +289,10 @@ export class ProcessRuntime implements ContainerRuntime {
   /** A command at a terminal has its own session, so it does not belong to the shim's process group. */
   async #killTerminalSession(containerId: string, shim: ProcessReference): Promise<void> {
     const { world } = this.#options;
-    const found = terminalReport(
+    const terminalInfo = terminalReport(
       (await readText(world, `${this.#inventory.directory(containerId)}/tty`)) ?? '',
     );
-    const leader = found === undefined ? undefined : await world.processes.reference(found.pid);
+    const leader = terminalInfo === undefined ? undefined : await world.processes.reference(terminalInfo.pid);
     // The pid cannot be reused while the shim still waits for the process.
     if (leader === undefined || !(await world.processes.isAlive(shim))) return;
     await world.processes.signal(leader, 'SIGKILL', { group: true });
@@ -450,8 +450,8 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   async PullImage(image: string): Promise<Image> {
-    const found = await this.#images.find(image);
-    if (found !== undefined) return found;
+    const catalogueImage = await this.#images.find(image);
+    if (catalogueImage !== undefined) return catalogueImage;
     const { noRegistries = noRegistriesDefault } = this.#options;
     throw new RuntimeError(`failed to pull and unpack image "${image}": ${noRegistries}`);
   }

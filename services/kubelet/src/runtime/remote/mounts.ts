@@ -23,8 +23,8 @@ export async function containerMounts(
   const mounts = await Promise.all(
     config.mounts.map(async (mount, index): Promise<Mount> => {
       const { image } = mount;
-      const found = image && (await findImage(image.reference));
-      if (image && found) return { ...mount, image: { ...image, reference: found.id } };
+      const remoteImage = image && (await findImage(image.reference));
+      if (image && remoteImage) return { ...mount, image: { ...image, reference: remoteImage.id } };
       if (mount.subPath === undefined) return mount;
       const hostPath = `${subPaths}/${index}`;
       await world.disk.makeDirectory(subPaths);

@@ -44,12 +44,12 @@ export const centralLogs: readonly Behaviour[] = [
       } finally {
         await disconnect();
       }
-      const found = collector
+      const shippedLines = collector
         .of(pod.name)
         .flatMap(({ origin, lines }) =>
           lines.map((line) => `${origin.labels.app} ${origin.container} ${origin.restarts} ${line}`),
         );
-      assert.deepEqual(found.sort(), [
+      assert.deepEqual(shippedLines.sort(), [
         'cafe debugger 0 o debug',
         'cafe init 0 o prepared',
         'cafe main 0 e crash',

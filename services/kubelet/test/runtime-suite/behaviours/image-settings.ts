@@ -70,15 +70,15 @@ export const imageSettings: readonly Behaviour[] = [
         const text = await createAppPod(node, name, script(ids), { securityContext }).output();
         return `${text.split('\n')[0]}; ${/^Groups:\s*(.*?)\s*$/m.exec(text)?.[1]}`;
       };
-      const found = await Promise.all([
+      const identities = await Promise.all([
         identityOf('user-image', {}),
         identityOf('user-named', { runAsUser: 1000 }),
         identityOf('user-root', { runAsUser: 0 }),
         identityOf('user-groups', { runAsUser: 7, runAsGroup: 3000, fsGroup: 2000 }),
       ]);
       // containerd 2 adds the user's groups from the image even if USER names a group; 1.6 does not.
-      assert.match(found[0] ?? '', /^1000 2000 \/home\/app; (50 )?2000$/);
-      assert.deepEqual(found.slice(1), [
+      assert.match(identities[0] ?? '', /^1000 2000 \/home\/app; (50 )?2000$/);
+      assert.deepEqual(identities.slice(1), [
         '1000 1001 /home/app; 50 1001',
         '0 0 /root; 0',
         '7 3000 /; 2000 3000',

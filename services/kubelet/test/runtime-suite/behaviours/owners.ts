@@ -56,13 +56,13 @@ export const owners: readonly Behaviour[] = [
           ...spec,
         });
       const otherUser = script('true', { name: 'init', securityContext: { runAsUser: 7 } });
-      const found = await Promise.all([
+      const output = await Promise.all([
         inspect('token-any', {}),
         inspect('token-user', { securityContext: { runAsUser: 1000 } }),
         inspect('token-group', { securityContext: { fsGroup: 2000 } }),
         inspect('token-users', { securityContext: { runAsUser: 1000 }, initContainers: [otherUser] }),
       ]);
-      assert.deepEqual(found, ['0 0 644\n', '1000 0 600\n', '0 2000 640\n', '0 0 644\n']);
+      assert.deepEqual(output, ['0 0 644\n', '1000 0 600\n', '0 2000 640\n', '0 0 644\n']);
     },
   },
   {
@@ -73,7 +73,7 @@ export const owners: readonly Behaviour[] = [
       const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data: { key: btoa('hush') } };
       node.api.put('secrets', secret);
       const items = [{ key: 'key', path: 'tls/key' }];
-      const found = await runWithVolume(
+      const output = await runWithVolume(
         node,
         'secret-owner',
         'stat -L -c "%u %g %a" tls tls/key; cat tls/key',
@@ -82,7 +82,7 @@ export const owners: readonly Behaviour[] = [
           securityContext: { runAsUser: 1000, fsGroup: 2000 },
         },
       );
-      assert.equal(found, '0 2000 2755\n0 2000 440\nhush');
+      assert.equal(output, '0 2000 2755\n0 2000 440\nhush');
     },
   },
   {
@@ -117,12 +117,12 @@ export const owners: readonly Behaviour[] = [
       const inspect = async (fsGroupChangePolicy: string) => {
         const securityContext = { runAsUser: 1000, fsGroup: 2000, fsGroupChangePolicy };
         const text = 'touch new; stat -c "%u %g %a" . old';
-        const found = await runWithVolume(node, `local-${node.pods.length}`, text, {
+        const output = await runWithVolume(node, `local-${node.pods.length}`, text, {
           volume,
           securityContext,
         });
         await node.dropPods();
-        return found;
+        return output;
       };
       assert.equal(await inspect('OnRootMismatch'), '0 2000 2770\n0 2000 660\n');
       await chmod(`${path}/old`, 0o600);
@@ -157,11 +157,11 @@ export const owners: readonly Behaviour[] = [
           subPath: 'a/b',
           securityContext,
         });
-      const found = await Promise.all([
+      const output = await Promise.all([
         inspect('sub-path-user', { runAsUser: 1000 }),
         inspect('sub-path-group', { runAsUser: 1000, fsGroup: 2000 }),
       ]);
-      assert.deepEqual(found, ['0 777\n', '2000 2777\n']);
+      assert.deepEqual(output, ['0 777\n', '2000 2777\n']);
     },
   },
 ];

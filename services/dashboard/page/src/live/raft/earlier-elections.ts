@@ -24,18 +24,18 @@ export interface EarlierElections {
  * the dashboard was opened.
  */
 export function useEarlierElections(): EarlierElections {
-  const [found, setFound] = useState<EarlierElections>({ elections: [], error: '' });
+  const [result, setResult] = useState<EarlierElections>({ elections: [], error: '' });
   const isHistoryReady = components.value.some(({ component, ready }) => component === 'history' && ready);
   useEffect(() => {
     const closed = new AbortController();
     readElections(closed.signal).then(
-      (elections) => setFound({ elections, error: '' }),
+      (elections) => setResult({ elections, error: '' }),
       (error: unknown) =>
-        closed.signal.aborted || setFound(({ elections }) => ({ elections, error: messageOf(error) })),
+        closed.signal.aborted || setResult(({ elections }) => ({ elections, error: messageOf(error) })),
     );
     return () => closed.abort();
   }, [isHistoryReady]);
-  return found;
+  return result;
 }
 
 async function readElections(signal: AbortSignal): Promise<EarlierElections['elections']> {

@@ -160,7 +160,7 @@ export function RevisionComparison(props: {
   readonly scope: ChangeQuery;
 }) {
   const [first, last] = props.from <= props.to ? [props.from, props.to] : [props.to, props.from];
-  const [found, setFound] = useState<readonly Difference[] | undefined>(undefined);
+  const [changedObjects, setChangedObjects] = useState<readonly Difference[] | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   const [chosen, setChosen] = useState('');
   useEffect(() => {
@@ -168,7 +168,7 @@ export function RevisionComparison(props: {
     const body = { ...props.scope, untilMs: undefined, from: first, to: last };
     queryHistory<DifferenceList>('differences', body, unmounted.signal).then(
       ({ differences }) => {
-        setFound(differences);
+        setChangedObjects(differences);
         setError(undefined);
       },
       (failure: unknown) => {
@@ -179,8 +179,8 @@ export function RevisionComparison(props: {
     return () => unmounted.abort();
   }, [first, last]);
   if (error !== undefined) return <ErrorNotice error={error} what="The difference" />;
-  if (found === undefined) return <Spinner what="two states of the cluster" />;
-  const current = found.find((difference) => changeKey(difference) === chosen) ?? found[0];
+  if (changedObjects === undefined) return <Spinner what="two states of the cluster" />;
+  const current = changedObjects.find((difference) => changeKey(difference) === chosen) ?? changedObjects[0];
   if (current === undefined)
     return (
       <Notice title={`There is no difference between revisions ${first} and ${last}`}>
@@ -191,7 +191,7 @@ export function RevisionComparison(props: {
     <section class="o-detail" aria-label={`From revision ${first} to ${last}`}>
       <header class="o-detail-head">
         <h2>
-          {found.length === 1 ? '1 object differs' : `${found.length} objects differ`} between {first} and{' '}
+          {changedObjects.length === 1 ? '1 object differs' : `${changedObjects.length} objects differ`} between {first} and{' '}
           {last}
         </h2>
         <label class="o-inline">
@@ -201,7 +201,7 @@ export function RevisionComparison(props: {
             value={changeKey(current)}
             onChange={(event) => setChosen(event.currentTarget.value)}
           >
-            {found.map(({ type, ...place }) => (
+            {changedObjects.map(({ type, ...place }) => (
               <option key={changeKey(place)} value={changeKey(place)}>
                 {`${type}: ${place.resource} ${place.namespace === '' ? '' : `${place.namespace}/`}${place.name}`}
               </option>

@@ -127,9 +127,9 @@ export function stripAnsiCodes(text: string): string {
 export function findLines(lines: readonly LogLine[], text: string): number[] {
   const wanted = text.toLowerCase();
   if (wanted === '') return [];
-  const found: number[] = [];
-  for (const [index, line] of lines.entries()) if (line.text.toLowerCase().includes(wanted)) found.push(index);
-  return found;
+  const matchingIndexes: number[] = [];
+  for (const [index, line] of lines.entries()) if (line.text.toLowerCase().includes(wanted)) matchingIndexes.push(index);
+  return matchingIndexes;
 }
 
 /** Splits a line at the matches. Every second piece is a match. */

@@ -60,9 +60,9 @@ export function ownerTrees(all: readonly Owned[], subject: Owned): TreeNode[] {
     if (owners.length === 0 || path.size >= depthMax) return [node];
     return owners.flatMap((owner) => {
       if (path.has(owner.uid)) return [node];
-      const found = byUid.get(owner.uid);
-      const object = found ?? { ...owner, namespace: node.object.namespace, owners: [] };
-      const parent: TreeNode = { object, missing: found === undefined, isSubject: false, children: [node] };
+      const ownerObject = byUid.get(owner.uid);
+      const object = ownerObject ?? { ...owner, namespace: node.object.namespace, owners: [] };
+      const parent: TreeNode = { object, missing: ownerObject === undefined, isSubject: false, children: [node] };
       return withOwners(parent, new Set([...path, owner.uid]));
     });
   };

@@ -123,9 +123,9 @@ export async function privateFiles(
     'looking for private files',
   );
   // The output is cut at a limit, so the text after the last zero byte may be an incomplete path.
-  const found = text.split('\0').slice(0, -1);
+  const outputEntries = text.split('\0').slice(0, -1);
   const pathsOfType = (type: string) =>
-    found
+    outputEntries
       .filter((line) => line.startsWith(type))
       .map((line) => line.slice(1))
       .filter((path) => !needed.some((other) => isWithin(other, path) || isWithin(path, other)));

@@ -48,13 +48,13 @@ export async function hostDevices(folder = '/dev'): Promise<string[]> {
     if (!['EACCES', 'ENOENT'].includes(codeOf(error))) throw error;
     return [];
   });
-  const found = entries.map(async (entry) => {
+  const devicesByEntry = entries.map(async (entry) => {
     const path = `${folder}/${entry.name}`;
     if (providedDevices.includes(path)) return [];
     if (entry.isDirectory()) return hostDevices(path);
     return entry.isBlockDevice() || entry.isCharacterDevice() ? [path] : [];
   });
-  return (await Promise.all(found)).flat();
+  return (await Promise.all(devicesByEntry)).flat();
 }
 
 /**

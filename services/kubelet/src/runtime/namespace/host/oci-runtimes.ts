@@ -13,12 +13,12 @@ export const ociRuntimeAdvice =
 
 /** Returns the runtimes that this machine has, in the order of preference. The built-in one is the last. */
 export async function findOciRuntimes(world: Pick<World, 'disk'>): Promise<OciRuntime[]> {
-  const found: OciRuntime[] = [];
+  const installedRuntimes: OciRuntime[] = [];
   for (const name of ['crun', 'runc'] as const) {
     const path = await findProgram(world, name);
-    if (path !== undefined) found.push({ name, path });
+    if (path !== undefined) installedRuntimes.push({ name, path });
   }
-  return [...found, { name: 'built-in' }];
+  return [...installedRuntimes, { name: 'built-in' }];
 }
 
 /** Returns the named runtime, or else the preferred one. Rejects with RuntimeError if it is not installed. */
@@ -26,7 +26,7 @@ export async function chooseOciRuntime(
   world: Pick<World, 'disk'>,
   wanted: OciRuntimeName | undefined,
 ): Promise<OciRuntime> {
-  const found = (await findOciRuntimes(world)).find(({ name }) => wanted === undefined || name === wanted);
-  if (found === undefined) throw new RuntimeError(`${wanted} is not installed; ${ociRuntimeAdvice}`);
-  return found;
+  const runtime = (await findOciRuntimes(world)).find(({ name }) => wanted === undefined || name === wanted);
+  if (runtime === undefined) throw new RuntimeError(`${wanted} is not installed; ${ociRuntimeAdvice}`);
+  return runtime;
 }

@@ -20,9 +20,9 @@ export async function killContainerProcesses(directory: string): Promise<void> {
   for (let search = 0; search < searchesMax; search += 1) {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
     const isInContainer = await Promise.all(pids.map(hasContainerRoot));
-    const found = pids.filter((_, index) => isInContainer[index]);
-    if (found.length === 0) return;
-    for (const pid of found) {
+    const containerPids = pids.filter((_, index) => isInContainer[index]);
+    if (containerPids.length === 0) return;
+    for (const pid of containerPids) {
       try {
         kill(Number(pid), 'SIGKILL');
       } catch {

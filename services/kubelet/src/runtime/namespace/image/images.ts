@@ -91,12 +91,12 @@ export class NamespaceImages {
    */
   async present(reference: string): Promise<Image | undefined> {
     return this.#withRuntimeErrors(async () => {
-      const [found, catalogueImage] = await Promise.all([
+      const [storeEntry, catalogueImage] = await Promise.all([
         this.#store.find(nameOf(reference)),
         this.#fromCatalogue(reference),
       ]);
       // An image that was removed manually is pulled again.
-      const stored = found && (await this.#store.has(found.manifest.digest)) ? found : undefined;
+      const stored = storeEntry && (await this.#store.has(storeEntry.manifest.digest)) ? storeEntry : undefined;
       if (stored?.source !== 'file') {
         if (catalogueImage !== undefined && catalogueImage.isStandIn !== true) return catalogueImage;
         const files = await this.#layouts.find(reference);

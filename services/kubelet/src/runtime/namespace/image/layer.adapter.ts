@@ -153,12 +153,12 @@ class LowerLayers {
     if (target === '' || target === '.' || target === '..')
       throw new TarError(`${quoteTarName(path)} is a whiteout without a name`);
     const bytes = Buffer.from(target, 'latin1');
-    const found = await lstat(join(hostFolder, bytes)).catch(ignoreMissing);
-    if (!('isDirectory' in found)) {
+    const stats = await lstat(join(hostFolder, bytes)).catch(ignoreMissing);
+    if (!('isDirectory' in stats)) {
       if (type === 'directory' && target === name) this.#newFolder = `${path}/`;
       return;
     }
-    const stays = target === name && (type === 'device' || (type === 'directory' && found.isDirectory()));
+    const stays = target === name && (type === 'device' || (type === 'directory' && stats.isDirectory()));
     if (!stays) await this.#remove(hostFolder, bytes);
   }
 

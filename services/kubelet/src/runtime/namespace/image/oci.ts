@@ -89,9 +89,9 @@ export class OciLayouts {
 
   /** Returns undefined if there is no such image. Rejects with RuntimeError if it is damaged. */
   async find(reference: string): Promise<ImageFiles | undefined> {
-    const found = await this.#findManifest(reference);
-    if (found === undefined) return undefined;
-    const { layout, manifest } = found;
+    const manifestInLayout = await this.#findManifest(reference);
+    if (manifestInLayout === undefined) return undefined;
+    const { layout, manifest } = manifestInLayout;
     const config = await this.#readBlob<ImageConfig>(layout, manifest.config.digest);
     return {
       config,
@@ -126,12 +126,12 @@ export class OciLayouts {
   ): Promise<Descriptor | undefined> {
     if (digestOf(reference) === undefined) return undefined;
     for (const { digest } of manifests.filter(isIndex)) {
-      const found = chooseManifest(
+      const descriptor = chooseManifest(
         await this.#readBlob<ImageIndex>(layout, digest),
         reference,
         this.#architecture,
       );
-      if (found !== undefined) return found;
+      if (descriptor !== undefined) return descriptor;
     }
     return undefined;
   }

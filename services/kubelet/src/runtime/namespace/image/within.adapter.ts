@@ -24,43 +24,43 @@ const bytesOf = (path: string) => Buffer.from(path, 'latin1');
 export async function pathWithin(root: string, path: string): Promise<Buffer | undefined> {
   const top = Buffer.from(root).toString('latin1');
   const remainingParts = path.split('/').reverse();
-  let found: string[] = [];
+  let resolvedParts: string[] = [];
   for (let links = 0; remainingParts.length > 0; ) {
     const part = remainingParts.pop() ?? '';
     if (part === '' || part === '.') continue;
     if (part === '..') {
-      found.pop();
+      resolvedParts.pop();
       continue;
     }
-    const hostPath = [top, ...found, part].join('/');
+    const hostPath = [top, ...resolvedParts, part].join('/');
     const target = await linkTarget(hostPath);
     if (target === undefined) {
-      found.push(part);
+      resolvedParts.push(part);
       continue;
     }
     links += 1;
     if (links > linksMax) return undefined;
-    if (target.startsWith('/')) found = [];
+    if (target.startsWith('/')) resolvedParts = [];
     remainingParts.push(...target.split('/').reverse());
   }
-  return bytesOf([top, ...found].join('/'));
+  return bytesOf([top, ...resolvedParts].join('/'));
 }
 
 /** Resolves the symlinks of a path as the container would. The root '' means the host's root. */
 export async function resolvedWithin(root: string, path: string): Promise<string> {
-  const found = await pathWithin(root, Buffer.from(path).toString('latin1')).catch((error) => {
+  const hostPath = await pathWithin(root, Buffer.from(path).toString('latin1')).catch((error) => {
     if (codeOf(error) !== 'EACCES') throw error;
   });
-  return found?.toString().slice(root.length) || path;
+  return hostPath?.toString().slice(root.length) || path;
 }
 
 /** Like `resolvedWithin`, but returns undefined if the image has no folder there. */
 export async function folderWithin(root: string, path: string): Promise<string | undefined> {
   const resolved = await resolvedWithin(root, path);
-  const found = await lstat(`${root}${resolved}`).catch((error) => {
+  const stats = await lstat(`${root}${resolved}`).catch((error) => {
     if (!isMissing(error)) throw error;
   });
-  return found?.isDirectory() === true ? resolved : undefined;
+  return stats?.isDirectory() === true ? resolved : undefined;
 }
 
 async function linkTarget(path: string): Promise<string | undefined> {

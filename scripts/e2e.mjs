@@ -15,14 +15,14 @@ const usage = `usage: npm run e2e -- containers           the cluster in docker 
 
 The cluster as processes is part of npm test.`;
 
-const [suite, ...names] = process.argv.slice(2);
+const [suite, ...selectedCases] = process.argv.slice(2);
 const environments = {
   containers: prepareContainers,
-  failover: () => ({ KUBELAB_SCENARIOS: names.join(' ') }),
+  failover: () => ({ KUBELAB_SCENARIOS: selectedCases.join(' ') }),
   swarm: prepareSwarm,
   systems: prepareSystems,
-  incidents: () => ({ ...prepareImage(), KUBELAB_ROWS: names.join(' ') }),
-  vm: () => ({ ...prepareSwarm(), KUBELAB_SCENARIOS: names.join(' ') }),
+  incidents: () => ({ ...prepareImage(), KUBELAB_ROWS: selectedCases.join(' ') }),
+  vm: () => ({ ...prepareSwarm(), KUBELAB_SCENARIOS: selectedCases.join(' ') }),
 };
 if (!Object.hasOwn(environments, suite)) fail(usage, 2);
 prepare();
@@ -75,7 +75,7 @@ function prepareImage() {
 
 function prepareSystems() {
   if (process.getuid?.() !== 0) fail('only root can make other systems and enter them: run this with sudo');
-  return { KUBELAB_SYSTEMS: names.join(' ') };
+  return { KUBELAB_SYSTEMS: selectedCases.join(' ') };
 }
 
 function fail(message, code = 1) {

@@ -56,9 +56,9 @@ const parts: Readonly<Record<string, Part>> = {
 };
 
 function chooseParts(only: string | undefined): Part[] {
-  const names = Object.keys(parts);
-  if (only !== undefined && !names.includes(only))
-    throw new Error(`--only must be one of ${names.join(', ')}`);
+  const benchmarkNames = Object.keys(parts);
+  if (only !== undefined && !benchmarkNames.includes(only))
+    throw new Error(`--only must be one of ${benchmarkNames.join(', ')}`);
   const lacksDocker = only === undefined && spawnSync('docker', ['info']).status !== 0;
   if (lacksDocker) process.stderr.write('Compose is not measured, because no Docker engine responds.\n');
   return Object.entries(parts)

@@ -49,12 +49,12 @@ export async function kubelabInTab(host: TabHost, args: readonly string[]): Prom
   const program = createTabProgram(host, async (work) => {
     exitCode = await work;
   });
-  const names = program.commands.map((command) => command.name());
+  const commandNames = program.commands.map((command) => command.name());
   const [first = 'help', ...rest] = args;
   try {
-    if (first !== 'help' && !first.startsWith('-') && !names.includes(first))
+    if (first !== 'help' && !first.startsWith('-') && !commandNames.includes(first))
       throw new UsageError(
-        `'${first}' is not available in a browser tab. Available commands: ${names.join(', ')}.\nThe other commands need a real cluster.`,
+        `'${first}' is not available in a browser tab. Available commands: ${commandNames.join(', ')}.\nThe other commands need a real cluster.`,
         2,
       );
     await program.parseAsync(first === 'help' ? [...rest, '--help'] : args, { from: 'user' });

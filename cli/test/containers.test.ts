@@ -49,11 +49,11 @@ t.test('the kubeconfig of a published cluster has its public address', async (t)
   const flags = ['--net', '172.30.64', '--port', '6443', '--kubeconfig', pathTo('kubeconfig')];
   await kubelab('--data', pathTo('state'), 'set-up-containers', ...flags, '--address', '192.0.2.7');
   t.match(readFileSync(pathTo('kubeconfig'), 'utf8'), 'server: https://192.0.2.7:6443');
-  const names = (name: string) =>
+  const altNamesOf = (name: string) =>
     new X509Certificate(readFileSync(pathTo(`state/pki/${name}.crt`))).subjectAltName;
-  t.match(names('apiserver-0'), 'IP Address:192.0.2.7');
-  t.match(names('dashboard-0'), 'IP Address:192.0.2.7');
-  t.notMatch(names('scheduler-0'), '192.0.2.7');
+  t.match(altNamesOf('apiserver-0'), 'IP Address:192.0.2.7');
+  t.match(altNamesOf('dashboard-0'), 'IP Address:192.0.2.7');
+  t.notMatch(altNamesOf('scheduler-0'), '192.0.2.7');
   await t.rejects(
     kubelab('set-up-containers', ...flags, '--address', 'lab.local'),
     /must be an IPv4 address/,

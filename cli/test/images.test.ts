@@ -100,12 +100,12 @@ t.test('pull with the credentials of docker login', async (t) => {
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
     return true;
   };
-  const name = `${registry.host}/team/app:2`;
-  t.match(await kubelab('image', 'pull', name), { code: 1, text: /pull access denied/ });
+  const imageName = `${registry.host}/team/app:2`;
+  t.match(await kubelab('image', 'pull', imageName), { code: 1, text: /pull access denied/ });
   write('.docker/config.json', { auths: { [registry.host]: { auth } } });
-  t.match(await kubelab('image', 'pull', name), { code: 0, text: `Pulled image: ${name}` });
+  t.match(await kubelab('image', 'pull', imageName), { code: 0, text: `Pulled image: ${imageName}` });
   t.match(JSON.parse((await kubelab('images', '-o', 'json')).text), {
-    images: [{ name, manifest: { mediaType: manifestType } }],
+    images: [{ name: imageName, manifest: { mediaType: manifestType } }],
     pulls: { length: 0 },
   });
   const helper = `#!/bin/sh
@@ -117,16 +117,16 @@ t.test('pull with the credentials of docker login', async (t) => {
     { credsStore: 'absent', credHelpers: { [registry.host]: 'mine' } },
   ]) {
     write('.docker/config.json', config);
-    t.strictSame(await kubelab('image', 'pull', name), { code: 0, text: `Pulled image: ${name}\n` });
+    t.strictSame(await kubelab('image', 'pull', imageName), { code: 0, text: `Pulled image: ${imageName}\n` });
   }
   write('.docker/config.json', { credsStore: 'absent' });
-  t.match(await kubelab('image', 'pull', name), {
+  t.match(await kubelab('image', 'pull', imageName), {
     code: 1,
     text: /warning: docker-credential-absent, .* returned no credentials: .*ENOENT.*pull access denied/s,
   });
   t.match(await kubelab('image', 'pull', 'Web'), { code: 1, text: /must be lowercase/ });
   write('.docker/config.json', `{"auths": {"r.io": {"auth": ${auth}"}}}`);
-  t.match(await kubelab('image', 'pull', name), {
+  t.match(await kubelab('image', 'pull', imageName), {
     code: 1,
     text: `kubelab: ${directory}/.docker/config.json is not valid JSON; 'docker login' needs it, too\n`,
   });

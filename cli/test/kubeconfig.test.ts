@@ -114,8 +114,8 @@ t.test(
       const dataDirectory = join(home, name, '.kubelab');
       mkdirSync(dataDirectory, { recursive: true });
       const pem = { caPem: `CA of ${name}`, certPem: 'certificate', keyPem: 'key' };
-      const names = { clusterName: 'kubelab', userName: 'kubernetes-admin' };
-      const clusterKubeconfig = kubeconfig({ server: `https://127.0.0.1:${port}`, ...pem, ...names });
+      const entryNames = { clusterName: 'kubelab', userName: 'kubernetes-admin' };
+      const clusterKubeconfig = kubeconfig({ server: `https://127.0.0.1:${port}`, ...pem, ...entryNames });
       writeFileSync(join(dataDirectory, 'kubeconfig'), clusterKubeconfig);
       const resolvePath = (relative: string) => relative;
       const env = { KUBECONFIG: path };

@@ -9,7 +9,7 @@ import { remediesOf } from '../src/features/lifecycle/remedies.js';
 type Changes = Readonly<Record<string, Partial<ComponentStatus>>>;
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
-const names = [...members, 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
+const componentNames = [...members, 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
 const recreate = 'docker compose up -d --no-deps --force-recreate';
 const lost = { state: 'starting', role: 'lost' } as const;
 
@@ -18,7 +18,7 @@ const lost = { state: 'starting', role: 'lost' } as const;
  * healthy.
  */
 function statuses(changes: Changes): ComponentStatus[] {
-  return names.map((name) => ({
+  return componentNames.map((name) => ({
     name,
     kind: instanceNamed(name)?.description.kind ?? 'etcd-raft',
     pid: null,
@@ -40,7 +40,7 @@ const commands = (changes: Changes): string[][] =>
   remedies(changes).map((line) => line.match(/docker compose [^']+/g) ?? []);
 
 const failed = (how: Parameters<typeof dockerAdvice>[1], ...chosen: string[]): Changes =>
-  Object.fromEntries(chosen.map((name) => [name, { needsDocker: dockerAdvice(name, how, names) }]));
+  Object.fromEntries(chosen.map((name) => [name, { needsDocker: dockerAdvice(name, how, componentNames) }]));
 
 t.test('the advice for several killed containers is merged into one line', async (t) => {
   t.strictSame(remedies({}), []);
@@ -62,7 +62,7 @@ t.test("after a node's machine container was recreated, one command repairs ever
 
 t.test('paused containers and unfinished changes get separate lines of advice', async (t) => {
   const changes = { ...failed('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChange } };
-  t.strictSame(remedies(changes), [dockerAdvice('node-1', 'frozen', names), unfinishedChange]);
+  t.strictSame(remedies(changes), [dockerAdvice('node-1', 'frozen', componentNames), unfinishedChange]);
 });
 
 t.test('the remedy for lost data depends on the quorum', async (t) => {

@@ -8,7 +8,7 @@ import { LiveMessages } from '../src/features/trace/live-messages.js';
 import { mergeLogs } from '../src/features/trace/merge-logs.js';
 import { describeGaps } from '../src/features/trace/past-messages.js';
 
-const names = ['a-0', 'a-1', 'a-2'];
+const componentNames = ['a-0', 'a-1', 'a-2'];
 const record = (
   direction: 'send' | 'receive',
   key: number,
@@ -34,7 +34,7 @@ t.test('a chain of messages is shown once and in order, whichever component has 
   );
   const property = fc.property(
     steps,
-    fc.constantFrom('none', ...names),
+    fc.constantFrom('none', ...componentNames),
     fc.boolean(),
     (chain, dead, isStored) => {
       const all: [string, MessageRecord][] = [];
@@ -51,12 +51,12 @@ t.test('a chain of messages is shown once and in order, whichever component has 
       const recordsOf = (name: string) =>
         all.filter(([reporter]) => reporter === name).map(([, message]) => message);
       const logs = new Map(
-        names
+        componentNames
           .filter((name) => name !== dead)
           .map((name) => [name, { records: recordsOf(name), sinceMs: 0, hasDropped: false }]),
       );
       return (
-        keysOf(mergeLogs(logs, isStored ? names.flatMap(recordsOf) : [])).join() === [...chain.keys()].join()
+        keysOf(mergeLogs(logs, isStored ? componentNames.flatMap(recordsOf) : [])).join() === [...chain.keys()].join()
       );
     },
   );
@@ -85,7 +85,7 @@ t.test("a restarted sender's earlier messages come from the receiver, and the ga
 });
 
 t.test("with --follow, a disconnected sender's unreported messages are shown exactly once", async (t) => {
-  const live = new LiveMessages(names);
+  const live = new LiveMessages(componentNames);
   t.strictSame(keysOf(live.select('a-0', [record('send', 1, 10)])), [1]);
   t.strictSame(live.select('a-1', [record('receive', 1, 11), record('receive', 2, 30)]), []);
   t.strictSame(keysOf(live.lost('a-0')), [2]);

@@ -19,9 +19,9 @@ const withoutCounterpart = [
 
 t.test('each controller and each plugin of the scheduler has a scenario', async (t) => {
   const covered = new Set(scenarios.flatMap(({ covers = [] }) => covers));
-  const names = [...controllers, ...plugins].map(({ name }) => name);
+  const componentNames = [...controllers, ...plugins].map(({ name }) => name);
   t.strictSame(
-    names.filter((name) => !covered.has(name)),
+    componentNames.filter((name) => !covered.has(name)),
     withoutCounterpart,
   );
 });

@@ -11,21 +11,21 @@ export const absent = Symbol('absent');
  * @example difference({ a: 1, b: [2] }, { b: [3] }) // 'b.0 is 2, not 3'
  */
 export function difference(value: unknown, pattern: unknown, path = ''): string | undefined {
-  const name = path === '' ? 'the answer' : path;
+  const subject = path === '' ? 'the answer' : path;
   if (pattern === absent)
-    return value === undefined || value === null ? undefined : `${name} is there: ${formatValue(value)}`;
+    return value === undefined || value === null ? undefined : `${subject} is there: ${formatValue(value)}`;
   if (typeof pattern === 'function')
-    return pattern(value) === true ? undefined : `${name} is ${formatValue(value)}, which the check rejects`;
+    return pattern(value) === true ? undefined : `${subject} is ${formatValue(value)}, which the check rejects`;
   if (pattern instanceof RegExp)
     return typeof value === 'string' && pattern.test(value)
       ? undefined
-      : `${name} is ${formatValue(value)}, not like ${pattern}`;
+      : `${subject} is ${formatValue(value)}, not like ${pattern}`;
   if (typeof pattern !== 'object' || pattern === null)
-    return value === pattern ? undefined : `${name} is ${formatValue(value)}, not ${formatValue(pattern)}`;
+    return value === pattern ? undefined : `${subject} is ${formatValue(value)}, not ${formatValue(pattern)}`;
   if (typeof value !== 'object' || value === null)
-    return `${name} is ${formatValue(value)}, not ${formatValue(pattern)}`;
+    return `${subject} is ${formatValue(value)}, not ${formatValue(pattern)}`;
   if (Array.isArray(pattern) && (!Array.isArray(value) || value.length !== pattern.length))
-    return `${name} is ${formatValue(value)}, not ${formatValue(pattern)}`;
+    return `${subject} is ${formatValue(value)}, not ${formatValue(pattern)}`;
   for (const [key, part] of Object.entries(pattern)) {
     const mismatch = difference(propertiesOf(value)[key], part, path === '' ? key : `${path}.${key}`);
     if (mismatch !== undefined) return mismatch;

@@ -16,7 +16,7 @@ const echo = { name: 'main', image: 'kubelab/echo' };
 
 /** Starts one pod per entry of `specs`, and deletes them after the test. */
 async function startPods(t: Test, { kubectl }: ComposeCluster, specs: Readonly<Record<string, object>>) {
-  const names = Object.keys(specs);
+  const podNames = Object.keys(specs);
   const items = Object.entries(specs).map(([name, spec]) => ({
     apiVersion: 'v1',
     kind: 'Pod',
@@ -24,10 +24,10 @@ async function startPods(t: Test, { kubectl }: ComposeCluster, specs: Readonly<R
     // Without the toleration, a node that is down for a while would lose its pods.
     spec: { terminationGracePeriodSeconds: 0, tolerations: [{ operator: 'Exists' }], ...spec },
   }));
-  t.teardown(() => kubectl('delete', 'pod', ...names));
+  t.teardown(() => kubectl('delete', 'pod', ...podNames));
   const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
   t.match(await kubectl.result(['create', '-f', '-'], list), { code: 0 });
-  await kubectl('wait', '--for=condition=Ready', `--timeout=${waitTimeoutMs}ms`, 'pod', ...names);
+  await kubectl('wait', '--for=condition=Ready', `--timeout=${waitTimeoutMs}ms`, 'pod', ...podNames);
 }
 
 const fieldOf = async ({ kubectl }: ComposeCluster, pod: string, path: string) =>

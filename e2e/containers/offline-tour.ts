@@ -20,7 +20,7 @@ const afterKillsMs = 61_000;
  * that upstream queries hang. Call this before `up`.
  */
 export function blockUpstreamDns({ checkout }: ComposeCluster): void {
-  const names = [
+  const serviceNames = [
     'dashboard-0',
     'history-0',
     'chaos-0',
@@ -30,7 +30,7 @@ export function blockUpstreamDns({ checkout }: ComposeCluster): void {
     'kubelab',
     'cli',
   ];
-  const services = names.map((name) => `  ${name}: { dns: ["\${KUBELAB_NET}.253"] }\n`);
+  const services = serviceNames.map((name) => `  ${name}: { dns: ["\${KUBELAB_NET}.253"] }\n`);
   writeFileSync(join(checkout, 'docker-compose.override.yml'), `services:\n${services.join('')}`);
 }
 

@@ -12,19 +12,19 @@ import { checkGuards } from './guards.js';
 const repetitions = Number(process.env.KUBELAB_REPEAT ?? 1);
 const words = (process.env.KUBELAB_SCENARIOS ?? '').split(' ');
 const isSelected = (name: string) => words.some((word) => name.includes(word));
-const names = Object.keys(expectedFailures).filter(isSelected);
+const exampleNames = Object.keys(expectedFailures).filter(isSelected);
 const corpus = mistakes.filter(({ name }) => isSelected(`corpus/${name}`));
 const { KUBELAB_REPORTS: reports } = process.env;
 const archive = join(failoverExamples, 'databases.tar');
 const timeout = 1_000_000;
 
 t.setTimeout(0);
-if (names.some((name) => !name.startsWith('web/')) && !existsSync(archive)) {
+if (exampleNames.some((name) => !name.startsWith('web/')) && !existsSync(archive)) {
   const script = join(failoverExamples, '../../e2e/failover/build-image.sh');
   await mustRun('bash', [script, join(failoverExamples, 'Dockerfile'), archive], { timeoutMs: timeout });
 }
 for (let round = 1; round <= repetitions; round += 1) {
-  for (const name of names) await t.test(`${name}, run ${round}`, { timeout }, (t) => checkExample(t, name));
+  for (const name of exampleNames) await t.test(`${name}, run ${round}`, { timeout }, (t) => checkExample(t, name));
   if (corpus.length > 0)
     await t.test(`corpus, run ${round}`, { timeout: 2 * timeout }, (t) =>
       checkCorpus(t, corpus, reports && join(reports, String(round))),

@@ -1,7 +1,7 @@
 import { containerRanges } from '@kubelab/supervisor/cluster';
 import { mustRun } from './run.js';
 
-const name = 'ip kubelab-e2e-leaks';
+const tableName = 'ip kubelab-e2e-leaks';
 const sink = 'kubelab-leaks';
 const ranges = [containerRanges.clusterCidr, containerRanges.serviceCidr, containerRanges.loadBalancerCidr];
 const flowsMax = 100;
@@ -13,8 +13,8 @@ const flowsMax = 100;
 export async function countLeaks(hook: 'forward' | 'prerouting', filter: string) {
   const match = `${filter} ip daddr { ${ranges.join(', ')} }`;
   await mustRun('nft', [
-    `add table ${name}; delete table ${name}
-    table ${name} {
+    `add table ${tableName}; delete table ${tableName}
+    table ${tableName} {
       set flows {
         type inet_proto . ipv4_addr . inet_service . ipv4_addr . inet_service; flags dynamic; size ${flowsMax}
       }
@@ -32,7 +32,7 @@ export async function countLeaks(hook: 'forward' | 'prerouting', filter: string)
     await mustRun('sh', ['-c', `ip link show ${sink} || ip link add ${sink} up type bridge`]);
     for (const range of ranges) await mustRun('ip', ['route', 'replace', range, 'dev', sink]);
   }
-  const list = () => mustRun('nft', [`list table ${name}`]);
+  const list = () => mustRun('nft', [`list table ${tableName}`]);
   return {
     count: async () => Number(/packets (\d+)/.exec(await list())?.[1]),
     /** Returns the flows of the packets so far, such as `tcp 172.31.77.102:40000 > 10.244.1.5:8080`. */
@@ -41,7 +41,7 @@ export async function countLeaks(hook: 'forward' | 'prerouting', filter: string)
         ([, protocol, from, fromPort, to, toPort]) => `${protocol} ${from}:${fromPort} > ${to}:${toPort}`,
       ),
     remove: async () => {
-      await mustRun('nft', [`delete table ${name}`]);
+      await mustRun('nft', [`delete table ${tableName}`]);
       if (needsRoutes) await mustRun('ip', ['link', 'delete', sink]);
     },
   };

@@ -32,8 +32,8 @@ export interface MachineImage {
 const maxBuffer = 256 * 1024 * 1024;
 
 /** Returns a layer with programs of this machine and their libraries. */
-export function layerOfPrograms(...names: readonly string[]): Buffer {
-  return layerOfPaths([...new Set(names.flatMap((name) => [name, ...librariesOf(name)]))]);
+export function layerOfPrograms(...programPaths: readonly string[]): Buffer {
+  return layerOfPaths([...new Set(programPaths.flatMap((name) => [name, ...librariesOf(name)]))]);
 }
 
 function layerOfPaths(paths: readonly string[]): Buffer {

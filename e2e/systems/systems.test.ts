@@ -17,9 +17,9 @@ import { briefNames, describe, type System, systems } from './table.js';
 
 const sessionSeconds = 600;
 const given = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
-const names = given.length === 0 && isBrief ? briefNames : given;
-const chosen = systems.filter(({ name }) => names.length === 0 || names.includes(name));
-const unknown = names.filter((name) => !systems.some((system) => system.name === name));
+const selectedNames = given.length === 0 && isBrief ? briefNames : given;
+const chosen = systems.filter(({ name }) => selectedNames.length === 0 || selectedNames.includes(name));
+const unknown = selectedNames.filter((name) => !systems.some((system) => system.name === name));
 if (unknown.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknown.join(', ')}`);
 
 // Root file systems are built inside the cache folder, because they hard-link cached files, and hard links

@@ -69,7 +69,7 @@ const route = {
 const enable = async (...args: readonly string[]) =>
   /is ready: (http\S+)/.exec(await cluster.kubelab('addons', 'enable', ...args, '--timeout=2m'))?.[1];
 const addons = async () => JSON.parse(await cluster.kubelab('addons', 'list', '-o', 'json'));
-const names = async (...args: readonly string[]) => (await kubectl('get', ...args, '-o=name')).trim();
+const objectNames = async (...args: readonly string[]) => (await kubectl('get', ...args, '-o=name')).trim();
 
 t.test("`addons enable` and `addons disable` leave a user's object with the same name alone", async (t) => {
   await kubectl('create', 'configmap', 'prometheus', '-n', 'kube-system');
@@ -128,8 +128,8 @@ t.test("`addons disable` removes the add-ons, and a user's routes only on reques
   const disable = (name: string) => cluster.kubelab('addons', 'disable', name);
   const [printed] = await Promise.all(['traefik', 'prometheus', 'grafana'].map(disable));
   t.match(printed, 'CRDs were kept for HTTPRoute default/shop');
-  t.equal(await names('httproutes,gateways,gatewayclasses', '-A'), `httproute.${group}/shop`);
+  t.equal(await objectNames('httproutes,gateways,gatewayclasses', '-A'), `httproute.${group}/shop`);
   await cluster.kubelab('addons', 'disable', 'traefik', '--delete-routes');
   const types = 'all,configmaps,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,crds';
-  t.equal(await names(types, '-A', '-l', 'kubelab.dev/addon'), '');
+  t.equal(await objectNames(types, '-A', '-l', 'kubelab.dev/addon'), '');
 });

@@ -96,8 +96,8 @@ type: kubernetes.io/service-account-token
     const filled = await until('the Secret has a token', data, { timeoutMs: waitTimeoutMs });
     const token = Buffer.from(String(filled), 'base64').toString();
     t.match(await listPodsWith(token), { code: 403, body: 'system:serviceaccount:default:robot' });
-    const names = async () => admin('get', 'secrets', '-o', 'name');
-    await until('the Secret without an account is deleted', async () => !(await names()).includes('orphan'), {
+    const listSecretNames = async () => admin('get', 'secrets', '-o', 'name');
+    await until('the Secret without an account is deleted', async () => !(await listSecretNames()).includes('orphan'), {
       timeoutMs: waitTimeoutMs,
     });
     await admin('delete', 'secret', 'kept');
@@ -118,10 +118,10 @@ stringData:
   expiration: "${expiration}"
 ---`;
     await apply(`${token('aaaaaa', '2020-01-01T00:00:00Z')}${token('bbbbbb', '2099-01-01T00:00:00Z')}`);
-    const names = () => admin('get', 'secrets', '-n', 'kube-system', '-o', 'name');
-    const isExpiredTokenGone = async () => !(await names()).includes('aaaaaa');
+    const listSecretNames = () => admin('get', 'secrets', '-n', 'kube-system', '-o', 'name');
+    const isExpiredTokenGone = async () => !(await listSecretNames()).includes('aaaaaa');
     await until('the expired token is deleted', isExpiredTokenGone, { timeoutMs: waitTimeoutMs });
-    t.match(await names(), 'bootstrap-token-bbbbbb');
+    t.match(await listSecretNames(), 'bootstrap-token-bbbbbb');
   });
 
   t.test('every component had the necessary permissions, and no log contains a token', async (t) => {

@@ -258,17 +258,17 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   informer.on('error', () => void reconnect());
   await start();
   await writeDuringKills('seen', 30, killApiserverInRound);
-  const names = Array.from({ length: 30 }, (_, index) => `seen-${index}`);
+  const expectedNames = Array.from({ length: 30 }, (_, index) => `seen-${index}`);
   const { items } = await list();
-  t.strictSame(items.map(({ metadata }) => metadata?.name).sort(), [...names].sort());
+  t.strictSame(items.map(({ metadata }) => metadata?.name).sort(), [...expectedNames].sort());
   await until('all 30 are cached', async () => informer.list().length === 30, { timeoutMs: waitTimeoutMs });
-  t.strictSame([...added].sort(), [...names].sort(), 'each ConfigMap is added once');
+  t.strictSame([...added].sort(), [...expectedNames].sort(), 'each ConfigMap is added once');
   t.strictSame(removed, []);
   await core().deleteCollectionNamespacedConfigMap({ namespace, labelSelector: 'set=seen' });
   await until('the informer is empty', async () => informer.list().length === 0, {
     timeoutMs: waitTimeoutMs,
   });
-  t.strictSame([...removed].sort(), [...names].sort());
+  t.strictSame([...removed].sort(), [...expectedNames].sort());
   stopped = true;
   await informer.stop();
   t.comment(`the watch broke ${disconnects} times`);
@@ -341,8 +341,8 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
     },
   );
   await following;
-  const names = Array.from({ length: 30 }, (_, index) => `resumed-${index}`);
-  t.strictSame(seen, names, 'in order, without gap and without repetition');
+  const expectedNames = Array.from({ length: 30 }, (_, index) => `resumed-${index}`);
+  t.strictSame(seen, expectedNames, 'in order, without gap and without repetition');
   t.ok(disconnects >= 2, 'the watch broke at least twice');
 });
 

@@ -42,17 +42,17 @@ t.test('a Service distributes connections over its pods, at its ClusterIP and it
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', echoManifest);
   const pods = await untilPods(kubectl, 3);
-  const names = new Set(pods.map((pod) => pod.name));
+  const podNames = new Set(pods.map((pod) => pod.name));
   const service = await kubectl.json('get', 'service', 'echo');
   const clusterIp = `http://${String(service.at('spec.clusterIP'))}:${await clusterIpHttpPort()}/`;
   await until('the Service answers', async () => (await curl(clusterIp)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
-  t.strictSame(await podsBehind(clusterIp, 12), names, 'ClusterIP');
+  t.strictSame(await podsBehind(clusterIp, 12), podNames, 'ClusterIP');
   await until('the NodePort answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
-  t.strictSame(await podsBehind(echoUrl, 12), names, 'NodePort');
+  t.strictSame(await podsBehind(echoUrl, 12), podNames, 'NodePort');
 });
 
 t.test(

@@ -160,11 +160,11 @@ t.test('custom resources with kubectl', async (t) => {
   await cluster.up();
   for (const path of kubectlsToTest()) {
     const kubectl = cluster.kubectl(path);
-    const name = path.split('/').at(-1) ?? path;
+    const kubectlName = path.split('/').at(-1) ?? path;
     const applyError = async (content: string) =>
       (await kubectl.result(['apply', '-f', '-'], content)).stderr;
 
-    await t.test(`CronTab, ${name}`, async (t) => {
+    await t.test(`CronTab, ${kubectlName}`, async (t) => {
       const definition = writeManifest('crontabs.yaml', cronTabCrd);
       await kubectl('apply', '-f', definition);
       await kubectl(
@@ -222,7 +222,7 @@ t.test('custom resources with kubectl', async (t) => {
       );
     });
 
-    await t.test(`a CRD with CEL validation rules, ${name}`, async (t) => {
+    await t.test(`a CRD with CEL validation rules, ${kubectlName}`, async (t) => {
       const definition = writeManifest('databases.yaml', databaseCrd);
       await kubectl('apply', '-f', definition);
       await kubectl(
@@ -275,7 +275,7 @@ t.test('custom resources with kubectl', async (t) => {
     });
 
     if (path !== kubectlsToTest().at(-1)) continue;
-    await t.test(`garbage collection and namespace deletion handle custom resources, ${name}`, async (t) => {
+    await t.test(`garbage collection and namespace deletion handle custom resources, ${kubectlName}`, async (t) => {
       const uid = (await kubectl.json('get', 'pgc', 'small')).at('metadata.uid');
       const owner = `[{"apiVersion":"postgres.example.com/v1","kind":"Cluster","name":"small","uid":"${String(uid)}"}]`;
       await kubectl('create', 'configmap', 'owned');

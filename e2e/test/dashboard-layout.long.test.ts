@@ -172,9 +172,9 @@ t.test('the layout check finds each kind of problem', waitOptions, async (t) => 
     'outside of its box': 'margin-left: 9em',
     'too small': 'font-size: 6px',
   };
-  const name = page.locator('.elector-facts strong').first();
+  const memberLabel = page.locator('.elector-facts strong').first();
   for (const [fault, style] of Object.entries(mistakes)) {
-    await name.evaluate((element, text) => (element.style.cssText = text), style);
+    await memberLabel.evaluate((element, text) => (element.style.cssText = text), style);
     t.match((await textLayoutProblems(page)).join('\n'), `${fault}: "etcd-raft-0"`);
   }
 });

@@ -150,9 +150,9 @@ t.test(
     await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
     await page.getByRole('columnheader', { name: 'Name' }).getByRole('button').click();
     t.equal(await page.getByRole('columnheader', { name: 'Name' }).getAttribute('aria-sort'), 'descending');
-    const names = await page.locator('.o-grid-row .o-name').allTextContents();
+    const podNames = await page.locator('.o-grid-row .o-name').allTextContents();
     const { compare } = new Intl.Collator('en', { numeric: true });
-    t.strictSame(names, [...names].sort(compare).reverse(), 'sorted in descending order');
+    t.strictSame(podNames, [...podNames].sort(compare).reverse(), 'sorted in descending order');
 
     await grid.focus();
     await page.keyboard.press('End');

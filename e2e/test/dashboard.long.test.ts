@@ -162,7 +162,7 @@ function statusWithCertificate(
 
 t.test('the topology shows components, traffic, and the messages of a link', async (t) => {
   const { page } = currentDashboard();
-  const names = await page
+  const componentNames = await page
     .locator('[data-component]')
     .evaluateAll((nodes) => nodes.map((node) => node.getAttribute('data-component')));
   for (const name of [
@@ -175,7 +175,7 @@ t.test('the topology shows components, traffic, and the messages of a link', asy
     'history-0',
     'client',
   ])
-    t.ok(names.includes(name), name);
+    t.ok(componentNames.includes(name), name);
   t.match(await page.locator('[data-component=node-1]').textContent(), /^kubelet/);
   await page.getByRole('button', { name: /^Links/ }).click();
   await page.locator('.links button').first().click();

@@ -138,8 +138,8 @@ t.test('all versions of kubectl create, bind, check and reconcile roles', async 
     t.match(reconciled.stdout, /clusterrole.rbac.authorization.k8s.io\/part reconciled/, title);
     const verbs = await kubectl('get', 'clusterrole', 'part', '-o', 'jsonpath={.rules[*].verbs[*]}');
     t.equal(verbs, 'get list', `${title}: reconcile keeps the existing verbs`);
-    const names = ['get', 'clusterrolebinding', 'whole', '-o', 'jsonpath={.subjects[*].name}'];
-    t.equal(await kubectl(...names), 'devs bob', title);
+    const getSubjectsArgs = ['get', 'clusterrolebinding', 'whole', '-o', 'jsonpath={.subjects[*].name}'];
+    t.equal(await kubectl(...getSubjectsArgs), 'devs bob', title);
     await kubectl('delete', 'clusterrole/part', 'clusterrole/whole', 'clusterrolebinding/whole');
   }
 });

@@ -28,10 +28,10 @@ const untilRole = (name: string, role: string) =>
 const pidOf = (name: string) =>
   until(`${name} runs`, async () => (await cluster.component(name)).pid ?? false, waitOptions);
 const keptPodUids = () => kubectl('get', 'pods', '-l', 'kept', '-o', 'jsonpath={.items[*].metadata.uid}');
-const untilActive = (kind: string, names: RegExp) =>
+const untilActive = (kind: string, namePattern: RegExp) =>
   until(
-    `${names} is active`,
-    async () => names.test((await cluster.withRole(kind, 'active')).name),
+    `${namePattern} is active`,
+    async () => namePattern.test((await cluster.withRole(kind, 'active')).name),
     waitOptions,
   );
 const waitForRollout = (name: string) => kubectl('rollout', 'status', `deployment/${name}`, '--timeout=50s');

@@ -140,9 +140,9 @@ t.test(
       target: { name: 'node-2' },
     };
     await cluster.kubectl().result(['create', '-f', '-'], JSON.stringify(binding));
-    const namesBinder = async () =>
+    const reportsBindingClient = async () =>
       /was bound to node-2 by .*kubectl/.test((await cluster.kubelabResult('why', 'by-hand')).stderr);
-    await until('why names the client that bound the pod', namesBinder, waitOptions);
+    await until('why names the client that bound the pod', reportsBindingClient, waitOptions);
     await cluster.kubelab('stop', 'scheduler');
     t.match(await errorOf('why', 'by-hand'), /^kubelab: no scheduler runs/);
     await cluster.down();

@@ -66,8 +66,8 @@ function waitForField(resource: string, path: string, expected: string): Promise
   return until(`${path} of ${resource} is '${expected}'`, matches, { timeoutMs: 90_000, everyMs: 500 });
 }
 
-const waitForEndpoints = (names: string) =>
-  waitForField('endpoints/db', '.subsets[*].addresses[*].targetRef.name', names);
+const waitForEndpoints = (podNames: string) =>
+  waitForField('endpoints/db', '.subsets[*].addresses[*].targetRef.name', podNames);
 
 t.test('StatefulSets with PVCs, Services and Jobs work on simulated nodes', async (t) => {
   await t.resolves(waitForEndpoints('db-0 db-1'));

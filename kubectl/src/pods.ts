@@ -82,13 +82,13 @@ export function containerOf(session: Session, pod: Pod): string {
   if (annotated && [...containers, ...initContainers].some(({ name }) => name === annotated))
     return annotated;
   if (annotated) session.warn(`Default container name "${annotated}" not found in pod ${pod.metadata.name}`);
-  const names = [
+  const containerNames = [
     ...containers.map(({ name }) => name),
     ...initContainers.map(({ name }) => `${name} (init)`),
   ];
-  if (names.length > 1 && !session.args.has('all-pods'))
-    session.warn(`Defaulted container "${names[0]}" out of: ${names.join(', ')}`);
-  return names[0] ?? '';
+  if (containerNames.length > 1 && !session.args.has('all-pods'))
+    session.warn(`Defaulted container "${containerNames[0]}" out of: ${containerNames.join(', ')}`);
+  return containerNames[0] ?? '';
 }
 
 export function podPath({ metadata }: Pod, subresource: string): string {

@@ -23,10 +23,10 @@ export function requireRollouts(
   { kind }: ObjectWithKind,
   part: 'history viewer' | 'status viewer' | 'rollbacker',
 ): void {
-  const name = [kind.kind, kind.group].filter(Boolean).join('.');
+  const qualifiedKind = [kind.kind, kind.group].filter(Boolean).join('.');
   if (!hasRollouts(kind))
     throw new KubectlError(
-      `no ${part} has been implemented for ${part === 'status viewer' ? name : `"${name}"`}`,
+      `no ${part} has been implemented for ${part === 'status viewer' ? qualifiedKind : `"${qualifiedKind}"`}`,
     );
 }
 

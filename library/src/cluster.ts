@@ -205,9 +205,9 @@ async function startApi(
 ): Promise<{ readonly apiserver: RunningApiserver } & Pick<Internals, 'store'>> {
   const { world, credentials, options, subnet, adaptation } = startup;
   const name = 'apiserver-0';
-  const names = ['localhost', host, 'kubernetes', 'kubernetes.default', 'kubernetes.default.svc'];
+  const certificateNames = ['localhost', host, 'kubernetes', 'kubernetes.default', 'kubernetes.default.svc'];
   const tls = await credentials.issue({ commonName: name, organizations: [groups.apiservers] }, [
-    ...names,
+    ...certificateNames,
     'kubernetes.default.svc.cluster.local',
     subnet.kubernetesService,
   ]);

@@ -4,7 +4,7 @@ import type { Address } from '@kubelab/world';
 import { admin } from './kubeconfigs.js';
 import type { NodeOptions } from './nodes.js';
 
-const name = 'dashboard-0';
+const componentName = 'dashboard-0';
 const host = '127.0.0.1';
 
 export interface EmbeddedDashboardOptions extends Pick<NodeOptions, 'world' | 'credentials' | 'componentOf'> {
@@ -18,11 +18,11 @@ export interface EmbeddedDashboardOptions extends Pick<NodeOptions, 'world' | 'c
 export async function startPage(
   options: EmbeddedDashboardOptions,
 ): Promise<RunningDashboard & { link(): string }> {
-  const tls = await options.credentials.issue({ commonName: name, organizations: [groups.operators] }, [
+  const tls = await options.credentials.issue({ commonName: componentName, organizations: [groups.operators] }, [
     host,
   ]);
   const dashboard = await startDashboard(options.world, {
-    ...options.componentOf('dashboard', name, tls),
+    ...options.componentOf('dashboard', componentName, tls),
     site: options.siteDirectory,
     secureListen: { host, port: 0 },
     plainListen: `${host}:0`,

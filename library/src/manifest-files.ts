@@ -13,7 +13,7 @@ export interface SourcedObject {
 /** Receives a warning for each path that contains no usable object. */
 type Warn = (text: string) => void;
 
-const manifestName = /\.(ya?ml|json)$/i;
+const manifestFilePattern = /\.(ya?ml|json)$/i;
 
 /**
  * Reads the option `crds`: files, directories and objects. Only CustomResourceDefinitions are used, because
@@ -92,7 +92,7 @@ async function filesOf(disk: Disk, path: string): Promise<string[]> {
   try {
     const names = await disk.list(path);
     const files: string[] = [];
-    for (const name of names.filter((given) => manifestName.test(given)))
+    for (const name of names.filter((given) => manifestFilePattern.test(given)))
       if ((await disk.fileSize(`${path}/${name}`)) !== undefined) files.push(`${path}/${name}`);
     return files;
   } catch (error) {

@@ -170,12 +170,12 @@ export function checkUser(who: Parameters<Cluster['kubeconfigFor']>[0]): {
   return { user, groups };
 }
 
-function checkControllers(given: boolean | readonly string[], names: readonly string[]): readonly string[] {
+function checkControllers(given: boolean | readonly string[], validNames: readonly string[]): readonly string[] {
   if (given === true) return ['*'];
   if (given === false) return [];
-  const expected = `names from ${names.join(', ')}`;
+  const expected = `names from ${validNames.join(', ')}`;
   if (!Array.isArray(given)) throw invalidOption('controllers', `true, false, or ${expected}`, given);
-  const unknown = given.find((name) => !names.includes(name));
+  const unknown = given.find((name) => !validNames.includes(name));
   if (unknown !== undefined) throw invalidOption('controllers', expected, unknown);
   return given;
 }

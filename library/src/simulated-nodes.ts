@@ -13,7 +13,7 @@ import type { NodeOptions } from './nodes.js';
 import type { CheckedOptions } from './options.js';
 import type { PodRule } from './pod-rule.js';
 
-const name = 'hollow-kubelet-0';
+const kubeletName = 'hollow-kubelet-0';
 const nodeIp = '127.0.0.1';
 /** The size limit for pod rules: half of the maximum size of a ConfigMap. */
 const rulesBytesMax = 512 * 1024;
@@ -26,8 +26,8 @@ export function startSimulatedNodes(
   return startHollowKubelet(world, {
     ...componentOf(
       'hollow-kubelet',
-      name,
-      credentials.named(`kubelab:${name}`, [groups.hollowNodes]),
+      kubeletName,
+      credentials.named(`kubelab:${kubeletName}`, [groups.hollowNodes]),
       nodeIp,
     ),
     apiservers: [apiserver],

@@ -194,8 +194,8 @@ async function build(name) {
 /** Rolldown uses several threads for each bundle. More bundles at once double its memory, and gain no time. */
 const concurrentBundles = 3;
 
-async function buildAll(names) {
-  const waiting = names.values();
+async function buildAll(bundleNames) {
+  const waiting = bundleNames.values();
   const work = async () => {
     for (const name of waiting) await build(name);
   };

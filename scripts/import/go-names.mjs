@@ -47,8 +47,8 @@ const printedRoots =
 export function goNamesOf(schema, structs) {
   const printed = new Set(printedRoots);
   for (const name of printed) for (const { inner } of schema.get(name) ?? []) printed.add(inner);
-  const rows = (names, fieldsOf) =>
-    [...names]
+  const rows = (typeNames, fieldsOf) =>
+    [...typeNames]
       .filter((name) => structs.has(name))
       .sort()
       .map((name) => [name.split('.').slice(-3).join('.'), fieldsOf(name).join(' ')])

@@ -10,9 +10,9 @@ const word = (file, offset) => file.readUInt32LE(offset) + file.readUInt32LE(off
  */
 function section(file, name) {
   const headers = Array.from({ length: file.readUInt16LE(60) }, (_, at) => word(file, 40) + at * 64);
-  const names = word(file, headers[file.readUInt16LE(62)] + 24);
+  const nameTableOffset = word(file, headers[file.readUInt16LE(62)] + 24);
   const header = headers.find((at) => {
-    const start = names + file.readUInt32LE(at);
+    const start = nameTableOffset + file.readUInt32LE(at);
     return file.toString('latin1', start, file.indexOf(0, start)) === name;
   });
   return { address: word(file, header + 16), offset: word(file, header + 24), size: word(file, header + 32) };

@@ -30,7 +30,7 @@ export function interfacesOf(schema, resources) {
     ...stored.filter((type) => !otherVersions.includes(type)),
     ...unstoredKinds,
   ];
-  const names = namesOf(schema, kinds);
+  const interfaceNames = namesOf(schema, kinds);
   const declare = ([type, name]) => {
     const isKind = kinds.includes(type);
     const fields = sortedFields(schema.get(type)).filter(
@@ -38,11 +38,11 @@ export function interfacesOf(schema, resources) {
     );
     const lines = fields.map((field) => {
       const key = /^[\w$]+$/.test(field.name) ? field.name : `'${field.name}'`;
-      return `  ${key}${field.isRequired ? '' : '?'}: ${typeText(field.type, names)};`;
+      return `  ${key}${field.isRequired ? '' : '?'}: ${typeText(field.type, interfaceNames)};`;
     });
     return `export interface ${name}${isKind ? ' extends KubeObject' : ''} {\n${lines.join('\n')}\n}\n`;
   };
-  const declarations = [...names].filter(([, name]) => !byHand.includes(name)).map(declare);
+  const declarations = [...interfaceNames].filter(([, name]) => !byHand.includes(name)).map(declare);
   return `import type { KubeObject, ObjectMeta } from '../contract.js';\n\n${declarations.join('\n')}`;
 }
 
@@ -51,23 +51,23 @@ export function interfacesOf(schema, resources) {
  * prefix.
  */
 function namesOf(schema, roots) {
-  const names = new Map();
+  const interfaceNames = new Map();
   const visit = (type) => {
-    if (type === undefined || names.has(type)) return;
+    if (type === undefined || interfaceNames.has(type)) return;
     const group = type.split('.').at(-3);
-    const isTaken = [...names.values()].includes(shortName(type));
-    names.set(type, `${isTaken ? group[0].toUpperCase() + group.slice(1) : ''}${shortName(type)}`);
+    const isTaken = [...interfaceNames.values()].includes(shortName(type));
+    interfaceNames.set(type, `${isTaken ? group[0].toUpperCase() + group.slice(1) : ''}${shortName(type)}`);
     for (const { inner } of sortedFields(schema.get(type))) visit(inner);
   };
   for (const root of roots) visit(root);
-  return names;
+  return interfaceNames;
 }
 
-function typeText(type, names) {
+function typeText(type, interfaceNames) {
   if (type.startsWith('[]')) {
-    const item = typeText(type.slice(2), names);
+    const item = typeText(type.slice(2), interfaceNames);
     return item.includes(' ') ? `(${item})[]` : `${item}[]`;
   }
-  if (type.startsWith('{}')) return `Record<string, ${typeText(type.slice(2), names)}>`;
-  return type.startsWith('@') ? names.get(type.slice(1)) : (nonStrings[type] ?? 'string');
+  if (type.startsWith('{}')) return `Record<string, ${typeText(type.slice(2), interfaceNames)}>`;
+  return type.startsWith('@') ? interfaceNames.get(type.slice(1)) : (nonStrings[type] ?? 'string');
 }

@@ -51,10 +51,10 @@ export function resourcesOf(sources) {
     const { verbs = verbsOf(struct), subresources = [], hasStatus = true } = unmarked[kind] ?? {};
     if (verbs.length === 0) return [];
     const isStored = verbs.includes('watch');
-    const names = markerValues(struct, 'genclient:method').map((text) => /subresource=(\w+)/.exec(text)[1]);
+    const subresourceNames = markerValues(struct, 'genclient:method').map((text) => /subresource=(\w+)/.exec(text)[1]);
     if (isStored && hasStatus && jsonFields(sources, type).some(({ name }) => name === 'status'))
-      names.push('status');
-    const marked = [...new Set(names)].map((name) => withOwnBody[name] ?? `${name}:${readWrite}`);
+      subresourceNames.push('status');
+    const marked = [...new Set(subresourceNames)].map((name) => withOwnBody[name] ?? `${name}:${readWrite}`);
     const groupVersion = `${sources.groups.get(packageOf(type)) || '-'}/${shortName(packageOf(type))}`;
     const scope = struct.markers.includes('genclient:nonNamespaced') ? 'cluster' : 'namespaced';
     const words = [groupVersion, kind, plural(kind), scope, type, verbs.join(',')];

@@ -43,14 +43,14 @@ for (const [version, { api: commit }] of Object.entries(commits)) {
   const cluster = { kubernetesVersion: api.parseVersion(version) };
   const show = (name) => git(join(clones, 'api'), 'show', `${commit}:testdata/HEAD/${name}`);
   const files = show('').toString().split('\n');
-  const nameOf = ({ group, version, kind }) => `${group || 'core'}.${version}.${kind}`;
+  const sampleNameOf = ({ group, version, kind }) => `${group || 'core'}.${version}.${kind}`;
   const served = api.groupVersions(cluster).flatMap(({ kinds }) => kinds);
   const kinds = [...served, api.evictionKind, api.scaleKind, api.tokenRequestKind].filter((kind) =>
-    files.includes(`${nameOf(kind)}.json`),
+    files.includes(`${sampleNameOf(kind)}.json`),
   );
   const differences = kinds.flatMap((kind) =>
-    check(kind, cluster, (form) => show(`${nameOf(kind)}.${form}`)).map(
-      (difference) => `${nameOf(kind)}: ${difference}`,
+    check(kind, cluster, (form) => show(`${sampleNameOf(kind)}.${form}`)).map(
+      (difference) => `${sampleNameOf(kind)}: ${difference}`,
     ),
   );
   console.log(

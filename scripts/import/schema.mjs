@@ -30,12 +30,12 @@ const otherRoots = [
 /** Returns the fields of each type that the API of one version uses. */
 export function schemaOf(sources) {
   const kinds = resourcesOf(sources).flatMap(({ type }) => [type, `${type}List`]);
-  const names = new Set([...kinds.filter((name) => sources.structs.has(name)), ...otherRoots]);
+  const typeNames = new Set([...kinds.filter((name) => sources.structs.has(name)), ...otherRoots]);
   const schema = new Map();
-  for (const name of names) {
+  for (const name of typeNames) {
     const fields = jsonFields(sources, name).map((field) => fieldOf(sources, field));
     schema.set(name, fields);
-    for (const { inner } of fields) if (inner !== undefined) names.add(inner);
+    for (const { inner } of fields) if (inner !== undefined) typeNames.add(inner);
   }
   return schema;
 }

@@ -79,7 +79,7 @@ await devtools.send('Performance.enable', { timeDomain: 'threadTicks' });
 await page.routeWebSocket('**/dashboard/live', (socket) => {
   const server = socket.connectToServer();
   const perEdge = Math.max(1, Math.round(Number(rate) / framesPerSecond / edges.length));
-  const names = { edges: { first: 0, names: edges }, kinds: { first: 0, names: kinds } };
+  const nameTables = { edges: { first: 0, names: edges }, kinds: { first: 0, names: kinds } };
   const noNewNames = { edges: { first: 0, names: [] }, kinds: { first: 0, names: [] } };
   let isFirst = true;
   // Forwards the cluster's real state updates, but drops its traffic updates.
@@ -90,7 +90,7 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
     const flow = [];
     const count = Math.round(Number(rate) / framesPerSecond / perEdge);
     for (let at = 0; at < count; at += 1) flow.push(at % edges.length, at % kinds.length, perEdge, 400);
-    socket.send(JSON.stringify({ traffic: { ...(isFirst ? names : noNewNames), flow } }));
+    socket.send(JSON.stringify({ traffic: { ...(isFirst ? nameTables : noNewNames), flow } }));
     isFirst = false;
   }, 1_000 / framesPerSecond);
   socket.onClose(() => clearInterval(timer));

@@ -86,8 +86,8 @@ function filesBelow(root, folder) {
  */
 function foldersOf(path) {
   if (/\.tsx?$/.test(path) && !path.startsWith('examples/')) return [];
-  const names = path.split('/');
-  return names.slice(1).map((_, at) => names.slice(0, at + 1).join('/'));
+  const segments = path.split('/');
+  return segments.slice(1).map((_, at) => segments.slice(0, at + 1).join('/'));
 }
 
 /**

@@ -26,7 +26,7 @@ const port = 2380;
 const restartRetryMs = 200;
 /** Clients know the addresses of all possible members, although some may never exist. */
 export const membersMax = 5;
-export const nameOf = (number: number) => `etcd-raft-${number}`;
+export const memberNameOf = (number: number) => `etcd-raft-${number}`;
 export const peerUrlOf = (name: string) => `https://${name}:${port}`;
 const addressOf = (host: string) => ({ host, port });
 
@@ -98,7 +98,7 @@ export class SimulatedStore {
       readonly recorder?: SimulationRecorder | undefined;
     },
   ) {
-    this.#initialNames = Array.from({ length: options.members ?? initialMembers }, (_, index) => nameOf(index));
+    this.#initialNames = Array.from({ length: options.members ?? initialMembers }, (_, index) => memberNameOf(index));
     this.#timing = options.timing ?? { electionTimeoutMs: 300, heartbeatIntervalMs: 50 };
     this.#simulation = simulation;
     this.#startEtcdRaft = options.startEtcdRaft ?? startEtcdRaft;
@@ -217,7 +217,7 @@ export class SimulatedStore {
     const world = this.#simulation.world(name);
     const telemetry = silentTelemetry(world, 'client', name);
     this.#recorder?.follow(telemetry);
-    const hosts = Array.from({ length: membersMax }, (_, index) => nameOf(index));
+    const hosts = Array.from({ length: membersMax }, (_, index) => memberNameOf(index));
     const addresses = hosts.filter((host) => only === undefined || host === only).map(addressOf);
     return {
       world,

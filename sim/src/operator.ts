@@ -1,7 +1,7 @@
 import type { Caller, EtcdServer } from '@kubelab/etcd-raft';
 import { StoreError } from '@kubelab/store';
 import type { Simulation } from '@kubelab/world';
-import { membersMax, nameOf, peerUrlOf, type SimulatedStore } from './cluster.js';
+import { membersMax, memberNameOf, peerUrlOf, type SimulatedStore } from './cluster.js';
 
 const retryMs = 150;
 /**
@@ -43,8 +43,8 @@ export class EtcdAdmin {
 
   grow(): void {
     this.#startChange(async () => {
-      const names = Array.from({ length: membersMax }, (_, index) => nameOf(index));
-      const name = names.find((candidate) => !this.#store.members().includes(candidate));
+      const possibleNames = Array.from({ length: membersMax }, (_, index) => memberNameOf(index));
+      const name = possibleNames.find((candidate) => !this.#store.members().includes(candidate));
       if (name !== undefined) await this.#add(name);
     });
   }

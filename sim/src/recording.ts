@@ -33,7 +33,7 @@ export class SimulationRecorder {
   readonly #writer: RecordingWriter;
   /** The last record of each member, and its time. */
   readonly #raft = new Map<string, { readonly record: RaftMemberStatus; readonly atMs: number }>();
-  readonly #names = new Map<string, string>();
+  readonly #namesById = new Map<string, string>();
   readonly #status = new Map<string, RecordedStatus>();
   readonly #restarts = new Map<string, number>();
   /** Active faults with the times when they end. */
@@ -108,8 +108,8 @@ export class SimulationRecorder {
 
   /** Records an etcd member's Raft state if it has changed. Called after each step of the member. */
   raft(name: string, { status, raft }: RaftObservation): void {
-    this.#names.set(status.id, name);
-    const memberName = (id: string | undefined) => (id === undefined ? '' : (this.#names.get(id) ?? id));
+    this.#namesById.set(status.id, name);
+    const memberName = (id: string | undefined) => (id === undefined ? '' : (this.#namesById.get(id) ?? id));
     const { role, term, commitIndex, appliedIndex, lastIndex } = status;
     const record: RaftMemberStatus = {
       name,

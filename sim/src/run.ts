@@ -11,7 +11,7 @@ import {
 } from '@kubelab/checker';
 import { type Store, StoreError } from '@kubelab/store';
 import { createSimulation, type Simulation } from '@kubelab/world';
-import { membersMax, nameOf, SimulatedStore, type StartMember } from './cluster.js';
+import { membersMax, memberNameOf, SimulatedStore, type StartMember } from './cluster.js';
 import { FaultRunner } from './faults/store-runner.js';
 import { drawFaults, initialMembers } from './faults/store-schedule.js';
 import { Violation } from './invariants.js';
@@ -357,6 +357,6 @@ function createRecorder(
   simulation: Simulation,
 ): SimulationRecorder | undefined {
   if (record === undefined) return undefined;
-  const components = Array.from({ length: membersMax }, (_, at) => nameOf(at));
+  const components = Array.from({ length: membersMax }, (_, at) => memberNameOf(at));
   return new SimulationRecorder({ seed, simulation, components, write: record });
 }

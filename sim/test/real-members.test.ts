@@ -12,10 +12,10 @@ const bytes = (text: string) => new Uint8Array(Buffer.from(text));
 t.test('three members elect a leader, commit, replace a killed leader, and a watch continues', async (t) => {
   const directory = t.testdir();
   const world = createRealWorld({ host: 'test' });
-  const names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+  const memberNames = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
   const hosts = ['localhost', '127.0.0.1'];
   await ensurePki(world, directory, [
-    ...names.map((name) => ({ name, commonName: name, organizations: ['kubelab:etcd-members'], hosts })),
+    ...memberNames.map((name) => ({ name, commonName: name, organizations: ['kubelab:etcd-members'], hosts })),
     { name: 'api', commonName: 'apiserver-0', organizations: ['kubelab:apiservers'], hosts },
   ]);
   const tlsOf = (name: string) =>
@@ -25,13 +25,13 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
       keyFile: `${directory}/${name}.key`,
     });
   const port = 20_000 + world.random.int(10_000);
-  const addresses = names.map((_, at) => ({ host: '127.0.0.1', port: port + at }));
+  const addresses = memberNames.map((_, at) => ({ host: '127.0.0.1', port: port + at }));
   const initialCluster = Object.fromEntries(
-    names.map((name, at) => [name, { host: '127.0.0.1', port: port + at }]),
+    memberNames.map((name, at) => [name, { host: '127.0.0.1', port: port + at }]),
   );
   const telemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const members = await Promise.all(
-    names.map(async (name, at) => {
+    memberNames.map(async (name, at) => {
       const telemetry = silentTelemetry(world, 'etcd-raft', name);
       const links = createLinks();
       const processInfo = () => ({ pid: 0, memoryBytes: 0 });

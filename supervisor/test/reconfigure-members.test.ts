@@ -60,14 +60,14 @@ t.test(
           await store.pass(
             (change === add || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
           );
-          for (const name of ['supervisor', ...(random.int(3) === 0 ? store.names : [])]) store.kill(name);
+          for (const name of ['supervisor', ...(random.int(3) === 0 ? store.memberNames : [])]) store.kill(name);
           store.up();
         }
         await store.untilSettled();
         await store.pass(3_000);
       }
       t.strictSame(
-        [store.names, await store.members()],
+        [store.memberNames, await store.members()],
         [memberNames(1, 3, 4), memberNames(1, 3, 4)],
         `seed ${seed}`,
       );

@@ -43,7 +43,7 @@ export class SimulatedStore {
     this.simulation = createSimulation({ seed });
   }
 
-  get names(): string[] {
+  get memberNames(): string[] {
     return namesIn(this.stored, 'etcd-raft');
   }
 
@@ -62,7 +62,7 @@ export class SimulatedStore {
     await this.simulation.run({ untilMs: this.simulation.nowMs + 60_000, until: isReached });
     if (!isReached())
       throw new Error(
-        `not reached: ${JSON.stringify(this.names.map((name) => this.reconfigurer.progress(name)))}`,
+        `not reached: ${JSON.stringify(this.memberNames.map((name) => this.reconfigurer.progress(name)))}`,
       );
   }
 
@@ -72,7 +72,7 @@ export class SimulatedStore {
   }
 
   untilSettled(): Promise<void> {
-    return this.until(() => this.names.every((name) => this.stored.own?.[name]?.phase === undefined));
+    return this.until(() => this.memberNames.every((name) => this.stored.own?.[name]?.phase === undefined));
   }
 
   /** Starts the supervisor, and the members that do not run. */
@@ -95,7 +95,7 @@ export class SimulatedStore {
       cluster: this.stored,
       machinery,
     });
-    for (const name of this.names)
+    for (const name of this.memberNames)
       if (this.stored.own?.[name]?.phase !== 'joining' || this.#haveStarted.has(name)) this.start(name);
   }
 
@@ -112,7 +112,7 @@ export class SimulatedStore {
       processInfo,
       running: () => undefined,
     });
-    const peers = this.names.filter((other) => other === name || !this.stored.own?.[other]?.phase);
+    const peers = this.memberNames.filter((other) => other === name || !this.stored.own?.[other]?.phase);
     startEtcdRaft(context.world, {
       ...context,
       name,
@@ -140,7 +140,7 @@ export class SimulatedStore {
 
   /** Returns etcd's member list, with `?` after learners. */
   async members(): Promise<string[]> {
-    const known = this.names.map((name) => ({ name, listen: addressOf(name) }));
+    const known = this.memberNames.map((name) => ({ name, listen: addressOf(name) }));
     const client = connectMembers(this.#contextOf('reader'), operatorTls, known);
     const members = await this.run(client.list().finally(() => client.close()));
     return members.map(({ name, isLearner }) => `${name}${isLearner ? '?' : ''}`).sort();

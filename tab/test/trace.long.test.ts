@@ -147,7 +147,7 @@ t.test('traces are named after their requests, and can be searched', async (t) =
   );
   const { wire, tls, components } = run.cluster.user;
   const calls = createComponentClients(wire, tls, components);
-  const names = async (head: object) => {
+  const searchTraces = async (head: object) => {
     const pending = calls.client('history-0')?.request('history.traces', { head, payload: noBytes });
     const { traces }: TraceList = JSON.parse(
       new TextDecoder().decode(pending && (await runUntilSettled(run, pending)).payload),
@@ -157,13 +157,13 @@ t.test('traces are named after their requests, and can be searched', async (t) =
     );
   };
   const creation = 'create Deployment default/web kubernetes-admin';
-  t.strictSame(await names({ search: 'create deploy/web' }), [`${creation} 409`, `${creation} 201`]);
-  t.strictSame(await names({ search: 'create deploy/web scheduler' }), [`${creation} 201`]);
-  t.strictSame(await names({ search: 'deployment/web', failed: true }), [`${creation} 409`]);
-  t.strictSame(await names({ search: 'pod/bad', failed: true }), [
+  t.strictSame(await searchTraces({ search: 'create deploy/web' }), [`${creation} 409`, `${creation} 201`]);
+  t.strictSame(await searchTraces({ search: 'create deploy/web scheduler' }), [`${creation} 201`]);
+  t.strictSame(await searchTraces({ search: 'deployment/web', failed: true }), [`${creation} 409`]);
+  t.strictSame(await searchTraces({ search: 'pod/bad', failed: true }), [
     'create Pod default/bad kubernetes-admin 201',
   ]);
-  t.strictSame(await names({ search: 'jane' }), ['delete Pod default/user jane 403']);
+  t.strictSame(await searchTraces({ search: 'jane' }), ['delete Pod default/user jane 403']);
 });
 
 t.test('`kubelab status` does not mistake a slow API for an outage', async (t) => {

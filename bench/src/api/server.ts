@@ -65,8 +65,8 @@ export class ApiCluster {
     const read = (name: string) => readFileSync(join(pki, name), 'utf8');
     for (const kind of controllerKinds) {
       const pems = { caPem: read('ca.crt'), certPem: read(`${kind}-0.crt`), keyPem: read(`${kind}-0.key`) };
-      const names = { server: `https://127.0.0.1:${httpsPort}`, clusterName: 'bench', userName: kind };
-      writeFileSync(join(pki, `${kind}.conf`), kubeconfig({ ...pems, ...names }));
+      const contextFields = { server: `https://127.0.0.1:${httpsPort}`, clusterName: 'bench', userName: kind };
+      writeFileSync(join(pki, `${kind}.conf`), kubeconfig({ ...pems, ...contextFields }));
     }
     const tls = { ca: read('ca.crt'), cert: read('driver.crt'), key: read('driver.key') };
     return new ApiCluster(options, tls);

@@ -5,7 +5,7 @@ import { webhookPort } from './programs.js';
 import type { ApiCluster } from './server.js';
 
 const configurations = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
-const name = 'label.bench.kubelab.dev';
+const webhookName = 'label.bench.kubelab.dev';
 export const webhookLabel = 'seen-by-webhook';
 const patch = btoa(JSON.stringify([{ op: 'add', path: `/metadata/labels/${webhookLabel}`, value: 'yes' }]));
 
@@ -19,7 +19,7 @@ export async function withWebhook<T>(cluster: ApiCluster, work: () => Promise<T>
   });
   await once(server.listen(webhookPort, '127.0.0.1'), 'listening');
   const webhook = {
-    name,
+    name: webhookName,
     clientConfig: { url: `https://127.0.0.1:${webhookPort}/`, caBundle: btoa(cluster.tls.ca) },
     rules: [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['pods'] }],
     admissionReviewVersions: ['v1'],
@@ -27,7 +27,7 @@ export async function withWebhook<T>(cluster: ApiCluster, work: () => Promise<T>
   };
   try {
     const { code, body } = await cluster.call('POST', configurations, {
-      metadata: { name },
+      metadata: { name: webhookName },
       webhooks: [webhook],
     });
     if (code !== 201) throw new Error(`the webhook was refused: ${code} ${body}`);
@@ -35,6 +35,6 @@ export async function withWebhook<T>(cluster: ApiCluster, work: () => Promise<T>
   } finally {
     server.close();
     server.closeAllConnections();
-    await cluster.call('DELETE', `${configurations}/${name}`);
+    await cluster.call('DELETE', `${configurations}/${webhookName}`);
   }
 }

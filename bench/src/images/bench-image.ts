@@ -36,7 +36,7 @@ export interface BenchImage {
   readonly folder: string;
   readonly archive: string;
   readonly sources: readonly Source[];
-  readonly names: Readonly<Record<Source, string>>;
+  readonly references: Readonly<Record<Source, string>>;
 }
 
 export async function withBenchImage<T>(
@@ -72,11 +72,11 @@ async function publish(folder: string, registry: MockRegistry, options: ImageOpt
     config: { Cmd: ['/bin/sleep', '3600'] },
     rootfs,
   };
-  const names = {
+  const references = {
     archive: 'docker.io/library/kubelab-bench:1',
     registry: `${registry.host}/kubelab-bench:1`,
   };
-  const manifest = [{ Config: 'config.json', RepoTags: [names.archive], Layers: layers }];
+  const manifest = [{ Config: 'config.json', RepoTags: [references.archive], Layers: layers }];
   await writeFile(join(workDirectory, 'config.json'), JSON.stringify(config));
   await writeFile(join(workDirectory, 'manifest.json'), JSON.stringify(manifest));
   const archive = join(folder, 'image.tar');
@@ -87,7 +87,7 @@ async function publish(folder: string, registry: MockRegistry, options: ImageOpt
   }
   await run('rm', ['-rf', workDirectory]);
   await run('sync', [archive]);
-  return { folder, archive, names, sources: options.sources };
+  return { folder, archive, references, sources: options.sources };
 }
 
 async function extractLayers(workDirectory: string, path: string): Promise<string[]> {

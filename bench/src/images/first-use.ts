@@ -59,7 +59,7 @@ async function measureSources(
         });
         metrics.set('peak of image load, MiB', peakMiB(output));
       }
-      await runPod(api, { name: source, image: image.names[source] });
+      await runPod(api, { name: source, image: image.references[source] });
     });
     metrics.set(`${source} to running container, s`, seconds);
     // Moves the image store away, so that the next source starts with an empty store.

@@ -11,17 +11,17 @@ const container = 'kubelab-bench';
  * Measures Docker's time from an image source to a running container, as a baseline for kubelab. The Docker
  * engine must share this process's network namespace, and must not have the image's layers yet.
  */
-export async function measureDocker({ archive, names, sources }: BenchImage): Promise<Metrics> {
+export async function measureDocker({ archive, references, sources }: BenchImage): Promise<Metrics> {
   const docker = (...args: string[]) => run('docker', args);
   const metrics: Metrics = new Map();
   for (const source of sources) {
     const seconds = await measureSeconds(async () => {
       if (source === 'archive') await docker('load', '--input', archive);
-      await docker('run', '--detach', '--name', container, names[source]);
+      await docker('run', '--detach', '--name', container, references[source]);
     });
     metrics.set(`${source} to running container, s`, seconds);
     await docker('rm', '--force', container);
-    await docker('rmi', names[source]);
+    await docker('rmi', references[source]);
   }
   return metrics;
 }
@@ -30,7 +30,7 @@ export async function measureDocker({ archive, names, sources }: BenchImage): Pr
  * Takes the same measurement for containerd. Starts a separate containerd daemon, which needs root. Its
  * containers get no network.
  */
-export async function measureContainerd({ folder, archive, names, sources }: BenchImage): Promise<Metrics> {
+export async function measureContainerd({ folder, archive, references, sources }: BenchImage): Promise<Metrics> {
   const home = await mkdtemp(join(folder, 'containerd-'));
   const address = `--address=${home}/socket`;
   const disabled = ['io.containerd.grpc.v1.cri', 'io.containerd.internal.v1.opt'];
@@ -43,15 +43,15 @@ export async function measureContainerd({ folder, archive, names, sources }: Ben
   try {
     await ctr('version');
     for (const source of sources) {
-      const fetch = source === 'archive' ? ['import', archive] : ['pull', '--plain-http', names.registry];
+      const fetch = source === 'archive' ? ['import', archive] : ['pull', '--plain-http', references.registry];
       const seconds = await measureSeconds(async () => {
         await ctr('images', ...fetch);
-        await ctr('run', '--detach', '--null-io', names[source], container);
+        await ctr('run', '--detach', '--null-io', references[source], container);
       });
       metrics.set(`${source} to running container, s`, seconds);
       await ctr('tasks', 'rm', '--force', container);
       await ctr('containers', 'rm', container);
-      await ctr('images', 'rm', '--sync', names[source]);
+      await ctr('images', 'rm', '--sync', references[source]);
     }
     return metrics;
   } finally {

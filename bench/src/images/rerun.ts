@@ -36,9 +36,9 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
  * Writes a minimal `kubelab test` scenario and returns its path. The cluster is that of a test with a client,
  * but the client is omitted, because only setup and cleanup are measured.
  */
-async function writeScenario({ folder, archive, names }: BenchImage, source: Source): Promise<string> {
+async function writeScenario({ folder, archive, references }: BenchImage, source: Source): Promise<string> {
   const labels = { app: 'bench' };
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: names[source] }] } };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: references[source] }] } };
   const spec = { replicas: 2, selector: { matchLabels: labels }, template };
   const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'bench' }, spec };
   const scenario = {

@@ -38,12 +38,12 @@ function objectsOf(name: string): object[] {
 export class Application {
   readonly pods: number;
   readonly #cluster: TestCluster;
-  readonly #names: readonly string[];
+  readonly #appNames: readonly string[];
 
   constructor(cluster: TestCluster, pods: number) {
     this.pods = pods;
     this.#cluster = cluster;
-    this.#names = Array.from({ length: pods / podsPerService }, (_, at) => `app-${at}`);
+    this.#appNames = Array.from({ length: pods / podsPerService }, (_, at) => `app-${at}`);
   }
 
   /**
@@ -52,7 +52,7 @@ export class Application {
    */
   async deploy(): Promise<void> {
     await this.#cluster.kubectl()('create', 'service', 'clusterip', 'lost', '--tcp=80', '-n', 'kube-public');
-    for (const name of this.#names) {
+    for (const name of this.#appNames) {
       const items = objectsOf(name);
       await this.#cluster.kubectl().applyText(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
     }
@@ -61,8 +61,8 @@ export class Application {
 
   /** Replaces the pods of a tenth of the Services. */
   async rollOut(): Promise<void> {
-    const names = this.#names.filter((_, at) => at % 10 === 0);
-    await this.#cluster.kubectl()('rollout', 'restart', 'deployment', ...names);
+    const restartedApps = this.#appNames.filter((_, at) => at % 10 === 0);
+    await this.#cluster.kubectl()('rollout', 'restart', 'deployment', ...restartedApps);
     await this.untilReady();
   }
 

@@ -108,8 +108,8 @@ function logBlock(order: number, timeMs: number, pods: number): Uint8Array[] {
   const app = `app-${Math.floor((order % pods) / podsPerService)}`;
   const pod = order === 0 ? earlyPod : `${app}-${order % podsPerService}`;
   const uid = pod.padEnd(36, '0');
-  const names = { node: 'hollow-1', namespace: 'default', pod, uid, container: 'main' };
-  const origin = { owners: [`deployment/${app}`], labels: { app }, restarts: 0, ...names };
+  const containerRef = { node: 'hollow-1', namespace: 'default', pod, uid, container: 'main' };
+  const origin = { owners: [`deployment/${app}`], labels: { app }, restarts: 0, ...containerRef };
   const line = `${linePrefix(timeMs, 'o')}GET /items/${order} status=${order % 997 === 0 ? 503 : 200}\n`;
   const head = { order, fromMs: timeMs, toMs: timeMs, cursor: { source: uid, run: '0', last: order } };
   return encodeBlock(head, Buffer.from(`${JSON.stringify(origin)}\n${line.repeat(linesPerBlock)}`));

@@ -69,7 +69,7 @@ export const addShake: AddCommand = (program, host, _data, withExitCode) => {
     .option(
       '--service-account <namespace/name>',
       'service account to run the operator as (default: an administrator)',
-      accountName,
+      parseServiceAccount,
     )
     .option('--verbose', "print the operator's output", false)
     .option('--junit <file>', 'also write the result as JUnit XML')
@@ -126,7 +126,7 @@ function positiveDuration(text: string): number {
   return ms;
 }
 
-function accountName(text: string): string {
+function parseServiceAccount(text: string): string {
   if (!/^[a-z0-9-]+\/[a-z0-9.-]+$/.test(text)) throw new InvalidArgumentError('expected NAMESPACE/NAME.');
   return text;
 }

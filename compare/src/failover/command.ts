@@ -63,9 +63,9 @@ function oneOf<T extends string>(known: readonly T[], name: string): T {
 }
 
 /** Selects all if no name is given, and preserves the order of `known`. */
-function select<T extends string>(known: readonly T[], names: readonly string[] = []): T[] {
-  const selected = names.map((name) => oneOf(known, name));
-  return known.filter((name) => names.length === 0 || selected.includes(name));
+function select<T extends string>(known: readonly T[], requestedNames: readonly string[] = []): T[] {
+  const selected = requestedNames.map((name) => oneOf(known, name));
+  return known.filter((name) => requestedNames.length === 0 || selected.includes(name));
 }
 
 /** Implements `npm run compare -- failover`, and returns the exit code. */
@@ -77,7 +77,7 @@ export async function compareFailover(args: string[], print: (...lines: string[]
   }
   const { side: wanted = ['kubernetes', 'kubernetes', 'kubernetes', 'kubelab'], 'proxy-mode': mode } = values;
   const sides = values.table ? [] : wanted.map((name) => oneOf(sideNames, name));
-  const names =
+  const applicationNames =
     positionals.length > 0
       ? select([...defaultApplications, ...otherApplications], positionals)
       : defaultApplications;
@@ -93,7 +93,7 @@ export async function compareFailover(args: string[], print: (...lines: string[]
     const side: Side = await (name === 'kubernetes' ? startKubernetes(programs) : startKubelab(mode));
     process.once('SIGINT', () => side.stop().then(() => process.exit(130)));
     try {
-      for await (const run of runFaults(side, names, faults)) {
+      for await (const run of runFaults(side, applicationNames, faults)) {
         writeFileSync(path, JSON.stringify({ side: name, ...run }));
         print(`${name}: ${run.rows.at(-1)?.fault} recorded after ${Math.round(process.uptime())} s`);
       }

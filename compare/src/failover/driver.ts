@@ -14,13 +14,13 @@ const observationMs = { planned: 10_000, failure: 15_000 };
  */
 export async function* runFaults(
   side: Side,
-  names: readonly string[],
+  applicationNames: readonly string[],
   faultNames: readonly FaultName[],
 ): AsyncGenerator<Omit<Run, 'side'>> {
   const api = await Connection.open(side.kubeconfig);
   try {
     await patchNode(api, side.clientNode, { taints: [{ key: 'kubelab.dev/client', effect: 'NoSchedule' }] });
-    const applications = names.map((name) => new Application(name, api, side));
+    const applications = applicationNames.map((name) => new Application(name, api, side));
     await Promise.all(applications.map((application) => application.install()));
     const rows: Row[] = [];
     for (const fault of faultNames) {

@@ -51,12 +51,12 @@ export function selectorScript(pick: RandomChoice): string {
     pick('=', '==', '!=', '!=', '') +
     word();
   const query = () => {
-    const [name, term] = pick<[string, () => string]>(
+    const [parameterName, term] = pick<[string, () => string]>(
       ['labelSelector', label],
       ['labelSelector', label],
       ['fieldSelector', field],
     );
-    return `GET v1/secrets?${name}=${encodeURIComponent(repeat(pick(1, 1, 2), () => term() + noise()).join(','))}`;
+    return `GET v1/secrets?${parameterName}=${encodeURIComponent(repeat(pick(1, 1, 2), () => term() + noise()).join(','))}`;
   };
   return `
     POST v1/secrets {metadata: {name: a, labels: {a: '1', b: ''}}, type: a}

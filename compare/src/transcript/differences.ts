@@ -22,8 +22,8 @@ export interface Difference {
 export function differences(expected: unknown, actual: unknown, path: readonly string[] = []): Difference[] {
   if (deepEqual(expected, actual)) return [];
   if (isObject(expected) && isObject(actual)) {
-    const names = new Set([...Object.keys(expected), ...Object.keys(actual)]);
-    return [...names].flatMap((name) =>
+    const fieldNames = new Set([...Object.keys(expected), ...Object.keys(actual)]);
+    return [...fieldNames].flatMap((name) =>
       differences(getField(expected, name), getField(actual, name), [...path, name]),
     );
   }

@@ -16,13 +16,13 @@ const withKubectl = { needs: ['kubectl'] as const };
  */
 async function untilPublished(
   lab: Lab,
-  names: readonly string[],
+  expectedNames: readonly string[],
   gone: readonly string[] = [],
 ): Promise<void> {
   const key = (name: string) => `"com.example.${lab.id}.${name}"`;
   await lab.wait(async () => {
     const { text } = await lab.call('GET', '/openapi/v2');
-    const missing = names.find((name) => !text.includes(`${key(name)}:`));
+    const missing = expectedNames.find((name) => !text.includes(`${key(name)}:`));
     if (missing !== undefined) return `${missing} is missing`;
     const left = gone.find((name) => text.includes(`${key(name)}:`));
     return left === undefined ? undefined : `${left} is still there`;
@@ -126,11 +126,11 @@ export const openapi: readonly Behaviour[] = [
   check('OpenAPI has custom resources of two groups', async (lab) => {
     await define(lab, [{ name: 'v1' }]);
     const group = `${lab.id}-two.example.com`;
-    const names = { plural: 'cups', singular: 'cup', kind: 'Cup', listKind: 'CupList' };
+    const crdNames = { plural: 'cups', singular: 'cup', kind: 'Cup', listKind: 'CupList' };
     const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: anySchema } }];
     await lab.create('customresourcedefinitions', {
       metadata: { name: `cups.${group}` },
-      spec: { group, scope: 'Namespaced', names, versions },
+      spec: { group, scope: 'Namespaced', names: crdNames, versions },
     });
     await untilPublished(lab, ['v1.Lab']);
     await lab.wait(async () => {

@@ -56,13 +56,13 @@ async function checkScopes(
   await createQuota(lab, { pods: '5' }, { name: 'first', scopes: [first] });
   await createQuota(lab, { pods: '5' }, { name: 'second', scopes: [second] });
   await Promise.all([untilUsed(lab, { pods: '0' }, 'first'), untilUsed(lab, { pods: '0' }, 'second')]);
-  const names = ['first', 'second'];
+  const quotaNames = ['first', 'second'];
   for (const [index, pod] of pods.entries()) {
     const created = await lab.create('pods', pod);
-    await untilUsed(lab, { pods: '1' }, names[index]);
-    await untilUsed(lab, { pods: '0' }, names[1 - index]);
+    await untilUsed(lab, { pods: '1' }, quotaNames[index]);
+    await untilUsed(lab, { pods: '0' }, quotaNames[1 - index]);
     await lab.remove('pods', created.metadata.name);
-    await untilUsed(lab, { pods: '0' }, names[index]);
+    await untilUsed(lab, { pods: '0' }, quotaNames[index]);
   }
 }
 

@@ -48,9 +48,9 @@ const perKind = (['mutating', 'validating'] as const).flatMap((kind) => {
   return [
     check(`ten ${kind} configurations are listed and deleted by label`, async (lab) => {
       const labels = { lab: lab.id };
-      const names = Array.from({ length: 10 }, (_, index) => `${lab.id}-${index}`);
+      const configNames = Array.from({ length: 10 }, (_, index) => `${lab.id}-${index}`);
       await Promise.all(
-        names.map((name) => install(lab, kind, [{ answer: responseByKind[kind] }], { name, labels })),
+        configNames.map((name) => install(lab, kind, [{ answer: responseByKind[kind] }], { name, labels })),
       );
       const labelSelector = `lab=${lab.id}`;
       expect((await lab.list(plural, { labelSelector })).items.length, 10);
@@ -344,9 +344,9 @@ const conversions: readonly Behaviour[] = [
     await define(lab, versions, { conversion: conversion(lab) });
     await lab.create('labs', { metadata: { name: 'one' }, size: 'big' });
     await lab.create('labs', { metadata: { name: 'two' }, size: 'small' });
-    const names = including({ metadata: { name: 'one' } });
+    const includesExpected = including({ metadata: { name: 'one' } });
     const v1Items = (await lab.list('labs', { fieldSelector: 'size=big' })).items;
-    expect([v1Items.length, names(v1Items)], [1, true], 'v1');
+    expect([v1Items.length, includesExpected(v1Items)], [1, true], 'v1');
     useVersion(lab, 'v2');
     const watch = await lab.watch('labs', { fieldSelector: 'spec.size=big' });
     const converted = (await lab.list('labs', { fieldSelector: 'spec.size=big' })).items;

@@ -85,10 +85,10 @@ const sets: readonly Behaviour[] = [
     await lab.patch('statefulsets', 'web', { spec: { replicas: 0 } }, { sub: 'scale' });
     await lab.untilList('pods', undefined, []);
     await watch.until({ type: 'DELETED', object: { metadata: { name: 'web-0' } } });
-    const names = ['web-0', 'web-1', 'web-2'];
-    const deletions = [...names].reverse().map((name) => `DELETED ${name}`);
+    const podNames = ['web-0', 'web-1', 'web-2'];
+    const deletions = [...podNames].reverse().map((name) => `DELETED ${name}`);
     const changes = watch.summary.filter((line) => !line.startsWith('MODIFIED'));
-    expect(changes, [...names.map((name) => `ADDED ${name}`), ...deletions]);
+    expect(changes, [...podNames.map((name) => `ADDED ${name}`), ...deletions]);
   }),
   check('a StatefulSet waits for a pod that is not ready', async (lab) => {
     await createStatefulSet(lab, { replicas: 2 }, readyOnFile);

@@ -185,8 +185,8 @@ const manualSlice = (name: string, ip: unknown, port: number) => ({
 });
 
 /** Checks that two manually created EndpointSlices route a Service's two ports to these pods. */
-async function checkManualSlices(lab: Lab, names: readonly [string, string]): Promise<void> {
-  const servers = await Promise.all([...new Set(names)].map((name) => startServer(lab, name)));
+async function checkManualSlices(lab: Lab, podNames: readonly [string, string]): Promise<void> {
+  const servers = await Promise.all([...new Set(podNames)].map((name) => startServer(lab, name)));
   const addresses = servers.map((server) => fieldAt(server, 'status.podIP'));
   const servicePorts = [
     { name: 'one', port: 80, targetPort: 8_080 },
@@ -198,8 +198,8 @@ async function checkManualSlices(lab: Lab, names: readonly [string, string]): Pr
   await lab.create('endpointslices', manualSlice('two', second, 8_081));
   const ip = fieldAt(created, 'spec.clusterIP');
   await Promise.all([
-    untilResponds(lab, `http://${ip}:80/`, new RegExp(`^${names[0]} 8080`), 'first-client'),
-    untilResponds(lab, `http://${ip}:81/`, new RegExp(`^${names[1]} 8081`), 'second-client'),
+    untilResponds(lab, `http://${ip}:80/`, new RegExp(`^${podNames[0]} 8080`), 'first-client'),
+    untilResponds(lab, `http://${ip}:81/`, new RegExp(`^${podNames[1]} 8081`), 'second-client'),
   ]);
 }
 

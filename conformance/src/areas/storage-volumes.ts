@@ -472,10 +472,10 @@ const others: readonly Behaviour[] = [
     expect(await runWithVolume(lab, { projected: { sources } }, ['cat', ...files]), 'redbigpod');
   }),
   check('pods mount fifty ConfigMaps', async (lab) => {
-    const names = Array.from({ length: 50 }, (_, index) => `map-${index}`);
-    await Promise.all(names.map((name) => lab.create('configmaps', { metadata: { name }, data: { name } })));
-    const volumes = names.map((name) => ({ name, configMap: { name } }));
-    const mounts = names.map((name) => ({ name, mountPath: `/lab/${name}` }));
+    const configMapNames = Array.from({ length: 50 }, (_, index) => `map-${index}`);
+    await Promise.all(configMapNames.map((name) => lab.create('configmaps', { metadata: { name }, data: { name } })));
+    const volumes = configMapNames.map((name) => ({ name, configMap: { name } }));
+    const mounts = configMapNames.map((name) => ({ name, mountPath: `/lab/${name}` }));
     const pods = ['a', 'b', 'c', 'd', 'e'];
     const start = (name: string) =>
       startPod(lab, { name, container: { ...idleContainer, volumeMounts: mounts }, spec: { volumes } });

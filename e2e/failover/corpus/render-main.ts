@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { applicationOf, mistakes, writeScenario } from './corpus.js';
 
-const [folder, ...names] = process.argv.slice(2);
+const [folder, ...applicationNames] = process.argv.slice(2);
 if (folder === undefined) throw new Error('usage: render-main.js FOLDER [NAME...]');
-for (const name of names.length > 0 ? names : new Set(mistakes.flatMap(({ name, twin }) => [name, twin])))
+for (const name of applicationNames.length > 0 ? applicationNames : new Set(mistakes.flatMap(({ name, twin }) => [name, twin])))
   process.stdout.write(`${writeScenario(applicationOf(name), join(folder, name))}\n`);

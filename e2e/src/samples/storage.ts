@@ -49,7 +49,7 @@ const volumeSources = [
   'local: {path: /a}',
   `csi: {driver: a.io, volumeHandle: a, controllerPublishSecretRef: ${secret}, nodeExpandSecretRef: ${secret}}`,
 ];
-const nameOf = (source: string) => source.slice(0, source.indexOf(':'));
+const sourceTypeOf = (source: string) => source.slice(0, source.indexOf(':'));
 
 export const podVolumeSamples: readonly Sample[] = [
   pod(
@@ -57,7 +57,7 @@ export const podVolumeSamples: readonly Sample[] = [
     ['volumes'],
   ),
   ...[...podSources, ...sharedSources].map((source) =>
-    pod(`${containers}, volumes: [{name: v, ${source}}]`, [`volumes.0.${nameOf(source)}`]),
+    pod(`${containers}, volumes: [{name: v, ${source}}]`, [`volumes.0.${sourceTypeOf(source)}`]),
   ),
 ];
 
@@ -76,7 +76,7 @@ export const volumeSamples: readonly Sample[] = [
   ...[...volumeSources, ...sharedSources].map((source) => ({
     kind: 'v1 PersistentVolume',
     body: `{spec: {${volume}, ${source}, nodeAffinity: {required: ${nodeSelector}}}}`,
-    only: [`spec.${nameOf(source)}`],
+    only: [`spec.${sourceTypeOf(source)}`],
     also: { 'spec.nodeAffinity': [undefined], 'spec.persistentVolumeReclaimPolicy': ['Recycle'] },
     createOnly: true,
   })),

@@ -113,8 +113,8 @@ function limitLines(ranges: readonly LimitRange[]): Lines {
     .flatMap(({ spec }) => spec?.limits ?? [])
     .flatMap((limit) => {
       const amounts = [limit.min, limit.max, limit.defaultRequest, limit.default, limit.maxLimitRequestRatio];
-      const names = new Set(amounts.flatMap((amount) => Object.keys(amount ?? {})));
-      return [...names].map((name) => [limit.type, name, ...amounts.map((amount) => amount?.[name] ?? '-')]);
+      const resourceNames = new Set(amounts.flatMap((amount) => Object.keys(amount ?? {})));
+      return [...resourceNames].map((name) => [limit.type, name, ...amounts.map((amount) => amount?.[name] ?? '-')]);
     });
   return table(
     ['Type', 'Resource', 'Min', 'Max', 'Default Request', 'Default Limit', 'Max Limit/Request Ratio'],

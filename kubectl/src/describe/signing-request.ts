@@ -59,14 +59,14 @@ function subjectLines(request: string): Lines {
   const extensions = withOid(childrenOf(requested), '2a864886f70d01090e')
     .flatMap(childrenOf)
     .flatMap(childrenOf);
-  const names = withOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);
+  const alternativeNames = withOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);
   const line = (title: string, texts: readonly string[]) => optional(`\t${title}`, texts.join('\n\t\t'));
   return [
     `Subject:\n\tCommon Name:\t${values(3)}\n\tSerial Number:\t${values(5)}`,
     Object.entries(attributes).map(([title, number]) => line(title, values(number))),
-    names.length > 0 && 'Subject Alternative Names:',
+    alternativeNames.length > 0 && 'Subject Alternative Names:',
     Object.entries(nameTags).map(([title, wanted]) =>
-      line(title, names.filter(({ tag }) => tag === wanted).map(nameText)),
+      line(title, alternativeNames.filter(({ tag }) => tag === wanted).map(nameText)),
     ),
   ];
 }

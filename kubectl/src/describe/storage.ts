@@ -26,7 +26,7 @@ import {
 } from './layout.js';
 import { sourceLines } from './volume-sources.js';
 
-const modeNames = {
+const modeAbbreviations = {
   ReadWriteOnce: 'RWO',
   ReadOnlyMany: 'ROX',
   ReadWriteMany: 'RWX',
@@ -34,7 +34,7 @@ const modeNames = {
 };
 
 export const modesText = (modes: readonly string[] = []): string =>
-  Object.entries(modeNames)
+  Object.entries(modeAbbreviations)
     .flatMap(([mode, short]) => (modes.includes(mode) ? short : []))
     .join(',');
 

@@ -50,7 +50,7 @@ export async function buildKustomization(session: BuildSession, folder: string):
 async function loadResources(session: BuildSession, path: string, visited: string[]): Promise<Resource[]> {
   const [file] = (await session.context.readFiles(path, /\/(kustomization\.ya?ml|Kustomization)$/)) ?? [];
   if (file?.path === path && visited.length > 0)
-    return parseFile(file, parseManifests).map((object) => ({ object, names: [] }));
+    return parseFile(file, parseManifests).map((object) => ({ object, previousNames: [] }));
   if (file === undefined || file.path === path)
     throw new KubectlError(`unable to find ${path}, or a kustomization.yaml in it`);
   if (visited.push(path) > layersMax) throw new RefusedError(`more than ${layersMax} kustomizations`);

@@ -6,7 +6,7 @@ import { RefusedError } from '../contract.js';
 export interface Resource {
   object: KubeObject;
   /** The earlier names, by which an overlay may still refer to the object. */
-  readonly names: string[];
+  readonly previousNames: string[];
   needsHash?: boolean;
 }
 
@@ -50,8 +50,8 @@ function rewrite(value: unknown, wanted: RegExp, change: (text: string) => strin
     else if (key !== 'metadata' && key !== 'data') rewrite(inner, wanted, change, `${path}.${key}`);
 }
 
-export function rename({ object: { metadata }, names }: Resource, name: string): void {
-  names.push(metadata.name);
+export function rename({ object: { metadata }, previousNames }: Resource, name: string): void {
+  previousNames.push(metadata.name);
   metadata.name = name;
 }
 
@@ -65,7 +65,7 @@ export function updateNameReferences(resources: readonly Resource[]): void {
       rewrite(
         object,
         paths,
-        (name) => candidates.find(({ names }) => names.includes(name))?.object.metadata.name ?? name,
+        (name) => candidates.find(({ previousNames }) => previousNames.includes(name))?.object.metadata.name ?? name,
       );
     }
 }

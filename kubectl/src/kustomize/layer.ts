@@ -52,8 +52,8 @@ export function requireKnownKeys(value: unknown, keys: string): JsonObject {
 }
 
 const entries = (list: unknown, keys: string) => listOf(list).map((entry) => requireKnownKeys(entry, keys));
-const hasName = ({ object, names }: Resource, name: unknown) =>
-  [object.metadata.name, ...names].includes(String(name));
+const hasName = ({ object, previousNames }: Resource, name: unknown) =>
+  [object.metadata.name, ...previousNames].includes(String(name));
 
 export async function generate(layer: Layer, kind: 'ConfigMap' | 'Secret', list: unknown): Promise<void> {
   const { session, settings, resources, pathOf } = layer;
@@ -79,7 +79,7 @@ export async function generate(layer: Layer, kind: 'ConfigMap' | 'Secret', list:
     const metadata = { name: String(name), ...(typeof namespace === 'string' && { namespace }) };
     const resource: Resource = existing ?? {
       object: { apiVersion: 'v1', kind, metadata, ...(kind === 'Secret' && { type }) },
-      names: [],
+      previousNames: [],
       needsHash: true,
     };
     if (existing === undefined) resources.push(resource);
@@ -145,7 +145,7 @@ function patchResource(resource: Resource, change: unknown): void {
   if (!isKubeObject(result)) throw new RefusedError('a patch that deletes its object');
   const { name } = (Array.isArray(change) ? result : object).metadata;
   resource.object = { ...result, metadata: { ...result.metadata, name } };
-  if (name !== object.metadata.name) resource.names.push(object.metadata.name);
+  if (name !== object.metadata.name) resource.previousNames.push(object.metadata.name);
 }
 
 export function setMetadata({ settings, resources }: Layer): void {

@@ -13,14 +13,14 @@ export const attach: Verb = {
     const phase = pod.status?.phase;
     if (phase === 'Succeeded' || phase === 'Failed')
       throw new KubectlError(`cannot attach a container in a completed pod; current phase is ${phase}`);
-    const name = containerOf(session, pod);
+    const containerName = containerOf(session, pod);
     const { containers = [], ephemeralContainers = [] } = pod.spec ?? {};
     const hasTty = [...containers, ...ephemeralContainers].some(
-      (container) => container.name === name && container.tty,
+      (container) => container.name === containerName && container.tty,
     );
     if (args.has('tty') && !hasTty)
-      session.warn(`error: Unable to use a TTY - container ${name} did not allocate one`);
+      session.warn(`error: Unable to use a TTY - container ${containerName} did not allocate one`);
     args.add('tty', String(hasTty));
-    await attachTo(session, pod, name);
+    await attachTo(session, pod, containerName);
   },
 };

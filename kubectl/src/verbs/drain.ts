@@ -88,12 +88,12 @@ async function podsToEvict(session: Session, node: string): Promise<{ pods: Pod[
     return flags.find((flag) => !session.args.has(flag)) ?? flags.at(-1);
   };
   for (const { flag, refusal, warning } of drainBlockers) {
-    const names = pods
+    const podNames = pods
       .filter((pod) => flagOf(pod) === flag)
       .map(nameOf)
       .join(', ');
-    if (names !== '' && session.args.has(flag)) warnings.push(`${warning}: ${names}`);
-    else if (names !== '') refusals.push(`${refusal}: ${names}`);
+    if (podNames !== '' && session.args.has(flag)) warnings.push(`${warning}: ${podNames}`);
+    else if (podNames !== '') refusals.push(`${refusal}: ${podNames}`);
   }
   if (refusals.length > 0) return { pods: [], failures: refusals };
   if (warnings.length > 0) session.warn(`Warning: ${warnings.join('; ')}`);

@@ -25,7 +25,7 @@ export const edit: Verb = {
  * with the error as a comment at the top.
  */
 async function editObject(session: Session, target: ObjectWithKind): Promise<void> {
-  const name = `${target.kind.singular}-${target.object.metadata.name.slice(0, 63).replace(/[^\w.-]/g, '_')}.yaml`;
+  const fileName = `${target.kind.singular}-${target.object.metadata.name.slice(0, 63).replace(/[^\w.-]/g, '_')}.yaml`;
   let text = `${manifestText(target.object)}\n`;
   const [original = target.object] = parseManifests(text);
   let lastError: KubectlError | undefined;
@@ -33,8 +33,8 @@ async function editObject(session: Session, target: ObjectWithKind): Promise<voi
     const header = [instruction, ...(lastError === undefined ? [] : [lastError.text])]
       .join('\n')
       .replace(/^/gm, '# ');
-    const saved = await session.context.edit(name, `${header}\n${text}`);
-    const edited = saved === undefined ? text : parseFile({ path: name, bytes: saved }, withoutHeader);
+    const saved = await session.context.edit(fileName, `${header}\n${text}`);
+    const edited = saved === undefined ? text : parseFile({ path: fileName, bytes: saved }, withoutHeader);
     if (saved === undefined || edited === text || edited.trim() === '') {
       if (lastError === undefined)
         return session.warn(
@@ -45,7 +45,7 @@ async function editObject(session: Session, target: ObjectWithKind): Promise<voi
     }
     text = edited;
     try {
-      const objects = parseFile({ path: name, bytes: saved }, parseManifests);
+      const objects = parseFile({ path: fileName, bytes: saved }, parseManifests);
       return await save(session, { ...target, object: original }, objects);
     } catch (error) {
       lastError = toFixableError(error, target);

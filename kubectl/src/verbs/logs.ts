@@ -89,10 +89,10 @@ async function podsOf(session: Session): Promise<Pod[]> {
 
 function containersOf(session: Session, pod: Pod): string[] {
   const { initContainers = [], containers = [], ephemeralContainers = [] } = pod.spec ?? {};
-  const names = [...initContainers, ...containers, ...ephemeralContainers].map(({ name }) => name);
-  if (session.args.has('all-containers')) return names;
+  const containerNames = [...initContainers, ...containers, ...ephemeralContainers].map(({ name }) => name);
+  if (session.args.has('all-containers')) return containerNames;
   const chosen = session.args.words[1] ?? containerOf(session, pod);
-  if (!names.includes(chosen))
+  if (!containerNames.includes(chosen))
     throw new KubectlError(`container ${chosen} is not valid for pod ${pod.metadata.name}`);
   return [chosen];
 }

@@ -24,11 +24,11 @@ async function setPaused(session: Session, paused: boolean): Promise<void> {
   if (!paused) session.shortenErrors();
   await session.each(chosen, async (workload) => {
     const { metadata, spec }: Deployment = workload.object;
-    const name = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
+    const errorPrefix = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
     if (workload.kind !== deploymentKind)
-      throw new KubectlError(`${name} ${paused ? 'pausing' : 'resuming'} is not supported`);
+      throw new KubectlError(`${errorPrefix} ${paused ? 'pausing' : 'resuming'} is not supported`);
     if ((spec?.paused ?? false) === paused)
-      throw new KubectlError(`${name} is ${paused ? 'already' : 'not'} paused`);
+      throw new KubectlError(`${errorPrefix} is ${paused ? 'already' : 'not'} paused`);
     session.report(
       await session.patch(workload, 'merge', { spec: { paused: paused || null } }).catch(failedTo('patch:')),
       paused ? 'paused' : 'resumed',

@@ -15,7 +15,7 @@ export const taint: Verb = {
     if (changes.length === 0) throw new KubectlError('at least one taint update is required');
     const added = changes.filter((word) => !word.endsWith('-')).map((word) => parseTaint(session, word));
     const removed = changes.filter((word) => word.endsWith('-')).map((word) => parseTaint(session, word));
-    const [type = '', ...names] = words;
+    const [type = '', ...nodeNames] = words;
     if (findResourceByName(type) !== nodeKind)
       throw new KubectlError(`invalid resource type ${type}, only node types are supported`);
     const both = removed
@@ -27,7 +27,7 @@ export const taint: Verb = {
       );
     if (args.has('all') && args.text('selector'))
       throw new KubectlError("setting 'all' parameter with a non empty selector is prohibited");
-    if (names.length > 0 && args.text('selector')) throw new RefusedError('--selector together with a name');
+    if (nodeNames.length > 0 && args.text('selector')) throw new RefusedError('--selector together with a name');
     await session.each(await readSelectedObjects(session, { words }), async (node) => {
       const { name } = node.object.metadata;
       const old = (await session.client.for<Node>(nodeKind).get(undefined, name)).spec?.taints ?? [];

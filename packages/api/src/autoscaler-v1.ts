@@ -44,11 +44,11 @@ const valueAt = (root: unknown, path: string) =>
 
 function metricToV1(metric: JsonObject, side: Side): JsonObject {
   const v1Metric: JsonObject = { type: metric.type };
-  for (const [source, names] of sources.filter(([name]) => name in metric)) {
+  for (const [source, v1FieldNames] of sources.filter(([name]) => name in metric)) {
     const required =
-      side === 'current' || source === 'object' ? names.find((name) => name.endsWith('Value')) : undefined;
+      side === 'current' || source === 'object' ? v1FieldNames.find((name) => name.endsWith('Value')) : undefined;
     v1Metric[source] = Object.fromEntries(
-      names.map((name) => {
+      v1FieldNames.map((name) => {
         const value =
           valueAt(metric[source], paths[name].replace('*', side)) ?? (name === required ? '0' : undefined);
         return [
@@ -63,12 +63,12 @@ function metricToV1(metric: JsonObject, side: Side): JsonObject {
 
 function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
   const metric: JsonObject = { type: v1Metric.type };
-  for (const [source, names] of sources.filter(([name]) => isObject(v1Metric[name]))) {
+  for (const [source, v1FieldNames] of sources.filter(([name]) => isObject(v1Metric[name]))) {
     const given = fieldsOf(v1Metric[source]);
     // Earlier kubelab releases wrote the annotation in v2 format, which needs no conversion.
     if ('metric' in given || ('name' in given && side in given)) return v1Metric;
     const fields: JsonObject = {};
-    for (const name of names) {
+    for (const name of v1FieldNames) {
       const value = given[name.replace('*', side)];
       const [outer = '', inner] = paths[name].replace('*', side).split('.');
       if (value !== undefined)

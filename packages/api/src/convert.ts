@@ -65,9 +65,9 @@ const eventFields = [
 ] as const;
 
 function renameEventFields(object: KubeObject, from: 0 | 1, apiVersion: string): KubeObject {
-  const names = new Map<string, string>(eventFields.map((pair) => [pair[from], pair[from === 0 ? 1 : 0]]));
+  const newNames = new Map<string, string>(eventFields.map((pair) => [pair[from], pair[from === 0 ? 1 : 0]]));
   const fields: JsonObject = {};
-  for (const [name, value] of Object.entries(object)) fields[names.get(name) ?? name] = value;
+  for (const [name, value] of Object.entries(object)) fields[newNames.get(name) ?? name] = value;
   return { ...fields, apiVersion, kind: object.kind, metadata: object.metadata };
 }
 

@@ -270,12 +270,12 @@ function valueAtPath(value: unknown, path: string): unknown {
   return valueAt(value, ...path.split('.'));
 }
 
-for (const [name, body, path, value] of rows) {
+for (const [resourceName, body, path, value] of rows) {
   t.test(
-    `${name} ${path}: ${JSON.stringify(value) ?? 'nothing'} of ${JSON.stringify(body).slice(0, 90)}`,
+    `${resourceName} ${path}: ${JSON.stringify(value) ?? 'nothing'} of ${JSON.stringify(body).slice(0, 90)}`,
     async (t) => {
-      const kind = findResourceByName(name);
-      if (kind === undefined) throw new Error(`no kind ${name}`);
+      const kind = findResourceByName(resourceName);
+      if (kind === undefined) throw new Error(`no kind ${resourceName}`);
       const object = decodeWithDefaults(kind, { metadata: { name: 'x' }, ...body });
       t.strictSame(valueAtPath(object, path), value);
       const again = decodeWithDefaults(kind, object);

@@ -3,9 +3,9 @@ import { findResourceByName, podKind } from '../src/index.js';
 import { decodeWithDefaults, podWith } from './support.js';
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-const defaulted = (name: string, body: object) => {
-  const kind = findResourceByName(name);
-  if (kind === undefined) throw new Error(`no kind ${name}`);
+const defaulted = (resourceName: string, body: object) => {
+  const kind = findResourceByName(resourceName);
+  if (kind === undefined) throw new Error(`no kind ${resourceName}`);
   return decodeWithDefaults(kind, { metadata: { name: 'x' }, ...body });
 };
 
@@ -184,10 +184,10 @@ const cases: readonly (readonly [kind: string, body: object, filled: object])[] 
 ];
 
 t.test('each kind gets the same defaults as in Kubernetes', async (t) => {
-  for (const [name, body, filled] of cases) {
-    const object = defaulted(name, body);
-    t.match(object, filled, `${name} ${JSON.stringify(body).slice(0, 80)}`);
-    t.strictSame(defaulted(name, object), object, 'applying the defaults again changes nothing');
+  for (const [resourceName, body, filled] of cases) {
+    const object = defaulted(resourceName, body);
+    t.match(object, filled, `${resourceName} ${JSON.stringify(body).slice(0, 80)}`);
+    t.strictSame(defaulted(resourceName, object), object, 'applying the defaults again changes nothing');
   }
 });
 

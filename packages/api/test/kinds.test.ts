@@ -77,9 +77,9 @@ t.test('each name identifies one kind, and discovery lists the preferred version
 });
 
 t.test('the defaults and enums in rules/ refer only to types and fields that exist', async (t) => {
-  const names = new Map(Object.keys(schema).map((name) => [shortType(name), name]));
+  const fullTypeNames = new Map(Object.keys(schema).map((name) => [shortType(name), name]));
   for (const type of typesWithRules) {
-    const name = names.get(type) ?? '';
+    const name = fullTypeNames.get(type) ?? '';
     t.ok(hasType(name), type);
     const { defaults, enums } = rulesOf(name);
     for (const field of [...Object.keys(defaults), ...Object.keys(enums)])

@@ -24,10 +24,10 @@ function matchesPrefixes(actualErrors: readonly string[], wanted: readonly strin
 export function testTables(tables: readonly Table[], atLeast: number): void {
   const count = tables.reduce((sum, [, rows]) => sum + rows.length, 0);
   t.test(`at least ${atLeast} rows`, async (t) => t.ok(count >= atLeast, String(count)));
-  for (const [name, rows, body] of tables)
-    t.test(`validation of ${name} matches Kubernetes`, async (t) => {
-      const kind = findResourceByName(name);
-      if (kind === undefined) throw new Error(`no kind ${name}`);
+  for (const [kindName, rows, body] of tables)
+    t.test(`validation of ${kindName} matches Kubernetes`, async (t) => {
+      const kind = findResourceByName(kindName);
+      if (kind === undefined) throw new Error(`no kind ${kindName}`);
       for (const [part, ...expectedErrors] of rows) {
         const actualErrors = findings(kind, body(part));
         if (matchesPrefixes(actualErrors, expectedErrors)) t.pass(JSON.stringify(part));

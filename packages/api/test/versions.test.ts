@@ -26,8 +26,8 @@ const cluster = (text: string) => ({ kubernetesVersion: parseVersion(text) });
 
 t.test('the generated API tables match the pinned inputs and have no manual edits', async (t) => {
   const inputs = JSON.stringify(JSON.parse(read('scripts/import/inputs.json')));
-  const names = ['go-fields', 'go-names', 'minors', 'resources', 'schema', 'types'];
-  const paths = names.map((name) => `packages/api/src/generated/${name}.ts`);
+  const tableNames = ['go-fields', 'go-names', 'minors', 'resources', 'schema', 'types'];
+  const paths = tableNames.map((name) => `packages/api/src/generated/${name}.ts`);
   for (const path of [...paths, 'services/apiserver/src/protobuf/generated/messages.ts']) {
     const [head, ...lines] = read(path).split('\n');
     const sum = createHash('sha256')

@@ -21,11 +21,11 @@ export interface FaultArguments {
 export class ArgumentError extends Error {}
 
 /**
- * Maps a kebab-case argument to its entry in `names`, for example `lose-answer` to `loseAnswer`. Returns an
+ * Maps a kebab-case argument to its entry in `canonicalNames`, for example `lose-answer` to `loseAnswer`. Returns an
  * unknown argument unchanged.
  */
-export function canonicalName(names: readonly string[], word: string): string {
-  return names.find((name) => hyphenated(name) === word) ?? word;
+export function canonicalName(canonicalNames: readonly string[], word: string): string {
+  return canonicalNames.find((name) => hyphenated(name) === word) ?? word;
 }
 
 export function hyphenated(name: string): string {

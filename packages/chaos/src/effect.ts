@@ -59,7 +59,7 @@ export interface Link {
  */
 export interface Resolver {
   /** All instances. */
-  readonly names: readonly string[];
+  readonly instanceNames: readonly string[];
   instances(target: string, field: string): readonly string[];
   /** Resolves the field `target`, and refuses an instance that is needed to heal the fault. */
   healable(target: string): readonly string[];

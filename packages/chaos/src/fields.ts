@@ -127,7 +127,7 @@ export class FieldReader {
     return value === '*' ? '*' : requireTarget(value, this.path(field), ", or '*' for every component");
   }
 
-  names(
+  readNames(
     field: string,
     most: number,
     wanted = 'kinds of messages: [AppendEntries]',
@@ -135,9 +135,9 @@ export class FieldReader {
     const value = this.take(field);
     if (value === undefined) return undefined;
     const isList = Array.isArray(value) && value.length > 0 && value.length <= most;
-    const names: unknown[] = isList ? value : [];
-    const texts = names.filter((name) => typeof name === 'string' && name !== '').map(String);
-    if (texts.length > 0 && texts.length === names.length) return texts;
+    const items: unknown[] = isList ? value : [];
+    const texts = items.filter((name) => typeof name === 'string' && name !== '').map(String);
+    if (texts.length > 0 && texts.length === items.length) return texts;
     throw new FaultError(this.path(field), `must be a list of 1 to ${most} ${wanted}`);
   }
 

@@ -53,8 +53,8 @@ function cutScopeOf(
       (pod) => pod.namespace === namespace && (name ?? pod.name) === pod.name && matches(pod.labels),
     );
   };
-  const onNodes = (names: readonly string[]) =>
-    keysOf(({ node }) => nodes.includes(node) && names.includes(node));
+  const onNodes = (nodeNames: readonly string[]) =>
+    keysOf(({ node }) => nodes.includes(node) && nodeNames.includes(node));
   const targets = keysOf(({ node, uid }) => nodes.includes(node) || pinned.some((pod) => pod.uid === uid));
   const blocks: CutScope['blocks'] = ({ client, server }) => targets.has(client) !== targets.has(server);
   switch (fault.kind) {

@@ -25,8 +25,8 @@ export function resolveInstances(cluster: Resolver, target: string, field = 'tar
 }
 
 /** The node's kubelet and, if the cluster has one, its kube-proxy. */
-export function componentsOn({ names }: Resolver, node: string): string[] {
-  return namesOnNode(instanceNamed(node)?.index ?? 0).filter((name) => names.includes(name));
+export function componentsOn({ instanceNames }: Resolver, node: string): string[] {
+  return namesOnNode(instanceNamed(node)?.index ?? 0).filter((name) => instanceNames.includes(name));
 }
 
 /**
@@ -98,8 +98,8 @@ export function uncutPodWarnings(cluster: Resolver, node: string): string[] {
  * Returns the effects that apply a network cut in every kube-proxy. Otherwise a proxy would acknowledge data
  * on behalf of the unreachable side.
  */
-export function proxyCuts({ names }: Resolver, ends: PinnedEnds, oneWay: boolean): Effect[] {
-  return names
+export function proxyCuts({ instanceNames }: Resolver, ends: PinnedEnds, oneWay: boolean): Effect[] {
+  return instanceNames
     .filter((name) => kindOf(name) === 'kube-proxy')
     .map((instance) => ({ kind: 'proxyCut', at: instance, ends, oneWay }));
 }
@@ -111,7 +111,7 @@ export function proxyCuts({ names }: Resolver, ends: PinnedEnds, oneWay: boolean
  */
 export function nodeControllerCuts(cluster: Resolver, node: string): Effect[] {
   if (requireAbility(cluster, node, 'cut').sharesNetwork) return [];
-  return cluster.names
+  return cluster.instanceNames
     .filter((name) => kindOf(name) === 'controller-manager')
     .map((instance) => ({ kind: 'link', at: instance, to: node, fault: { blocked: true } }));
 }

@@ -29,9 +29,9 @@ export function isTrafficFault(fault: { readonly kind: string }): fault is Traff
   return fault.kind in trafficCarriers;
 }
 
-export function trafficEffects(fault: TrafficFault, names: readonly string[], ends?: PinnedEnds): Effect[] {
+export function trafficEffects(fault: TrafficFault, instanceNames: readonly string[], ends?: PinnedEnds): Effect[] {
   const { component } = trafficCarriers[fault.kind];
-  return names
+  return instanceNames
     .filter((name) => kindOf(name) === component)
     .map((instance) => ({ kind: 'traffic', at: instance, ...(ends && { ends }) }));
 }

@@ -99,7 +99,7 @@ export class MemoryApi implements ApiTransport {
     const target = parsePath(path);
     if (method !== 'GET') {
       this.writes.push({ request, body });
-      const name = `${method} ${nameOf(target)}`;
+      const name = `${method} ${resourceNameOf(target)}`;
       this.#counts.set(name, this.count(name) + 1);
     }
     const refused = this.refuse?.(method, path);
@@ -219,7 +219,7 @@ export class MemoryApi implements ApiTransport {
   }
 }
 
-function nameOf(target: Target | undefined): string | undefined {
+function resourceNameOf(target: Target | undefined): string | undefined {
   if (target === undefined) return undefined;
   const { kind, subresource } = target;
   return subresource === '' ? kind.resource : `${kind.resource}/${subresource}`;

@@ -30,36 +30,36 @@ export class QueueMetrics {
 
   constructor(world: Pick<World, 'clock'>, metrics: Metrics) {
     this.#world = world;
-    const name = ['name'];
-    this.#depth = metrics.gauge('workqueue_depth', 'Current length of the queue.', name);
+    const labelNames = ['name'];
+    this.#depth = metrics.gauge('workqueue_depth', 'Current length of the queue.', labelNames);
     this.#adds = metrics.counter(
       'workqueue_adds_total',
       'Number of keys that were added to the queue.',
-      name,
+      labelNames,
     );
     this.#queueDuration = metrics.histogram(
       'workqueue_queue_duration_seconds',
       'Time that a key waits in the queue.',
-      name,
+      labelNames,
       buckets,
     );
     this.#workDuration = metrics.histogram(
       'workqueue_work_duration_seconds',
       'Time that processing a key takes.',
-      name,
+      labelNames,
       buckets,
     );
     this.#unfinished = metrics.gauge(
       'workqueue_unfinished_work_seconds',
       'Total time for which the unfinished keys have been processed.',
-      name,
+      labelNames,
     );
     this.#longest = metrics.gauge(
       'workqueue_longest_running_processor_seconds',
       'Time for which the longest-running key has been processed.',
-      name,
+      labelNames,
     );
-    this.#retries = metrics.counter('workqueue_retries_total', 'Number of retries.', name);
+    this.#retries = metrics.counter('workqueue_retries_total', 'Number of retries.', labelNames);
     metrics.collect(() => this.#updateGauges());
   }
 

@@ -12,12 +12,12 @@ const event = (message: string, subject = 'web', reason = 'Failed') => ({ subjec
 
 t.test('a repeated event increases its count', async (t) => {
   const correlator = new EventCorrelator();
-  const name = nameGenerator();
-  const first = correlator.correlate(event('no'), 0, name);
+  const generateName = nameGenerator();
+  const first = correlator.correlate(event('no'), 0, generateName);
   t.strictSame([first.message, first.known.count, first.known.name], ['no', 1, 'event-1']);
-  const second = correlator.correlate(event('no'), 1_000, name);
+  const second = correlator.correlate(event('no'), 1_000, generateName);
   t.strictSame([second.known.count, second.known.name], [2, 'event-1']);
-  const other = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, name);
+  const other = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, generateName);
   t.strictSame(
     [other.known.count, other.known.name],
     [1, 'event-2'],
@@ -29,9 +29,9 @@ t.test(
   'the tenth and later similar events are combined into one Event with the latest message',
   async (t) => {
     const correlator = new EventCorrelator();
-    const name = nameGenerator();
+    const generateName = nameGenerator();
     const correlated = Array.from({ length: 12 }, (_, index) =>
-      correlator.correlate(event(`pod ${index}`), index * 1_000, name),
+      correlator.correlate(event(`pod ${index}`), index * 1_000, generateName),
     );
     t.strictSame(
       correlated.slice(0, 9).map(({ message }) => message),
@@ -43,32 +43,32 @@ t.test(
     );
     t.strictSame(new Set(correlated.slice(9).map(({ known }) => known.name)).size, 1);
     t.equal(correlated[11]?.known.count, 3);
-    const unrelated = correlator.correlate(event('pod 0', 'db'), 12_000, name);
+    const unrelated = correlator.correlate(event('pod 0', 'db'), 12_000, generateName);
     t.equal(unrelated.message, 'pod 0', 'events of another object are not combined');
   },
 );
 
 t.test('after ten minutes without similar events, events are written one by one again', async (t) => {
   const correlator = new EventCorrelator();
-  const name = nameGenerator();
-  for (let index = 0; index < 11; index += 1) correlator.correlate(event(`pod ${index}`), 0, name);
-  t.match(correlator.correlate(event('pod 11'), 599_000, name).message, /^\(combined/);
-  t.equal(correlator.correlate(event('pod 12'), 599_000 + 600_001, name).message, 'pod 12');
+  const generateName = nameGenerator();
+  for (let index = 0; index < 11; index += 1) correlator.correlate(event(`pod ${index}`), 0, generateName);
+  t.match(correlator.correlate(event('pod 11'), 599_000, generateName).message, /^\(combined/);
+  t.equal(correlator.correlate(event('pod 12'), 599_000 + 600_001, generateName).message, 'pod 12');
 });
 
 t.test(
   'an object may cause 25 events at once, then one every five minutes; dropped ones are counted',
   async (t) => {
     const correlator = new EventCorrelator();
-    const name = nameGenerator();
-    const written = (atMs: number) => !correlator.correlate(event('again'), atMs, name).dropped;
+    const generateName = nameGenerator();
+    const written = (atMs: number) => !correlator.correlate(event('again'), atMs, generateName).dropped;
     const first = Array.from({ length: 40 }, () => written(0)).filter(Boolean);
     t.equal(first.length, 25);
     t.equal(written(299_000), false);
     t.equal(written(300_000), true);
     t.equal(written(300_001), false);
-    t.equal(correlator.correlate(event('again', 'db'), 0, name).dropped, false, 'the limit is per object');
-    t.equal(correlator.correlate(event('again'), 600_000, name).known.count, 44);
+    t.equal(correlator.correlate(event('again', 'db'), 0, generateName).dropped, false, 'the limit is per object');
+    t.equal(correlator.correlate(event('again'), 600_000, generateName).known.count, 44);
   },
 );
 

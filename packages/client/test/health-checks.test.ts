@@ -15,14 +15,14 @@ t.test('a paused component is slow, then down, and healthy again when it respond
     );
   }
   const checks = new HealthChecks(world, wireProbes(host, tls));
-  const names = ['ready', 'starting', 'absent'];
-  checks.follow(names.map((name) => target(name)));
-  // Advances time, then returns the health of the three components in the order of `names`. "well" means
+  const componentNames = ['ready', 'starting', 'absent'];
+  checks.follow(componentNames.map((name) => target(name)));
+  // Advances time, then returns the health of the three components in the order of `componentNames`. "well" means
   // healthy.
   const healthAfter = async (durationMs: number) => {
     await pass(durationMs);
     await finish(new Promise<void>((known) => checks.whenKnown(known)));
-    return names.map((name) => checks.of(name)).join(' ');
+    return componentNames.map((name) => checks.of(name)).join(' ');
   };
   t.equal(await healthAfter(100), 'well down down');
   simulation.pause('ready');

@@ -56,14 +56,14 @@ function parseProgramArgs(json: string): string[] {
 
 /**
  * With --kubeconfig, the flags that connect a component to a kubelab cluster are optional. Returns the
- * arguments with defaults for them. `name` must return a unique name, because that name is the holder
+ * arguments with defaults for them. `generateName` must return a unique name, because that name is the holder
  * identity in leader election.
  */
-export function withKubeconfigDefaults(args: readonly string[], name: () => string): readonly string[] {
+export function withKubeconfigDefaults(args: readonly string[], generateName: () => string): readonly string[] {
   const has = (flag: string) => args.some((argument) => argument.split('=')[0] === `--${flag}`);
   const isEmpty = (argument: string, index: number) =>
     argument === '--kubeconfig=' || (argument === '--kubeconfig' && args[index + 1] === '');
   if (!has('kubeconfig') || args.some(isEmpty)) return args;
   const withoutPort = ['--listen=127.0.0.1:0', '--ca-file=', '--cert-file=', '--key-file='];
-  return [`--name=${name()}`, '--apiserver=', ...(has('cert-file') ? [] : withoutPort), ...args];
+  return [`--name=${generateName()}`, '--apiserver=', ...(has('cert-file') ? [] : withoutPort), ...args];
 }

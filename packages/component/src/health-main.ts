@@ -9,7 +9,7 @@ import { request } from 'node:https';
 
 const deadlineMs = 10_000;
 const directory = '/pki';
-const [name = '', port = '', path = '/readyz'] = process.argv.slice(2);
+const [componentName = '', port = '', path = '/readyz'] = process.argv.slice(2);
 
 function report(code: number, message: string): void {
   process.stdout.write(`${message.trim()}\n`);
@@ -21,11 +21,11 @@ const outgoing = request(
     host: '127.0.0.1',
     port,
     path,
-    servername: name,
+    servername: componentName,
     timeout: deadlineMs,
     ca: readFileSync(`${directory}/ca.crt`),
-    cert: readFileSync(`${directory}/${name}.crt`),
-    key: readFileSync(`${directory}/${name}.key`),
+    cert: readFileSync(`${directory}/${componentName}.crt`),
+    key: readFileSync(`${directory}/${componentName}.key`),
   },
   (response) => {
     let text = '';

@@ -13,11 +13,11 @@ import { debugService } from '../src/index.js';
 const world = createRealWorld({ host: 'scheduler-0' });
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-pages-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
-const tlsOf = (name: string) =>
+const tlsOf = (certName: string) =>
   loadTls(world, {
     caFile: join(directory, 'ca.crt'),
-    certFile: join(directory, `${name}.crt`),
-    keyFile: join(directory, `${name}.key`),
+    certFile: join(directory, `${certName}.crt`),
+    keyFile: join(directory, `${certName}.key`),
   });
 
 interface HttpResult {
@@ -29,9 +29,9 @@ interface HttpResult {
  * Sends a GET request like Prometheus or a health check. `name` selects the
  * certificate; undefined means none.
  */
-async function get(port: number, path: string, name: string | undefined): Promise<HttpResult> {
+async function get(port: number, path: string, certName: string | undefined): Promise<HttpResult> {
   const { caPem } = await tlsOf('scheduler-0');
-  const material = name === undefined ? undefined : await tlsOf(name);
+  const material = certName === undefined ? undefined : await tlsOf(certName);
   const identity = material === undefined ? {} : { cert: material.certPem, key: material.keyPem };
   return new Promise((resolve, reject) => {
     const outgoing = request(

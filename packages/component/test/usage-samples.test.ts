@@ -8,8 +8,8 @@ t.test('sampleUsage records request rates and latencies in the journal every ten
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('apiserver-0');
   const destination = { write: () => undefined };
-  const names = { component: 'apiserver', instance: 'apiserver-0' };
-  const telemetry = createTelemetry({ ...names, world, destination, keepsJournal: true });
+  const identity = { component: 'apiserver', instance: 'apiserver-0' };
+  const telemetry = createTelemetry({ ...identity, world, destination, keepsJournal: true });
   const { metrics, journal } = telemetry;
   const requests = metrics.counter('apiserver_request_total', '', ['code']);
   const durations = metrics.histogram('apiserver_request_duration_seconds', '', ['verb'], [0.1, 1]);

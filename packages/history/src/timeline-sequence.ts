@@ -53,7 +53,7 @@ export function sequenceMarkup(
       pauseMs >= pauseShownMs ? divider('story-pause', `${spanText(pauseMs)} later`, below) : undefined,
     ];
   });
-  const names = lanes.map(({ instance, x }) =>
+  const laneLabels = lanes.map(({ instance, x }) =>
     element('span', { 'data-family': familyOf(instance), style: `left:${x}px`, title: instance }, instance),
   );
   return element(
@@ -63,7 +63,7 @@ export function sequenceMarkup(
       'div',
       { class: 'story-lanes' },
       element('h2', {}, 'Steps'),
-      element('div', {}, ...names),
+      element('div', {}, ...laneLabels),
       legend(),
     ),
     element('ol', {}, ...items),
@@ -146,10 +146,10 @@ function foldedList(folded: readonly IncidentStep[], startMs: number): Markup {
   return element('details', {}, element('summary', {}, foldedText(folded, startMs)), ...lines);
 }
 
-function divider(name: string, text: string, strokes: readonly Stroke[]): Markup {
+function divider(className: string, text: string, strokes: readonly Stroke[]): Markup {
   return element(
     'li',
-    { class: `story-divider ${name}` },
+    { class: `story-divider ${className}` },
     element('span', {}),
     drawing(...strokes.map((stroke) => vertical(stroke, 0))),
     element('p', {}, text),

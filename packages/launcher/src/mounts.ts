@@ -108,10 +108,10 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
 }
 
 function createPath(plan: Plan, path: string, type: 'folder' | 'file'): void {
-  const names = path.split('/').slice(1);
-  for (const index of names.keys()) {
-    const isFile = type === 'file' && index === names.length - 1;
-    const part = `/${names.slice(0, index + 1).join('/')}`;
+  const segments = path.split('/').slice(1);
+  for (const index of segments.keys()) {
+    const isFile = type === 'file' && index === segments.length - 1;
+    const part = `/${segments.slice(0, index + 1).join('/')}`;
     create(plan, part, isFile ? 'file' : 'folder');
   }
 }

@@ -21,9 +21,9 @@ const socketAddress = (plan: Plan) => plan.memory(Buffer.from(`\x01\0${monitorFi
  * variable that holds the descriptor.
  */
 function descriptorMessage(plan: Plan): { readonly header: number; readonly descriptor: Variable } {
-  const name = plan.words('/dev/ptmx', 9);
+  const iovec = plan.words('/dev/ptmx', 9);
   const control = plan.words(20, 1 + 2 ** 32, 0);
-  return { header: plan.words(0, 0, name, 1, control, 24, 0), descriptor: { address: control + 16 } };
+  return { header: plan.words(0, 0, iovec, 1, control, 24, 0), descriptor: { address: control + 16 } };
 }
 
 export function listenForTerminal(plan: Plan): Variable {
@@ -66,8 +66,8 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   // Do not block: the runtime has exited, so it has either connected already or never will.
   plan.attempt('fcntl', listener, setFlags, O.NONBLOCK);
   const socket = plan.call('the runtime sent no terminal', 'accept4', listener, 0, 0, O.CLOEXEC);
-  const name = plan.words(plan.memory(new Uint8Array(copyBytes)), copyBytes);
-  plan.set({ address: message.header + 16 }, name);
+  const iovec = plan.words(plan.memory(new Uint8Array(copyBytes)), copyBytes);
+  plan.set({ address: message.header + 16 }, iovec);
   plan.call('receive the terminal', 'recvmsg', socket, message.header);
   const master = plan.compute('and', message.descriptor, 0xffffffff);
   plan.when(master, 'zero', () => plan.fail('the runtime sent no terminal'));

@@ -10,7 +10,7 @@ import {
   type Verdict,
 } from '../src/index.js';
 
-const names = ['a', 'b', 'c'];
+const podNames = ['a', 'b', 'c'];
 const namespaceNames = ['x', 'y', 'z'];
 
 export const namespaces: readonly Namespace[] = namespaceNames.map((name) => ({
@@ -25,7 +25,7 @@ export const namespaces: readonly Namespace[] = namespaceNames.map((name) => ({
  * 80 in all other pods.
  */
 export const pods: readonly Pod[] = namespaceNames.flatMap((namespace, row) =>
-  names.map((name, column) => {
+  podNames.map((name, column) => {
     const node = column === 0 ? 1 : 2;
     return {
       apiVersion: 'v1',

@@ -92,14 +92,14 @@ export function isUsable(
   if (parsed === undefined || issuer === undefined) return false;
   const { certificate } = parsed;
   if (Date.parse(certificate.validTo) < wanted.untilMs) return false;
-  const names = certificate.subjectAltName?.split(', ') ?? [];
-  const hosts = names.flatMap((name) => /^(?:DNS|IP Address):(.*)/.exec(name)?.[1] ?? []);
+  const altNames = certificate.subjectAltName?.split(', ') ?? [];
+  const hosts = altNames.flatMap((name) => /^(?:DNS|IP Address):(.*)/.exec(name)?.[1] ?? []);
   const encoded = (host: string) => encodeHost(host).toString('hex');
   const { commonName, organizations } = identityOf(pair.certPem);
   return (
     commonName === wanted.commonName &&
     sameSet(organizations, wanted.organizations) &&
-    hosts.length === names.length &&
+    hosts.length === altNames.length &&
     sameSet(hosts.map(encoded), wanted.hosts.map(encoded)) &&
     certificate.checkIssued(issuer.certificate) &&
     certificate.verify(issuer.certificate.publicKey)

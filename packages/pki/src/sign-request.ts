@@ -20,13 +20,13 @@ export interface RequestedCertificate extends SubjectNames {
 export async function readRequest(pem: string): Promise<RequestedCertificate | undefined> {
   const request = await parse(pem);
   if (request === undefined) return undefined;
-  const names = (await subjectAltNamesOf(request))?.names.items ?? [];
-  const namesOfType = (type: string) => names.filter((name) => name.type === type).map((name) => name.value);
+  const altNames = (await subjectAltNamesOf(request))?.names.items ?? [];
+  const namesOfType = (type: string) => altNames.filter((name) => name.type === type).map((name) => name.value);
   return {
     ...subjectNames(new Uint8Array(request.subjectName.toArrayBuffer())),
     dnsNames: namesOfType('dns'),
     ipAddresses: namesOfType('ip'),
-    otherNames: names.filter((name) => name.type !== 'dns' && name.type !== 'ip').map((name) => name.value),
+    otherNames: altNames.filter((name) => name.type !== 'dns' && name.type !== 'ip').map((name) => name.value),
   };
 }
 
@@ -112,7 +112,7 @@ export async function signRequest(
   };
   const key = x509.PemConverter.decodeFirst(authority.keyPem);
   const issuer = new x509.X509Certificate(authority.certPem);
-  const names = await subjectAltNamesOf(request);
+  const altNames = await subjectAltNamesOf(request);
   const flags = options.usages.reduce((sum, usage) => sum | (keyUsages[usage] ?? 0), 0);
   const extended = options.usages.flatMap((usage) => extendedUsages[usage] ?? []);
   const fromMs = options.durationMs < shortLifeMs ? options.nowMs : options.nowMs - backdateMs;
@@ -133,7 +133,7 @@ export async function signRequest(
       ...(flags === 0 ? [] : [new x509.KeyUsagesExtension(flags, true)]),
       ...(extended.length === 0 ? [] : [new x509.ExtendedKeyUsageExtension(extended)]),
       await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
-      ...(names === undefined ? [] : [names]),
+      ...(altNames === undefined ? [] : [altNames]),
     ],
   });
   return `${certificate.toString('pem')}\n`;

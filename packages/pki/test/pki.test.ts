@@ -176,15 +176,15 @@ t.test('OpenSSL reads unusual names, addresses and dates as they were given', as
   const options = { nowMs: Date.UTC(2049, 11, 31), days: 2, serialNumber: new Uint8Array(16).fill(0xff) };
   const authority = await createAuthority('ça', options);
   const addresses = ['::', '::1', 'fd00::', 'FD00:0:a::1:20', '1:2:3:4:5:6:7:8', '::ffff:1.2.3.4'];
-  const names = Array.from({ length: 40 }, (_, index) => `*.name-${index}.example`);
-  const subject = { commonName: 'zoë, O=a', organizations: ['b+c', '#d'], hosts: [...addresses, ...names] };
+  const dnsNames = Array.from({ length: 40 }, (_, index) => `*.name-${index}.example`);
+  const subject = { commonName: 'zoë, O=a', organizations: ['b+c', '#d'], hosts: [...addresses, ...dnsNames] };
   const pair = await issueCertificate(authority, subject, options);
   const certificate = new X509Certificate(pair.certPem);
   t.strictSame(
     addresses.map((address) => certificate.checkIP(address)),
     addresses,
   );
-  t.equal(certificate.checkHost('a.name-39.example'), names[39]);
+  t.equal(certificate.checkHost('a.name-39.example'), dnsNames[39]);
   t.equal(certificate.validFrom, 'Dec 30 23:00:00 2049 GMT');
   t.equal(certificate.validTo, 'Jan  2 00:00:00 2050 GMT');
   t.ok(isUsable(authority, pair, { ...subject, untilMs: options.nowMs }), 'subject and signature are right');

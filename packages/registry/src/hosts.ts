@@ -211,10 +211,10 @@ const capabilities = ['pull', 'resolve', 'push', 'referrers'];
 function capabilitiesOf({ field, error }: Table): readonly string[] {
   const given = field('capabilities') ?? [];
   if (!Array.isArray(given)) throw error('capabilities', 'must be a list like ["pull", "resolve"]');
-  const names = given.map((name) => String(name).toLowerCase());
-  const unknown = names.find((name) => !capabilities.includes(name));
+  const capabilityNames = given.map((name) => String(name).toLowerCase());
+  const unknown = capabilityNames.find((name) => !capabilities.includes(name));
   if (unknown !== undefined) throw error('capabilities', `are ${capabilities.join(', ')}, not '${unknown}'`);
-  return names.length === 0 ? capabilities : names;
+  return capabilityNames.length === 0 ? capabilities : capabilityNames;
 }
 
 function flagOf({ field, error }: Table, name: string): boolean {
@@ -270,10 +270,10 @@ async function loadTlsSettings(
     if (text === undefined) throw new RegistryError('invalid', `${path} names ${filePath}, which does not exist`);
     return text;
   };
-  const names = (value: unknown) => [value ?? []].flat().map(String);
-  const ca = await Promise.all(names(field('ca')).map(read));
+  const toFileNames = (value: unknown) => [value ?? []].flat().map(String);
+  const ca = await Promise.all(toFileNames(field('ca')).map(read));
   // `client` is one file with certificate and key, or a list of pairs [certificate, key].
-  const [cert, key = cert] = names([field('client') ?? []].flat(2));
+  const [cert, key = cert] = toFileNames([field('client') ?? []].flat(2));
   const skipVerify = flagOf(table, 'skip_verify');
   if (ca.length === 0 && cert === undefined && !skipVerify) return undefined;
   if (cert === undefined || key === undefined) return { ca, skipVerify };

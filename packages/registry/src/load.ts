@@ -113,13 +113,13 @@ async function loadDockerSave(
 
 /** Returns the fully qualified form of the option `name` if it is set, or else of the names in the file. */
 function namesOf({ name, path }: LoadOptions, namesInFile: readonly string[]): string[] {
-  const names = name === undefined ? namesInFile : [name];
-  if (names.length === 0)
+  const imageNames = name === undefined ? namesInFile : [name];
+  if (imageNames.length === 0)
     throw new RegistryError(
       'invalid',
       `${path} has an image without a name; give it one with --name NAME:TAG, or save it by name`,
     );
-  return names.map((given) => formatReference(parseReference(given)));
+  return imageNames.map((given) => formatReference(parseReference(given)));
 }
 
 async function loadOciLayout(options: LoadOptions, source: Source): Promise<StoredImage[]> {
@@ -131,9 +131,9 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
       `${path} is not an image: expected a 'docker save' archive or an OCI image layout`,
     );
   const { manifests = [] }: ImageIndex = JSON.parse(text);
-  const names = new Set(manifests.map((manifest) => layoutName(options, manifest)));
+  const imageNames = new Set(manifests.map((manifest) => layoutName(options, manifest)));
   const images: StoredImage[] = [];
-  for (const name of names) {
+  for (const name of imageNames) {
     const sameName = manifests.filter((candidate) => layoutName(options, candidate) === name);
     // A layout may name the image of each platform, or one index for all.
     const [only] = sameName;

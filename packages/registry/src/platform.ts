@@ -13,7 +13,7 @@ const runnablePlatforms: Readonly<Record<string, readonly string[]>> = {
   arm: ['arm/v7', 'arm', 'arm/v6', 'arm/v5'],
 };
 
-const nameOf = ({ architecture = '', variant = '' }: Platform): string =>
+const platformName = ({ architecture = '', variant = '' }: Platform): string =>
   variant === '' ? architecture : `${architecture}/${variant}`;
 
 /**
@@ -24,10 +24,10 @@ export function choosePlatform(
   manifests: readonly Descriptor[],
   architecture: string,
 ): Descriptor | undefined {
-  const names = runnablePlatforms[architecture] ?? [architecture];
+  const platformNames = runnablePlatforms[architecture] ?? [architecture];
   const linux = manifests.filter(({ platform }) => platform?.os === 'linux');
-  for (const name of names) {
-    const matchingManifest = linux.find(({ platform }) => nameOf(platform ?? {}) === name);
+  for (const name of platformNames) {
+    const matchingManifest = linux.find(({ platform }) => platformName(platform ?? {}) === name);
     if (matchingManifest !== undefined) return matchingManifest;
   }
   return (
@@ -44,7 +44,7 @@ export function requirePlatform(index: ImageIndex, architecture: string): Descri
   // Skips build attestations, whose platform is unknown/unknown.
   const all = manifests.flatMap(({ platform }) => {
     const { os = 'unknown' } = platform ?? {};
-    return os === 'unknown' ? [] : [`${os}/${nameOf(platform ?? {})}`];
+    return os === 'unknown' ? [] : [`${os}/${platformName(platform ?? {})}`];
   });
   throw new RegistryError(
     'notFound',

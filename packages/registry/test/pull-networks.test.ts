@@ -88,12 +88,12 @@ for (const { title, folders, before = '' } of certificateCases)
 
 t.test("an HTTPS proxy's IP address is not sent as the TLS server name", async (t) => {
   const { pull } = await setUp(t);
-  const names: string[] = [];
+  const serverNames: string[] = [];
   const proxy = createTlsServer({
     cert,
     key,
     SNICallback: (name, done) => {
-      names.push(name);
+      serverNames.push(name);
       done(null);
     },
   });
@@ -102,7 +102,7 @@ t.test("an HTTPS proxy's IP address is not sent as the TLS server name", async (
   resolveLocally(t);
   const proxies = proxySettings({ HTTPS_PROXY: `https://127.0.0.1:${listeningPort(proxy)}` });
   t.match(await failureOf(pull('mirror.example/app', { proxies })), /certificate/);
-  t.strictSame(names, []);
+  t.strictSame(serverNames, []);
 });
 
 t.test('the advice for a registry without TLS works, and leaves _default alone', async (t) => {

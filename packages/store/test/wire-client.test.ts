@@ -16,7 +16,7 @@ import {
 
 const port = 2380;
 const hosts = ['a', 'b', 'c'];
-const addressesOf = (names: readonly string[]): readonly Address[] => names.map((host) => ({ host, port }));
+const addressesOf = (hostNames: readonly string[]): readonly Address[] => hostNames.map((host) => ({ host, port }));
 const bytes = (text: string) => Buffer.from(text);
 const put = { type: 'put', key: bytes('k'), value: bytes('v') } as const;
 const write = { compare: [], success: [put], failure: [] };

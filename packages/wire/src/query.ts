@@ -130,8 +130,8 @@ export function describeMissing(missing: readonly MissingComponent[]): string[] 
   };
   return [
     ...Object.entries(states).flatMap(([wanted, state]) => {
-      const names = missing.filter(({ reason }) => reason === wanted).map(({ name }) => name);
-      return names.length === 0 ? [] : `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} ${state}`;
+      const componentNames = missing.filter(({ reason }) => reason === wanted).map(({ name }) => name);
+      return componentNames.length === 0 ? [] : `${componentNames.join(', ')} ${componentNames.length === 1 ? 'is' : 'are'} ${state}`;
     }),
     ...missing.flatMap(({ name, error }) => (error ? `a request to ${name} failed: ${error.message}` : [])),
   ];

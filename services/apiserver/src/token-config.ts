@@ -26,14 +26,14 @@ export async function readTokenFlags(world: Pick<World, 'disk'>, flags: TokenFla
     throw new FlagError('--service-account-key-file needs --service-account-signing-key-file, too');
   const read = async (path: string) => (path === '' ? '' : readPemFile(world.disk, path));
   const defaults = defaultTokenConfig();
-  const name = issuer === '' ? defaultIssuer : issuer;
+  const effectiveIssuer = issuer === '' ? defaultIssuer : issuer;
   return {
     keys:
       flags.signingKeyFile === ''
         ? defaults.keys
         : serviceAccountKeys(await read(flags.signingKeyFile), await read(flags.keyFile)),
-    issuer: name,
-    audiences: flags.audiences.length === 0 ? [name] : flags.audiences,
+    issuer: effectiveIssuer,
+    audiences: flags.audiences.length === 0 ? [effectiveIssuer] : flags.audiences,
     staticTokens:
       tokenFile === ''
         ? defaults.staticTokens

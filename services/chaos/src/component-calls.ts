@@ -53,7 +53,7 @@ export class ComponentCalls {
     });
   }
 
-  get names(): readonly string[] {
+  get componentNames(): readonly string[] {
     return Object.keys(currentOf(this.addresses));
   }
 

@@ -23,7 +23,7 @@ import { areLinked, whyNotLinked } from './wire-links.js';
 /** The cluster's components, to which the names in a fault refer. */
 export interface ClusterView {
   /** The names of all component instances, including the chaos engine. */
-  readonly names: readonly string[];
+  readonly instanceNames: readonly string[];
   /** The current etcd leader, or undefined if etcd has no leader. */
   readonly leader?: string | undefined;
   /** For each component kind with leader election, the instance that currently leads. */
@@ -57,7 +57,7 @@ export function warningsOf(fault: Fault, cluster: ClusterView): readonly string[
 
 function resolverOf(cluster: ClusterView): Resolver {
   return {
-    names: cluster.names,
+    instanceNames: cluster.instanceNames,
     site: cluster.site,
     instances: (target, field) => resolveTargets(target, field, cluster),
     healable: (target) => targetsExceptEngine(target, cluster),
@@ -107,19 +107,19 @@ function targetsExceptEngine(target: string, cluster: ClusterView): readonly str
 function resolveTargets(
   target: string,
   field: string,
-  { names, leader, active }: ClusterView,
+  { instanceNames, leader, active }: ClusterView,
 ): readonly string[] {
   const wanted = roleOf(target);
   if (wanted !== undefined) {
     const { kind, role } = wanted;
     const name = role === 'leader' ? leader : active.get(kind);
     if (name !== undefined) return [name];
-    if (!names.some((other) => kindOf(other) === kind))
+    if (!instanceNames.some((other) => kindOf(other) === kind))
       throw new FaultError(`fault.${field}`, `this cluster has no ${kind}`);
     const problem = role === 'leader' ? 'etcd has no leader' : `no ${kind} is active`;
     throw new WireError('unavailable', `${problem} at this moment; try again`, { retryable: true });
   }
-  const matchingNames = names.filter((name) => name === target || (kindOf(name) === target && !isObserver(name)));
+  const matchingNames = instanceNames.filter((name) => name === target || (kindOf(name) === target && !isObserver(name)));
   if (matchingNames.length > 0) return matchingNames;
-  throw new FaultError(`fault.${field}`, `there is no ${target}; the components are ${names.join(', ')}`);
+  throw new FaultError(`fault.${field}`, `there is no ${target}; the components are ${instanceNames.join(', ')}`);
 }

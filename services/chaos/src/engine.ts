@@ -303,7 +303,7 @@ export class ChaosEngine {
    */
   #reconfigure(): boolean {
     const { calls, log } = this.#dependencies;
-    const changed = this.#store.unfinished.flatMap((entry) => reconfigured(entry, calls.names) ?? []);
+    const changed = this.#store.unfinished.flatMap((entry) => reconfigured(entry, calls.componentNames) ?? []);
     for (const entry of changed) {
       const { id, text } = entry.record;
       log.info({ id, fault: text }, 'components affected by the fault were added or removed');

@@ -34,23 +34,23 @@ export function applyFault(dependencies: InjectionDependencies, entry: FaultEntr
 }
 
 async function applyLasting(reconciler: Reconciler, { record, effects }: FaultEntry): Promise<Injection> {
-  const reconcileAll = (names: readonly string[]) => Promise.all(names.map((name) => reconciler.keep(name)));
-  const names = instancesOf(effects.filter((effect) => !isHelper(record.fault, effect)));
+  const reconcileAll = (instanceNames: readonly string[]) => Promise.all(instanceNames.map((name) => reconciler.keep(name)));
+  const targetNames = instancesOf(effects.filter((effect) => !isHelper(record.fault, effect)));
   // First update the components that only help to enforce the fault (see `isHelper`). Otherwise a kube-proxy
   // could acknowledge data for a pod that is already isolated.
-  await reconcileAll(instancesOf(effects).filter((name) => !names.includes(name)));
-  const results = await reconcileAll(names);
+  await reconcileAll(instancesOf(effects).filter((name) => !targetNames.includes(name)));
+  const results = await reconcileAll(targetNames);
   const problems = results.filter((problem) => problem !== undefined);
   const isRequired = (name: string | undefined) =>
     isStrict(record.fault) &&
     effects.some(({ kind, at }) => at === name && kind !== 'link' && kind !== 'proxyCut');
   const hasKilledPods = effects.some(
-    (effect) => effect.kind === 'down' && effect.wholeNode && results[names.indexOf(effect.at)] === undefined,
+    (effect) => effect.kind === 'down' && effect.wholeNode && results[targetNames.indexOf(effect.at)] === undefined,
   );
-  const hasFailed = results.some((problem, index) => problem !== undefined && isRequired(names[index]));
+  const hasFailed = results.some((problem, index) => problem !== undefined && isRequired(targetNames[index]));
   // The injection fails if all targets failed, or if a required target failed. In the second case, it counts
   // as partial instead if a whole node has already gone down, because the loss of its pods cannot be undone.
-  if ((hasFailed && !hasKilledPods) || (names.length > 0 && problems.length === names.length))
+  if ((hasFailed && !hasKilledPods) || (targetNames.length > 0 && problems.length === targetNames.length))
     throw new WireError('unavailable', problems.join('; '));
   return { effects, targets: record.targets, problems };
 }

@@ -17,13 +17,13 @@ export async function killPods(
   const { namespace, name, selector, count = 1 } = fault;
   const pods = client.for<Pod>(podKind);
   try {
-    const names =
+    const candidateNames =
       name !== undefined
         ? [name]
         : (await pods.list({ namespace, labelSelector: selector ?? '' })).items
             .filter((pod) => pod.metadata.deletionTimestamp === undefined)
             .map((pod) => pod.metadata.name ?? '');
-    const chosen = pickRandom(world, names, count);
+    const chosen = pickRandom(world, candidateNames, count);
     if (chosen.length === 0)
       throw new WireError('notFound', `no pod in namespace ${namespace} has the labels ${selector}`);
     const killed: string[] = [];
@@ -46,8 +46,8 @@ export async function killPods(
   }
 }
 
-function pickRandom(world: World, names: readonly string[], count: number): string[] {
-  const left = [...names];
+function pickRandom(world: World, candidateNames: readonly string[], count: number): string[] {
+  const left = [...candidateNames];
   const chosen: string[] = [];
   while (chosen.length < count && left.length > 0)
     chosen.push(...left.splice(world.random.int(left.length), 1));

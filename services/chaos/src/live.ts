@@ -118,7 +118,7 @@ function openScenarioDependencies(
   };
   const notReady = async () => {
     const states = await Promise.all(
-      calls.names.map(async (name) => ({ name, ready: await isComponentReady(calls, name) })),
+      calls.componentNames.map(async (name) => ({ name, ready: await isComponentReady(calls, name) })),
     );
     return states.filter(({ ready }) => !ready).map(({ name }) => name);
   };

@@ -42,7 +42,7 @@ export async function lookUp(
   calls: ComponentCalls,
   lookups: Lookups,
 ): Promise<LookupResults> {
-  const kubelets = calls.names.filter((name) => kindOf(name) === 'kubelet');
+  const kubelets = calls.componentNames.filter((name) => kindOf(name) === 'kubelet');
   const pods = new Map<string, readonly FaultPod[]>();
   const nodes = new Map<string, readonly string[]>();
   for (const target of lookups.targets) {

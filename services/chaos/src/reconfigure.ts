@@ -6,18 +6,18 @@ import type { FaultEntry } from './state-file.js';
  * is needed. Effects on removed components, and on links to them, are dropped, so that they never reach a
  * later component with the same name. Only traffic faults extend to new components. Pure.
  */
-export function reconfigured(entry: FaultEntry, names: readonly string[]): FaultEntry | undefined {
+export function reconfigured(entry: FaultEntry, componentNames: readonly string[]): FaultEntry | undefined {
   const { record, effects, ending } = entry;
   if (isTrafficFault(record.fault) && !ending) {
     const ends = effects.find((effect) => effect.kind === 'traffic')?.ends;
-    const current = trafficEffects(record.fault, names, ends);
+    const current = trafficEffects(record.fault, componentNames, ends);
     const targets = current.map(({ at }) => at);
     if (targets.join() === record.targets.join()) return undefined;
     return { ...entry, effects: current, record: { ...record, targets } };
   }
   const remains = (effect: Effect) =>
     effect.kind === 'pods' ||
-    (names.includes(effect.at) && (effect.kind !== 'link' || names.includes(effect.to)));
+    (componentNames.includes(effect.at) && (effect.kind !== 'link' || componentNames.includes(effect.to)));
   if (effects.every(remains)) return undefined;
   const left = effects.filter(remains);
   // `proxyCut` effects only stop kube-proxies from bypassing a partition, so they are dropped once no other

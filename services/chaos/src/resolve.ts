@@ -40,7 +40,7 @@ export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault
   const lookups = faultTypeOf(fault.kind).lookups?.(fault);
   const site = lookups && (await lookUp(lookups));
   const roles = await rolesFor(calls, fault);
-  const cluster: ClusterView = { names: calls.names, site, ...roles };
+  const cluster: ClusterView = { instanceNames: calls.componentNames, site, ...roles };
   const effects = withWireErrors(() => effectsOf(fault, cluster));
   const matched = lookups?.targets.flatMap((target) => site?.pods(target) ?? []) ?? [];
   const pods = [...new Map(matched.map((pod) => [pod.uid, pod])).values()];
@@ -100,9 +100,9 @@ async function instanceWithRole(
   kind: string,
   role: string,
 ): Promise<string | undefined> {
-  const names = calls.names.filter((name) => kindOf(name) === kind);
-  const states = await Promise.all(names.map((name) => calls.state(name).catch(ignoreWireError)));
-  return names.find((_, index) => states[index]?.role === role);
+  const instanceNames = calls.componentNames.filter((name) => kindOf(name) === kind);
+  const states = await Promise.all(instanceNames.map((name) => calls.state(name).catch(ignoreWireError)));
+  return instanceNames.find((_, index) => states[index]?.role === role);
 }
 
 function withWireErrors<T>(work: () => T): T {

@@ -50,7 +50,7 @@ export async function healUntrackedFaults(
       return [{ id: name, why: error.message }];
     }
   };
-  return (await Promise.all(calls.names.filter((name) => name !== self).map(heal))).flat();
+  return (await Promise.all(calls.componentNames.filter((name) => name !== self).map(heal))).flat();
 }
 
 /** Kubelets of earlier releases do not implement the call, and have no stored faults to remove. */

@@ -37,8 +37,8 @@ export const tls: TlsMaterial = {
   identity: { commonName: 'kubelab:chaos-0', organizations: ['kubelab:operators'] },
 };
 
-export const addressesOf = (names: readonly string[]) =>
-  Object.fromEntries(names.map((host) => [host, { host, port }]));
+export const addressesOf = (componentNames: readonly string[]) =>
+  Object.fromEntries(componentNames.map((host) => [host, { host, port }]));
 
 interface Component {
   readonly world: World;
@@ -91,20 +91,20 @@ export class SimulatedCluster {
   beforeControl: ((name: string) => void) | undefined;
   /** The number of writes after which the engine's disk is full. */
   savesLeft = Number.POSITIVE_INFINITY;
-  #names: readonly string[] = [];
+  #componentNames: readonly string[] = [];
   #addresses: Changing<Record<string, Address>> | undefined;
   #engine: ChaosEngine | undefined;
   #calls: ComponentCalls | undefined;
 
-  constructor(seed: number, names: readonly string[]) {
+  constructor(seed: number, componentNames: readonly string[]) {
     this.simulation = createSimulation({ seed });
-    this.setNames(names);
+    this.setNames(componentNames);
   }
 
   /** Changes the engine's list of components. */
-  setNames(names: readonly string[]): void {
-    this.#names = names;
-    this.#addresses?.set(addressesOf(names));
+  setNames(componentNames: readonly string[]): void {
+    this.#componentNames = componentNames;
+    this.#addresses?.set(addressesOf(componentNames));
   }
 
   get engine(): ChaosEngine {
@@ -122,7 +122,7 @@ export class SimulatedCluster {
     const world = this.simulation.world(supervisor.host);
     const context = { world, telemetry: silentTelemetry(world, 'test', world.host), links: createLinks() };
     await serveWire(context, { address: supervisor, tls, services: [simulatedSupervisor(this)] });
-    for (const name of this.#names) await this.start(name);
+    for (const name of this.#componentNames) await this.start(name);
     await this.startEngine();
   }
 
@@ -158,7 +158,7 @@ export class SimulatedCluster {
     const { world, faults } = faultyWorld(this.simulation.world('chaos-0'));
     this.engineFaults = faults;
     const telemetry = silentTelemetry(world, 'chaos', 'chaos-0');
-    this.#addresses = new Changing(addressesOf(this.#names));
+    this.#addresses = new Changing(addressesOf(this.#componentNames));
     const context = { world, telemetry, links: createLinks() };
     const calls = new ComponentCalls(context, tls, this.#addresses);
     const writeFileAtomic: World['disk']['writeFileAtomic'] = async (path, data) => {

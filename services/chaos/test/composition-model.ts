@@ -14,7 +14,7 @@ export interface Sample {
   readonly facts: Facts;
 }
 
-export const names = ['apiserver-0', 'dns-0', 'node-1', 'kube-proxy-1'];
+export const componentNames = ['apiserver-0', 'dns-0', 'node-1', 'kube-proxy-1'];
 /** The values of `process` and `pods` facts. If faults overlap, the higher value wins. */
 const paused = 1;
 const down = 2;
@@ -67,7 +67,7 @@ export function expectedFacts(faults: ReadonlyMap<string, Sample>): Facts {
 export function observedFacts({ states, pods, expired, components }: SimulatedCluster): Facts {
   const levels = { running: 0, asleep: paused, frozen: paused, down, killed: down, unknown: down };
   const all: Record<string, number> = {};
-  for (const name of names) {
+  for (const name of componentNames) {
     const note = (key: string, value: number | boolean = 0): void => {
       all[`${name} ${key}`] = Number(value);
     };
@@ -83,7 +83,7 @@ export function observedFacts({ states, pods, expired, components }: SimulatedCl
       faults?.dns?.reduce((sum, { delayMs = 0 }) => sum + delayMs, 0),
     );
     for (const id of hits?.keys() ?? []) note(`has ${id.split('_')[0]}`, true);
-    for (const to of names) {
+    for (const to of componentNames) {
       const { blocked, delayMs, bandwidthBytesPerSecond: rate } = links?.fault(to, 'GET') ?? {};
       note(`blocks ${to}`, blocked);
       note(`delays ${to}`, delayMs);

@@ -11,7 +11,7 @@ import {
   expectedFacts,
   isExternal,
   isHeld,
-  names,
+  componentNames,
   observedFacts,
   type Sample,
   samples,
@@ -35,7 +35,7 @@ class Run {
   #werePodsKilled = false;
 
   constructor(seed: number) {
-    this.cluster = new SimulatedCluster(seed, names);
+    this.cluster = new SimulatedCluster(seed, componentNames);
   }
 
   /** Returns undefined if the fault is rejected. */
@@ -142,7 +142,7 @@ async function randomStep(run: Run, random: Random): Promise<void> {
   if (action === 'engine') return run.restartEngine();
   if (action === 'heal' && accepted.size > 0) return run.heal(pick([...accepted.keys()]));
   if (action === 'target') {
-    const name = pick(names);
+    const name = pick(componentNames);
     if (isHeld(expectedFacts(accepted), name)) return;
     steps.push(`restart ${name}`);
     cluster.crash(name);

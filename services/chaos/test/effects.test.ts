@@ -4,7 +4,7 @@ import { desiredFaultsOf, reconcileCalls } from '../src/desired.js';
 import { effectsOf } from '../src/effects.js';
 
 const cluster = {
-  names: [
+  instanceNames: [
     'etcd-raft-0',
     'etcd-raft-1',
     'etcd-raft-2',

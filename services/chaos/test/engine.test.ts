@@ -3,11 +3,11 @@ import t from 'tap';
 import { SimulatedCluster } from './cluster.js';
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
-const names = [...members, 'apiserver-0', 'node-1', 'kube-proxy-1'];
+const componentNames = [...members, 'apiserver-0', 'node-1', 'kube-proxy-1'];
 const fromCommand = { origin: 'command' } as const;
 
 async function inCluster(body: (cluster: SimulatedCluster) => Promise<void>, seed = 1): Promise<void> {
-  const cluster = new SimulatedCluster(seed, names);
+  const cluster = new SimulatedCluster(seed, componentNames);
   try {
     await cluster.run(async () => {
       await cluster.startAll();
@@ -20,7 +20,7 @@ async function inCluster(body: (cluster: SimulatedCluster) => Promise<void>, see
 
 /** Whether all components run without any fault. */
 function isHealthy(cluster: SimulatedCluster): boolean {
-  return names.every((name) => {
+  return componentNames.every((name) => {
     const component = cluster.components.get(name);
     if (component === undefined || cluster.states.get(name) !== 'running') return false;
     const { links, faults } = component;
@@ -311,7 +311,7 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
     await cluster.startEngine();
     t.equal(await totalAfter('apiserver-0', 4), 6, 'a restarted engine counts nothing twice');
     await cluster.start('apiserver-1');
-    cluster.setNames([...names, 'apiserver-1']);
+    cluster.setNames([...componentNames, 'apiserver-1']);
     t.equal(await totalAfter('apiserver-1', 1), 7);
     await cluster.until(() => stateOf(cluster, record) === 'healed');
     t.strictSame([...cluster.of('apiserver-0').hits, ...cluster.of('apiserver-1').hits], []);
@@ -322,7 +322,7 @@ t.test('healing a pod partition records its final hit count, even while a kube-p
   await inCluster(async (cluster) => {
     const { engine } = cluster;
     await cluster.start('kube-proxy-2');
-    cluster.setNames([...names, 'kube-proxy-2']);
+    cluster.setNames([...componentNames, 'kube-proxy-2']);
     await t.rejects(engine.inject({ ...podPartition, to: 'app in db' }, fromCommand), {
       message: /^fault\.to: /,
     });

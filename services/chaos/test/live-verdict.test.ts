@@ -6,13 +6,13 @@ import { createSimulation, type Simulation, type TlsMaterial } from '@kubelab/wo
 import t from 'tap';
 import { LiveVerdict } from '../src/verdict/live-verdict.js';
 
-const name = 'etcd-raft-0';
-const address = { host: name, port: 2_380 };
+const memberName = 'etcd-raft-0';
+const address = { host: memberName, port: 2_380 };
 const tls: TlsMaterial = {
   caPem: '',
   certPem: '',
   keyPem: '',
-  identity: { commonName: name, organizations: ['kubelab:etcd-members'] },
+  identity: { commonName: memberName, organizations: ['kubelab:etcd-members'] },
 };
 const chaosTls: TlsMaterial = {
   ...tls,
@@ -20,13 +20,13 @@ const chaosTls: TlsMaterial = {
 };
 
 async function startMember(simulation: Simulation): Promise<void> {
-  const world = simulation.world(name);
-  const telemetry = silentTelemetry(world, 'etcd-raft', name);
+  const world = simulation.world(memberName);
+  const telemetry = silentTelemetry(world, 'etcd-raft', memberName);
   const links = createLinks();
   const processInfo = () => ({ pid: 0, memoryBytes: 0 });
   const debug = debugService({
     world,
-    name,
+    name: memberName,
     component: 'etcd-raft',
     telemetry,
     links,
@@ -34,14 +34,14 @@ async function startMember(simulation: Simulation): Promise<void> {
     running: () => undefined,
   });
   await startEtcdRaft(world, {
-    name,
+    name: memberName,
     telemetry,
     links,
     debug,
     tls,
     listen: address,
     dataDirectory: '/data',
-    initialCluster: { [name]: address },
+    initialCluster: { [memberName]: address },
   });
 }
 
@@ -61,7 +61,7 @@ async function withEtcdMember(
     const verdict = new LiveVerdict({
       context,
       tls: chaosTls,
-      components: { [name]: address },
+      components: { [memberName]: address },
       apiservers: [{ host: 'apiserver-0', port: 1 }],
     });
     await body(verdict, simulation, telemetry);
@@ -99,7 +99,7 @@ t.test("if etcd does not recover, the outage is measured until the report's dead
     const { clock, timers } = simulation.world('chaos-0');
     verdict.start();
     while (!verdict.wroteAfter(0)) await timers.sleep(100);
-    simulation.crash(name);
+    simulation.crash(memberName);
     const report = await verdict.report(faultFrom(clock.nowMs(), clock.nowMs() + 100));
     const { leaderlessMs, longestSilenceMs } = report;
     t.ok(Math.min(leaderlessMs ?? 0, longestSilenceMs ?? 0) > 25_000, report.text.join('; '));
@@ -114,7 +114,7 @@ t.test('with the verdict off, etcd members are polled only during and shortly af
     t.equal(pollCount(), 0);
 
     await verdict.beforeFault();
-    t.equal(verdict.raft.leader, name, 'the leader before a fault is known');
+    t.equal(verdict.raft.leader, memberName, 'the leader before a fault is known');
     verdict.faultChanged({ id: 'f1', state: 'active' });
     await timers.sleep(1_000);
     t.ok(pollCount() > 10, `asked ${pollCount()} times in a second`);

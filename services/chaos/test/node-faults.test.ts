@@ -4,13 +4,13 @@ import { effectsOf, warningsOf } from '../src/effects.js';
 import { SimulatedCluster } from './cluster.js';
 import { testSite } from './site.js';
 
-const names = ['apiserver-0', 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
+const instanceNames = ['apiserver-0', 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
 const powerOff = { kind: 'powerOff', target: 'node-1' };
 const fromCommand = { origin: 'command' } as const;
 
 function resolve(given: object, facts: Partial<NodeFacts> = {}) {
   const fault = parseFault(given);
-  const cluster = { names, active: new Map(), site: testSite(facts) };
+  const cluster = { instanceNames, active: new Map(), site: testSite(facts) };
   return { effects: effectsOf(fault, cluster), warnings: warningsOf(fault, cluster) };
 }
 
@@ -64,7 +64,7 @@ t.test(
 
 t.test('a power-off disconnects the node before it kills, even if the engine crashes', async (t) => {
   for (let crashAtMs = 0; crashAtMs <= 60; crashAtMs += 3) {
-    const cluster = new SimulatedCluster(crashAtMs + 1, names);
+    const cluster = new SimulatedCluster(crashAtMs + 1, instanceNames);
     await cluster.run(async () => {
       await cluster.startAll();
       const { hits: onNode } = cluster.of('node-1');
@@ -80,7 +80,7 @@ t.test('a power-off disconnects the node before it kills, even if the engine cra
       t.strictSame(deaths, ['node-1 silent', 'kube-proxy-1 silent'], `killed after ${crashAtMs} ms`);
       t.strictSame(await cluster.engine.heal('f1'), { healed: ['f1'], notHealed: [] });
       t.strictSame(
-        names.flatMap((name) => [...cluster.of(name).hits.keys()]),
+        instanceNames.flatMap((name) => [...cluster.of(name).hits.keys()]),
         [],
       );
     });
@@ -89,7 +89,7 @@ t.test('a power-off disconnects the node before it kills, even if the engine cra
 });
 
 t.test("another node's dead kube-proxy blocks neither the injection nor the healing", async (t) => {
-  const cluster = new SimulatedCluster(1, names);
+  const cluster = new SimulatedCluster(1, instanceNames);
   t.teardown(() => cluster.stop());
   await cluster.run(async () => {
     await cluster.startAll();

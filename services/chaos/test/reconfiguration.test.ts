@@ -17,8 +17,8 @@ import { WatchLedger } from '../src/verdict/watch-ledger.js';
 import { SimulatedCluster } from './cluster.js';
 
 const fromCommand = { origin: 'command' } as const;
-const addressesOf = (names: readonly string[]): Record<string, Address> =>
-  Object.fromEntries(names.map((host) => [host, { host, port: 2_380 }]));
+const addressesOf = (memberNames: readonly string[]): Record<string, Address> =>
+  Object.fromEntries(memberNames.map((host) => [host, { host, port: 2_380 }]));
 const tlsOf = (commonName: string, group: string): TlsMaterial => ({
   caPem: '',
   certPem: '',
@@ -27,8 +27,8 @@ const tlsOf = (commonName: string, group: string): TlsMaterial => ({
 });
 
 t.test('a fault ends when its target is removed, and does not affect a replacement', async (t) => {
-  const names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
-  const cluster = new SimulatedCluster(1, names);
+  const memberNames = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+  const cluster = new SimulatedCluster(1, memberNames);
   await cluster.run(async () => {
     await cluster.startAll();
     const faults = [
@@ -37,7 +37,7 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
       { kind: 'clock', target: 'etcd-raft', skewMs: 500 },
     ];
     for (const fault of faults) await cluster.engine.inject(fault, fromCommand);
-    cluster.setNames(names.slice(0, 2));
+    cluster.setNames(memberNames.slice(0, 2));
     await cluster.wait(2_000);
     t.strictSame(
       cluster.engine.list().map(({ state }) => state),
@@ -46,15 +46,15 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
     t.strictSame(cluster.of('etcd-raft-0').links.list(), {});
     t.notOk(cluster.components.has('etcd-raft-2'), 'healing does not start the removed member');
     await cluster.start('etcd-raft-2');
-    cluster.setNames(names);
+    cluster.setNames(memberNames);
     await cluster.wait(2_000);
     t.strictSame(
-      names.map((name) => cluster.of(name).faults.skewMs),
+      memberNames.map((name) => cluster.of(name).faults.skewMs),
       [500, 500, 0],
     );
     await cluster.engine.inject({ kind: 'pause', target: 'etcd-raft-2' }, fromCommand);
     cluster.crashEngine();
-    cluster.setNames(names.slice(0, 2));
+    cluster.setNames(memberNames.slice(0, 2));
     await cluster.startEngine();
     t.strictSame(
       (await cluster.engine.heal()).notHealed,
@@ -90,8 +90,8 @@ t.test('the linearizability check continues while all etcd members are replaced'
   const world = simulation.world('chaos-0');
   const context = { world, telemetry: silentTelemetry(world, 'chaos', 'chaos-0'), links: createLinks() };
   const tls = tlsOf('kubelab:chaos-0', 'kubelab:operators');
-  let names = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
-  const components = new Changing(addressesOf(names));
+  let memberNames = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
+  const components = new Changing(addressesOf(memberNames));
   const calls = new ComponentCalls(context, tlsOf('kubernetes-admin', 'kubelab:operators'), components);
   const verdict = new LiveVerdict({ context, tls, components, apiservers: [] });
   const ids = new Map<string, string>();
@@ -108,22 +108,22 @@ t.test('the linearizability check continues while all etcd members are replaced'
     }
   };
   const add = async (name: string) => {
-    names = [...names, name];
-    components.set(addressesOf(names));
+    memberNames = [...memberNames, name];
+    components.set(addressesOf(memberNames));
     await callLeader('store.memberAddLearner', { url: `https://${name}:2380` });
-    await startMember(simulation, name, names, true);
+    await startMember(simulation, name, memberNames, true);
     await cluster.wait(1_000);
     await callLeader('store.memberPromote', { id: ids.get(name) });
   };
   const remove = async (name: string) => {
     await callLeader('store.memberRemove', { id: ids.get(name) });
     simulation.crash(name);
-    names = names.filter((other) => other !== name);
-    components.set(addressesOf(names));
+    memberNames = memberNames.filter((other) => other !== name);
+    components.set(addressesOf(memberNames));
     await cluster.wait(1_000);
   };
   await cluster.run(async () => {
-    await Promise.all(names.map((name) => startMember(simulation, name, names, false)));
+    await Promise.all(memberNames.map((name) => startMember(simulation, name, memberNames, false)));
     verdict.start();
     for (const name of ['etcd-raft-3', 'etcd-raft-4']) await add(name);
     for (const name of ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2']) await remove(name);
@@ -132,7 +132,7 @@ t.test('the linearizability check continues while all etcd members are replaced'
     const [endMs, monotonicMs] = [clock.nowMs(), clock.monotonicMs()];
     await cluster.until(() => verdict.status().store.checkedTo > endMs && verdict.wroteAfter(monotonicMs));
     t.equal(verdict.status().store.linearizable, true);
-    t.ok(names.includes(verdict.raft.leader ?? ''));
+    t.ok(memberNames.includes(verdict.raft.leader ?? ''));
     t.match(verdict.status().services.skipped, /^this cluster has no controller-manager and no scheduler/);
     t.match(verdict.status().controllers.waitingFor[1], 'a scheduler: this cluster has none');
   }, 120_000);

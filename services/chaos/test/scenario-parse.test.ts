@@ -175,9 +175,9 @@ t.test('steps are parsed in order, with line numbers, default namespaces and sho
 
 t.test('every lab can be parsed, and has a README that explains its purpose', (t) => {
   const root = join(dirname(fileURLToPath(import.meta.url)), '../../../../examples/labs');
-  const names = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
-  t.equal(names.length, 19);
-  for (const { name } of names) {
+  const labDirectories = readdirSync(root, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  t.equal(labDirectories.length, 19);
+  for (const { name } of labDirectories) {
     const text = readFileSync(join(root, name, 'lab.yaml'), 'utf8');
     const files = Object.fromEntries(
       filesOf(text).map((file) => [file, readFileSync(join(root, name, file), 'utf8')]),

@@ -77,7 +77,7 @@ async function runScenario(text: string, during: VerdictState, atEnd: VerdictSta
       writeThrough: async () => undefined,
       get: async () => undefined,
       silence: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
-      calls: { names: [], call: unused },
+      calls: { componentNames: [], call: unused },
       certify: unused,
       tracer: { nowMs: () => 0, step: () => undefined },
       engine: {

@@ -4,11 +4,11 @@ import type { SimulatedCluster } from './cluster.js';
 
 const restartDelayMs = 700;
 /** Maps the chaos engine's process states to the states that the supervisor reports. */
-const stateNames = { running: 'running', asleep: 'paused', down: 'stopped', unknown: 'restarting' } as const;
+const supervisorStates = { running: 'running', asleep: 'paused', down: 'stopped', unknown: 'restarting' } as const;
 
 /** Models the supervisor of `kubelab up`, which executes each request without knowing about faults. */
 export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
-  const stateOf = (name: string): string => stateNames[cluster.states.get(name) ?? 'unknown'];
+  const stateOf = (name: string): string => supervisorStates[cluster.states.get(name) ?? 'unknown'];
   return {
     unary: {
       'supervisor.status': () => {

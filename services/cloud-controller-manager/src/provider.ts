@@ -21,7 +21,7 @@ export interface Disks {
   /** The name of the CSI driver. */
   readonly driver: string;
   /** The name of the StorageClass that is offered. */
-  readonly className: string;
+  readonly storageClassName: string;
   /** Returns the driver's controller service, which works until the signal aborts. */
   connect(options: {
     readonly hasNode: (name: string) => boolean;

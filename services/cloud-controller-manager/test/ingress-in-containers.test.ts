@@ -19,7 +19,7 @@ import { NodeChecks } from '../src/ingress/node-checks.js';
 import type { IngressNodePorts } from '../src/ingress/service.js';
 import { CloudCluster, user } from './harness.js';
 
-const name = 'kubelab-ingress';
+const serviceName = 'kubelab-ingress';
 
 function run(cluster: CloudCluster, nodePorts?: IngressNodePorts): void {
   const telemetry = silentTelemetry(cluster.world, 'cloud-controller-manager', 'test');
@@ -42,7 +42,7 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
     },
   });
   const nodePorts = async () => {
-    const service = await cluster.find<Service>(serviceKind, name);
+    const service = await cluster.find<Service>(serviceKind, serviceName);
     return service?.spec?.ports?.map(({ nodePort = 0 }) => nodePort).join();
   };
   await cluster.until('the Service has no NodePorts', async () => (await nodePorts()) === '0,0,0,0');
@@ -55,9 +55,9 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
 
   const slices = new Client(cluster.transportOf(user)).for<EndpointSlice>(endpointSliceKind);
   const stale = { endpoints: [{ addresses: ['10.0.0.9'] }] };
-  await cluster.act(() => slices.patch({ namespace: 'kube-system', name }, 'merge', stale));
+  await cluster.act(() => slices.patch({ namespace: 'kube-system', name: serviceName }, 'merge', stale));
   await cluster.advance(1_000);
-  const slice = await cluster.act(() => slices.get('kube-system', name));
+  const slice = await cluster.act(() => slices.get('kube-system', serviceName));
   t.strictSame(slice.endpoints?.[0]?.addresses, ['127.0.0.1'], 'the address of a former leader is replaced');
 });
 

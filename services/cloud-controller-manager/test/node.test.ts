@@ -62,7 +62,7 @@ t.test("a Node is deleted only if it was removed from the provider's list and is
   const cluster = await CloudCluster.start(t);
   for (const name of ['node-1', 'node-2', 'by-hand']) await cluster.addNode(name);
   cluster.run(machineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
-  const names = async () => (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
+  const listNodeNames = async () => (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
   await cluster.until('both have an ID', async () => {
     const nodes = await cluster.list<Node>(nodeKind);
     return nodes.filter(({ spec }) => spec?.providerID !== undefined).length === 2;
@@ -71,10 +71,10 @@ t.test("a Node is deleted only if it was removed from the provider's list and is
   await cluster.end();
   cluster.run(machineProvider({ loadBalancers, nodes: ['node-1'] }));
   await cluster.advance(60_000);
-  t.strictSame(await names(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
+  t.strictSame(await listNodeNames(), ['by-hand', 'node-1', 'node-2'], 'node-2 is still ready');
   await markUnreachable(cluster, 'node-2');
-  await cluster.until('node-2 is gone', async () => (await names()).length === 2);
-  t.strictSame(await names(), ['by-hand', 'node-1']);
+  await cluster.until('node-2 is gone', async () => (await listNodeNames()).length === 2);
+  t.strictSame(await listNodeNames(), ['by-hand', 'node-1']);
   t.strictSame(cluster.errors, []);
 });
 

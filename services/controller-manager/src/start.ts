@@ -40,14 +40,14 @@ export interface ControllerManagerConfig extends ComponentConfig {
 
 /** Resolves the --controllers flag. Throws for unknown names, and if no controller remains. */
 export function chooseControllers(words: readonly string[]): readonly Controller[] {
-  const names = controllers.map((controller) => controller.name);
-  const unknown = words.filter((word) => word !== '*' && !names.includes(word.replace(/^-/, '')));
+  const controllerNames = controllers.map((controller) => controller.name);
+  const unknown = words.filter((word) => word !== '*' && !controllerNames.includes(word.replace(/^-/, '')));
   const isChosen = (name: string) =>
     !words.includes(`-${name}`) && (words.includes('*') || words.includes(name));
   const chosen = controllers.filter((controller) => isChosen(controller.name));
   if (unknown.length === 0 && chosen.length > 0) return chosen;
   const why = unknown.length === 0 ? 'leaves none' : `has unknown names (${unknown.join(', ')})`;
-  throw new Error(`--controllers ${why}; there are: ${names.join(', ')}`);
+  throw new Error(`--controllers ${why}; there are: ${controllerNames.join(', ')}`);
 }
 
 /**

@@ -193,9 +193,9 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   const answer = ({ path }: { path: string }) => {
     if (!path.startsWith('/apis/metrics.k8s.io/')) return undefined;
     const timestamp = new Date(cluster?.world.clock.nowMs() ?? 0).toISOString();
-    const names = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
+    const podNames = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
     return {
-      items: [...names].map((name) => ({
+      items: [...podNames].map((name) => ({
         metadata: { name },
         timestamp,
         window: '15s',
@@ -253,8 +253,8 @@ t.test('Pods, Object and External metrics are read from the custom and external 
     if (path === api) return { preferredVersion: { version: 'v1beta2' } };
     if (path.endsWith('.metrics.k8s.io')) return { preferredVersion: { version: 'v1beta1' } };
     paths.push(`${path}?${Object.entries(query).join('&')}`);
-    const names = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
-    if (path.includes('/pods/')) return values([...names].map((name) => [name, '1500m']));
+    const podNames = new Set(cluster?.podHistory.map(({ metadata }) => metadata.name));
+    if (path.includes('/pods/')) return values([...podNames].map((name) => [name, '1500m']));
     return path.startsWith(api) ? values([['main', '10']]) : { items: [{ value: '7' }, { value: '2' }] };
   };
   cluster = await TestCluster.start(t, {

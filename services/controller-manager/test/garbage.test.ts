@@ -332,11 +332,11 @@ t.test("the system's namespaces and Service are recreated after their deletion",
 });
 
 t.test('--controllers accepts *, NAME and -NAME, and rejects unknown names', async (t) => {
-  const names = (words: string[]) => chooseControllers(words).map(({ name }) => name);
-  t.ok(names(['*']).length > 20);
-  t.strictSame(names(['job', 'cronjob']).sort(), ['cronjob', 'job']);
-  t.notOk(names(['*', '-job']).includes('job'));
-  t.ok(names(['*', '-job']).includes('cronjob'));
-  t.throws(() => names(['jobs']), /unknown names \(jobs\); there are: deployment/);
-  t.throws(() => names(['-job']), /leaves none/);
+  const enabledNamesFor = (words: string[]) => chooseControllers(words).map(({ name }) => name);
+  t.ok(enabledNamesFor(['*']).length > 20);
+  t.strictSame(enabledNamesFor(['job', 'cronjob']).sort(), ['cronjob', 'job']);
+  t.notOk(enabledNamesFor(['*', '-job']).includes('job'));
+  t.ok(enabledNamesFor(['*', '-job']).includes('cronjob'));
+  t.throws(() => enabledNamesFor(['jobs']), /unknown names \(jobs\); there are: deployment/);
+  t.throws(() => enabledNamesFor(['-job']), /leaves none/);
 });

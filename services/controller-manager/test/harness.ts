@@ -77,9 +77,9 @@ export class TestCluster extends SimulatedCluster {
     return cluster;
   }
 
-  #runControllers({ controllers: names, refuse, answer }: ClusterSetup): void {
-    const chosen = every.filter(({ name }) => names.includes(name));
-    const missing = names.filter((name) => !chosen.some((controller) => controller.name === name));
+  #runControllers({ controllers: controllerNames, refuse, answer }: ClusterSetup): void {
+    const chosen = every.filter(({ name }) => controllerNames.includes(name));
+    const missing = controllerNames.filter((name) => !chosen.some((controller) => controller.name === name));
     if (missing.length > 0) throw new Error(`no such controllers: ${missing.join(', ')}`);
     const { world, options } = this;
     const log = this.failureLog('controller-manager');
@@ -197,8 +197,8 @@ class FakeKubelet {
     const pinned = terms?.[0]?.matchFields?.[0]?.values?.[0];
     if (pinned !== undefined) return pinned;
     const count = (name: string) => this.#pods.list().filter(({ spec }) => spec?.nodeName === name).length;
-    const names = this.#nodes.list().map(({ metadata }) => metadata.name);
-    return names.sort((a, b) => count(a) - count(b) || (a < b ? -1 : 1))[0];
+    const nodeNames = this.#nodes.list().map(({ metadata }) => metadata.name);
+    return nodeNames.sort((a, b) => count(a) - count(b) || (a < b ? -1 : 1))[0];
   }
 
   #once(what: string, afterMs: number, run: () => Promise<unknown>): void {

@@ -24,10 +24,10 @@ import { head, Scene } from './scene.js';
 
 const workload = { selector: { matchLabels: { app: 'web' } }, template: template({ app: 'web' }) };
 
-async function start(t: Test, names: readonly string[], more: Partial<ClusterSetup> = {}) {
+async function start(t: Test, controllerNames: readonly string[], more: Partial<ClusterSetup> = {}) {
   const script = () => ({ readyAfterMs: 100, stopAfterMs: 5_000 });
   const lab = await TestCluster.start(t, {
-    controllers: names,
+    controllers: controllerNames,
     kubernetesVersion: newestVersion,
     script,
     ...more,

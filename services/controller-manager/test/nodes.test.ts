@@ -143,10 +143,10 @@ t.test("a user's NoExecute taint evicts each pod when its toleration expires", a
   await cluster.patch(nodeKind, 'node-1', {
     spec: { taints: [{ key: 'broken', value: 'yes', effect: 'NoExecute' }] },
   });
-  const names = async () => (await cluster.pods()).map(({ metadata }) => metadata.name);
-  await cluster.until('plain goes', async () => !(await names()).includes('plain'), 10_000);
-  t.strictSame(await names(), ['friend', 'short']);
-  await cluster.until('short goes', async () => (await names()).join() === 'friend', 40_000);
+  const listPodNames = async () => (await cluster.pods()).map(({ metadata }) => metadata.name);
+  await cluster.until('plain goes', async () => !(await listPodNames()).includes('plain'), 10_000);
+  t.strictSame(await listPodNames(), ['friend', 'short']);
+  await cluster.until('short goes', async () => (await listPodNames()).join() === 'friend', 40_000);
 });
 
 t.test('a changed taint or toleration is evaluated again', async (t) => {
@@ -156,21 +156,21 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
   });
   const taint = (value: string) =>
     cluster.patch(nodeKind, 'node-1', { spec: { taints: [{ key: 'a', value, effect: 'NoExecute' }] } });
-  const names = async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join();
+  const listPodNames = async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join();
   const baseToleration = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
   await taint('1');
   await cluster.create(podKind, pod('one', 'node-1', [{ key: 'a', value: '1', effect: 'NoExecute' }]));
   await cluster.create(podKind, pod('patient', 'node-1', [{ ...baseToleration, tolerationSeconds: 3_000 }]));
   await cluster.advance(5_000);
-  t.equal(await names(), 'one,patient');
+  t.equal(await listPodNames(), 'one,patient');
   await taint('2');
-  await cluster.until('one goes', async () => (await names()) === 'patient', 10_000);
+  await cluster.until('one goes', async () => (await listPodNames()) === 'patient', 10_000);
   const { spec } = await cluster.get<Pod>(podKind, 'patient');
   const tolerations = spec?.tolerations?.map((toleration) =>
     toleration.key === 'a' ? { ...toleration, tolerationSeconds: 1 } : toleration,
   );
   await cluster.patch(podKind, 'patient', { spec: { tolerations } });
-  await cluster.until('patient goes', async () => (await names()) === '', 10_000);
+  await cluster.until('patient goes', async () => (await listPodNames()) === '', 10_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -243,7 +243,7 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
   await cluster.create(podKind, pod('db-0', 'node-1'));
   await cluster.create(podKind, pod('stays', 'node-1', [{ operator: 'Exists' }]));
   await cluster.advance(20_000);
-  const names = async () => (await cluster.pods()).map(({ metadata }) => metadata.name);
+  const listPodNames = async () => (await cluster.pods()).map(({ metadata }) => metadata.name);
   const outOfService = {
     key: 'node.kubernetes.io/out-of-service',
     value: 'nodeshutdown',
@@ -252,11 +252,11 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
   alive.delete('node-1');
   await cluster.delete(podKind, 'db-0');
   await cluster.advance(100_000);
-  t.strictSame(await names(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');
+  t.strictSame(await listPodNames(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');
   const known = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
   await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...known, outOfService] } });
-  await cluster.until('db-0 is gone', async () => !(await names()).includes('db-0'), 5_000);
-  t.strictSame(await names(), ['stays']);
+  await cluster.until('db-0 is gone', async () => !(await listPodNames()).includes('db-0'), 5_000);
+  t.strictSame(await listPodNames(), ['stays']);
   await cluster.delete(nodeKind, 'node-1');
   await cluster.advance(1_000);
   t.strictSame(await cluster.events('RegisteredNode'), [
@@ -279,8 +279,8 @@ t.test('pods of a node that was deleted while no controller ran are removed', as
       await early.delete(nodeKind, 'node-1');
     },
   });
-  const names = async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join();
-  await cluster.until('gone', async () => (await names()) === 'b', 30_000);
+  const listPodNames = async () => (await cluster.pods()).map(({ metadata }) => metadata.name).join();
+  await cluster.until('gone', async () => (await listPodNames()) === 'b', 30_000);
   t.strictSame(cluster.errors, []);
 });
 

@@ -43,13 +43,13 @@ const start = (
     script,
   });
 const status = async (cluster: TestCluster) => (await cluster.get<StatefulSet>(statefulSetKind, 'db')).status;
-const names = async (cluster: TestCluster) => (await cluster.pods()).map((pod) => pod.metadata.name);
+const listPodNames = async (cluster: TestCluster) => (await cluster.pods()).map((pod) => pod.metadata.name);
 
 t.test('OrderedReady starts pods one after the other, and removes the last one first', async (t) => {
   const cluster = await start(t);
   await cluster.create(statefulSetKind, set(3));
   await cluster.advance(900);
-  t.strictSame(await names(cluster), ['db-0'], 'db-0 is not ready yet');
+  t.strictSame(await listPodNames(cluster), ['db-0'], 'db-0 is not ready yet');
   await cluster.until('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
   const creationOrder = [...new Set(cluster.podHistory.map((pod) => pod.metadata.name))];
   t.strictSame(creationOrder, ['db-0', 'db-1', 'db-2']);
@@ -70,7 +70,7 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
     'SuccessfulCreate: create Pod db-0 in StatefulSet db successful',
   ]);
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 1 } });
-  await cluster.until('one left', async () => (await names(cluster)).length === 1);
+  await cluster.until('one left', async () => (await listPodNames(cluster)).length === 1);
   t.strictSame(await cluster.events('SuccessfulDelete'), [
     'SuccessfulDelete: delete Pod db-2 in StatefulSet db successful',
     'SuccessfulDelete: delete Pod db-1 in StatefulSet db successful',
@@ -82,9 +82,9 @@ t.test('Parallel starts all pods at once; a start ordinal shifts their names', a
   const cluster = await start(t);
   await cluster.create(statefulSetKind, set(3, { podManagementPolicy: 'Parallel', ordinals: { start: 5 } }));
   await cluster.advance(500);
-  t.strictSame(await names(cluster), ['db-5', 'db-6', 'db-7']);
+  t.strictSame(await listPodNames(cluster), ['db-5', 'db-6', 'db-7']);
   await cluster.patch(statefulSetKind, 'db', { spec: { ordinals: { start: 6 } } });
-  await cluster.until('moved', async () => (await names(cluster)).join() === 'db-6,db-7,db-8');
+  await cluster.until('moved', async () => (await listPodNames(cluster)).join() === 'db-6,db-7,db-8');
 });
 
 t.test('a failed or deleted pod is recreated with the same name', async (t) => {
@@ -247,7 +247,7 @@ t.test('a PVC deleted before its pod is scheduled is recreated; a refused PVC is
     (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind)).map(({ metadata }) => metadata);
   await cluster.until(
     'both',
-    async () => (await claims()).length === 2 && (await names(cluster)).length === 2,
+    async () => (await claims()).length === 2 && (await listPodNames(cluster)).length === 2,
   );
   const before = await claims();
   await cluster.delete(persistentVolumeClaimKind, 'data-db-1');
@@ -271,7 +271,7 @@ t.test('minReadySeconds delays the next pod', async (t) => {
   const cluster = await start(t);
   await cluster.create(statefulSetKind, set(2, { minReadySeconds: 20 }));
   await cluster.advance(15_000);
-  t.strictSame(await names(cluster), ['db-0']);
+  t.strictSame(await listPodNames(cluster), ['db-0']);
   t.match(await status(cluster), { readyReplicas: 1, availableReplicas: 0 });
   await cluster.until('both', async () => (await status(cluster))?.availableReplicas === 2);
 });

@@ -20,11 +20,11 @@ t.test('terminated pods are deleted in order: evicted, then oldest; running ones
     pod('waits', 0, 'Pending'),
     pod('middle', 3, 'Succeeded'),
   ];
-  const names = (retained: number) => surplusPods(pods, retained).map(({ metadata }) => metadata.name);
-  t.strictSame(names(3), ['evicted']);
-  t.strictSame(names(1), ['evicted', 'old', 'middle']);
-  t.strictSame(names(4), []);
-  t.strictSame(names(0), [], '0 keeps all');
+  const surplusNamesFor = (retained: number) => surplusPods(pods, retained).map(({ metadata }) => metadata.name);
+  t.strictSame(surplusNamesFor(3), ['evicted']);
+  t.strictSame(surplusNamesFor(1), ['evicted', 'old', 'middle']);
+  t.strictSame(surplusNamesFor(4), []);
+  t.strictSame(surplusNamesFor(0), [], '0 keeps all');
 });
 
 t.test('the number of terminated pods is limited', async (t) => {

@@ -19,7 +19,7 @@ import { trackOf } from '../page/src/model/track.js';
 import { type PodCell, podCell } from '../page/src/objects/model/pods.js';
 import { ConnectionFeed } from '../src/live/connection-feed.js';
 
-const names = [
+const componentNames = [
   'etcd-raft-0',
   'apiserver-0',
   'load-balancer-0',
@@ -49,7 +49,7 @@ function draw(objects: Application, show?: readonly string[], room = frame) {
   const shapes = rows.map((row) => shapeOf(row, machineOf, show?.includes('containers') ?? false));
   const hasVisitors = rows.some(({ heads }) => heads.length > 0);
   const { layout, scale } = fittedLayout(
-    { names, show, rows: shapes, hasVisitors, hasOtherNodes: false },
+    { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes: false },
     room,
   );
   return { scale, ...chartOf(layout, rows, machineOf) };

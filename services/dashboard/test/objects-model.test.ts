@@ -117,12 +117,12 @@ t.test('Table rows are parsed, sorted by column and searched', async (t) => {
   const rows = table.rows.map(rowOf);
   t.equal(table.resourceVersion, '7');
   t.equal(table.columns[3]?.priority, 1);
-  const names = (column: number, descending = false) =>
+  const namesSortedBy = (column: number, descending = false) =>
     [...rows].sort(compareRows(table.columns, { column, descending })).map(({ name }) => name);
-  t.strictSame(names(0), ['a', 'a9', 'a10', 'b'], 'numbers in names count');
-  t.strictSame(names(1), ['a9', 'a10', 'b', 'a'], 'numbers as numbers');
-  t.strictSame(names(2), ['a9', 'a10', 'b', 'a'], 'the youngest first');
-  t.strictSame(names(2, true), ['a', 'b', 'a10', 'a9']);
+  t.strictSame(namesSortedBy(0), ['a', 'a9', 'a10', 'b'], 'numbers in names count');
+  t.strictSame(namesSortedBy(1), ['a9', 'a10', 'b', 'a'], 'numbers as numbers');
+  t.strictSame(namesSortedBy(2), ['a9', 'a10', 'b', 'a'], 'the youngest first');
+  t.strictSame(namesSortedBy(2, true), ['a', 'b', 'a10', 'a9']);
   const [row] = rows;
   const age = table.columns[2];
   if (row === undefined || age === undefined) throw new Error('no row');

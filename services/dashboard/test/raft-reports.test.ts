@@ -10,7 +10,7 @@ import { Viewers } from '../src/live/viewers.js';
 
 const identity = { commonName: 'dashboard-0', organizations: ['kubelab:operators'] };
 const tls: TlsMaterial = { caPem: '', certPem: '', keyPem: '', identity };
-const names = ['etcd-raft-0', 'etcd-raft-1'];
+const memberNames = ['etcd-raft-0', 'etcd-raft-1'];
 
 /**
  * Simulates two etcd members and the dashboard server that polls them. `statusOf` supplies each member's Raft
@@ -22,7 +22,7 @@ async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => 
     const world = simulation.world(name);
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
-  const serving = names.map((name) => {
+  const serving = memberNames.map((name) => {
     const context = contextOn(name);
     const debug = debugService({
       ...context,
@@ -42,7 +42,7 @@ async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => 
   const calls = createComponentClients(
     context,
     tls,
-    Object.fromEntries(names.map((host) => [host, { host, port: 1 }])),
+    Object.fromEntries(memberNames.map((host) => [host, { host, port: 1 }])),
   );
   const live = createLiveData(context, calls, () => undefined);
   const viewers = new Viewers(context, calls, new MessageFeed(context, calls), () => live.states());
@@ -60,7 +60,7 @@ t.test('no follower is reported ahead of its leader, although the log grows betw
   const { simulation, viewers } = await startViewers(t, (name) => {
     index += 15;
     return {
-      role: name === names[0] ? 'leader' : 'follower',
+      role: name === memberNames[0] ? 'leader' : 'follower',
       term: 1,
       lastIndex: index,
       commitIndex: index,

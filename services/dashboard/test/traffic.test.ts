@@ -60,5 +60,5 @@ t.test('kinds and links beyond the limit are combined or omitted', async (t) => 
   const total = flow.filter((_value, index) => index % 4 === 2).reduce((sum, count) => sum + count, 0);
   t.equal(total, 1_000, 'nothing is lost');
   for (let index = 0; index < 3_000; index += 1) traffic.add(message({ from: `c${index}` }));
-  t.ok(traffic.names().edges.names.length <= 2_000);
+  t.ok(traffic.nameTables().edges.names.length <= 2_000);
 });

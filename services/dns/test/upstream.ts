@@ -24,19 +24,19 @@ const sshfpType = 44;
 const recordBytes = 14;
 
 /**
- * Starts a fake upstream DNS server on 127.0.0.1. `names` maps names to IPv4 addresses. The result lists the
+ * Starts a fake upstream DNS server on 127.0.0.1. `addressesByName` maps names to IPv4 addresses. The result lists the
  * received queries.
  */
 export async function startUpstream(
   t: Test,
-  names: Readonly<Record<string, string>>,
+  addressesByName: Readonly<Record<string, string>>,
   { wrongFirst = false, rcode, damaged = false }: Faults = {},
 ): Promise<{ readonly address: Address; readonly asked: readonly string[] }> {
   const asked: string[] = [];
   const respond = (message: Buffer, change: { id?: number; address?: string } = {}): Buffer => {
     const { id = 0, questions = [] } = decode(message);
     const name = questions[0]?.name ?? '';
-    const data = change.address ?? names[name.toLowerCase()];
+    const data = change.address ?? addressesByName[name.toLowerCase()];
     const bytes = encode({
       type: 'response',
       id: (id + (change.id ?? 0)) % 65_536,

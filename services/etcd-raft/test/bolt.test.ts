@@ -126,10 +126,10 @@ t.test('random buckets survive a round trip', async (t) => {
       },
     )
     .map((pairs) => pairs.sort(([a], [b]) => (a < b ? -1 : 1)));
-  const names = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,8}$/), { maxLength: 5 });
+  const bucketNames = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,8}$/), { maxLength: 5 });
   await fc.assert(
-    fc.asyncProperty(names, fc.array(entries, { minLength: 5, maxLength: 5 }), async (names, contents) => {
-      const sorted = names.sort();
+    fc.asyncProperty(bucketNames, fc.array(entries, { minLength: 5, maxLength: 5 }), async (bucketNames, contents) => {
+      const sorted = bucketNames.sort();
       const content = Object.fromEntries(sorted.map((name, index) => [name, contents[index] ?? []]));
       t.strictSame(await roundTrip(content), content);
     }),

@@ -4,7 +4,7 @@ import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
 import { caller, EtcdCluster, put, txnOf } from './server/etcd-cluster.js';
 
-const names = ['a', 'b', 'c'];
+const memberNames = ['a', 'b', 'c'];
 const electionTimeoutMs = 1_000;
 const heartbeatIntervalMs = 250;
 
@@ -15,7 +15,7 @@ function withCluster<T>(
 ): Promise<T> {
   const cluster = new EtcdCluster(seed, { electionTimeoutMs, heartbeatIntervalMs, electOnDisconnect });
   return cluster.run(async () => {
-    await cluster.startAll(names);
+    await cluster.startAll(memberNames);
     await cluster.wait(2_000);
     return work(cluster, cluster.leaderName() ?? '');
   });
@@ -62,7 +62,7 @@ t.test('without elections on disconnect, a killed leader is noticed after the ti
 t.test("heartbeats reset a follower's reported election timer, and a leader reports no timer", async (t) => {
   await withCluster({}, async (cluster, leader) => {
     t.equal((await statusReader(cluster, leader)()).electionTimer, undefined);
-    const read = statusReader(cluster, names.find((name) => name !== leader) ?? '');
+    const read = statusReader(cluster, memberNames.find((name) => name !== leader) ?? '');
     const elapsed: number[] = [];
     for (let sample = 0; sample < 30; sample += 1) {
       const { timeoutMs = 0, leftMs = 0 } = (await read()).electionTimer ?? {};
@@ -79,7 +79,7 @@ t.test(
   'an election starts when the earliest reported timer expires, and the status lists the new term',
   async (t) => {
     await withCluster({ electOnDisconnect: false }, async (cluster, leader) => {
-      const readers = names.filter((name) => name !== leader).map((name) => statusReader(cluster, name));
+      const readers = memberNames.filter((name) => name !== leader).map((name) => statusReader(cluster, name));
       const readAll = () => Promise.all(readers.map((read) => read()));
       await readAll();
       cluster.crash(leader);

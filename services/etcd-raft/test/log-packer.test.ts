@@ -81,17 +81,17 @@ t.test('a compressed log returns the same results as an uncompressed log', async
 
 t.test('a follower catches up from compressed entries', async (t) => {
   const cluster = new EtcdCluster(1);
-  const names = ['a', 'b', 'c'];
+  const memberNames = ['a', 'b', 'c'];
   const unpackCalls = t.capture(PackedBytes.prototype, 'unpack', PackedBytes.prototype.unpack);
   const value = 'value'.repeat(30_000);
   await cluster.run(async () => {
-    await cluster.startAll(names);
-    const follower = names.find((name) => name !== cluster.leaderName()) ?? '';
+    await cluster.startAll(memberNames);
+    const follower = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
     cluster.crash(follower);
     await cluster.client('client').txn({ compare: [], success: [put('key', value)], failure: [] });
     await cluster.wait(1_000);
-    await cluster.start(follower, names);
-    for (const name of names) if (name !== follower) cluster.members.delete(name);
+    await cluster.start(follower, memberNames);
+    for (const name of memberNames) if (name !== follower) cluster.members.delete(name);
     // This client only knows the follower.
     const { kvs } = await cluster.client('reader').range({ key: bytes('key') });
     t.ok(text(kvs[0]?.value) === value);

@@ -273,8 +273,8 @@ t.test('an interrupted snapshot transfer resumes where it stopped', async (t) =>
     await group.start(laggingId, initial);
     const receivedBytes = async () => {
       const disk = group.simulation.world(laggingId).disk;
-      const names = (await disk.exists('/data/snapshots')) ? await disk.list('/data/snapshots') : [];
-      const name = names.find((fileName) => fileName.endsWith('.part'));
+      const fileNames = (await disk.exists('/data/snapshots')) ? await disk.list('/data/snapshots') : [];
+      const name = fileNames.find((fileName) => fileName.endsWith('.part'));
       return name === undefined ? 0 : await (await disk.open(`/data/snapshots/${name}`)).size();
     };
     while ((await receivedBytes()) < 4_000_000) await group.wait(1);

@@ -174,9 +174,9 @@ t.test('a vote survives the removal of old segments, even after a crash during r
     const again = (await open(world)).wal;
     await again.append({ entries: [entry(2)] });
     await again.releaseTo(1);
-    return { names: await world.disk.list('/wal'), contents: (await open(world)).contents };
+    return { fileNames: await world.disk.list('/wal'), contents: (await open(world)).contents };
   });
-  t.strictSame(result.names, ['0000000000000002.wal']);
+  t.strictSame(result.fileNames, ['0000000000000002.wal']);
   t.strictSame(result.contents.hardState, { term: 7, votedFor: 'b', commit: 0 });
 });
 

@@ -6,13 +6,13 @@ import { NewerFormatError } from '@kubelab/world';
 import t from 'tap';
 import { runner, simulatedHistory, tlsOf } from './simulated.js';
 
-const names = ['scheduler-0', 'dns-0'];
+const componentNames = ['scheduler-0', 'dns-0'];
 
 /**
  * Starts a simulated history-0 that collects from two components. `source` is the telemetry of scheduler-0.
  */
 async function setUp() {
-  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(names);
+  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(componentNames);
   const run = runner(simulation);
   /** Advances simulated time by this many seconds. */
   const pass = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });

@@ -8,11 +8,11 @@ import t from 'tap';
 import { encodeBlock } from '../src/storage/block.js';
 import { runner, simulatedHistory } from './simulated.js';
 
-const names = ['dns-0', 'dns-1', 'scheduler-0', 'endpoint-0'];
+const componentNames = ['dns-0', 'dns-1', 'scheduler-0', 'endpoint-0'];
 
 async function setUp() {
   const compose = { container: 'first' };
-  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(names, { compose });
+  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(componentNames, { compose });
   const run = runner(simulation);
   /** Advances simulated time by this many seconds. */
   const pass = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
@@ -22,7 +22,7 @@ async function setUp() {
     tracer.step({ kind: 'component.started', ...step, causes: [failureOf(name)] });
     tracer.step({ kind: 'component.ready', ...step });
   };
-  for (const name of names) await start(name);
+  for (const name of componentNames) await start(name);
   const history = await run(startHistory());
   await pass(40);
   const fromMs = simulation.startMs + simulation.nowMs;
@@ -56,11 +56,11 @@ for (const end of ['a kill of everything', 'a restart of Docker', 'down'])
     const { simulation, compose, run, pass, start, history, restart, queryHistory } = await setUp();
     if (end === 'a kill of everything') simulation.crash('history-0');
     else await run(history.running.stop());
-    for (const name of names) simulation.crash(name);
+    for (const name of componentNames) simulation.crash(name);
     // `kubelab down` removes the containers, so history-0 restarts with a new container ID.
     if (end === 'down') compose.container = 'second';
     await pass(30);
-    for (const name of names) await start(name);
+    for (const name of componentNames) await start(name);
     const incidents = await restart();
     t.strictSame(
       incidents.map(({ title }) => title),

@@ -27,10 +27,10 @@ export function runner(simulation: Simulation) {
 }
 
 /**
- * A fixture that runs the history service (history-0) in a simulation. `names` are its sources: stub
+ * A fixture that runs the history service (history-0) in a simulation. `sourceNames` are its sources: stub
  * components that only serve a telemetry journal.
  */
-export function simulatedHistory(names: readonly string[], options: Partial<HistoryConfig> = {}) {
+export function simulatedHistory(sourceNames: readonly string[], options: Partial<HistoryConfig> = {}) {
   const simulation = createSimulation({ seed: 1 });
   const configOf = (world: World, tls: TlsMaterial) => {
     const { host: name } = world;
@@ -57,7 +57,7 @@ export function simulatedHistory(names: readonly string[], options: Partial<Hist
       const { world, faults } = faultyWorld(simulation.world('history-0'));
       const running = await startHistory(world, {
         ...configOf(world, tlsOf('kubelab:history', operatorsGroup)),
-        components: Object.fromEntries(names.map((name) => [name, { host: name, port }])),
+        components: Object.fromEntries(sourceNames.map((name) => [name, { host: name, port }])),
         apiservers: [{ host: 'apiserver-0', port }],
         dataDirectory: '/data',
         limits: { bytesMax: 64 * 2 ** 20, ageMaxMs: 24 * 3_600_000 },

@@ -154,12 +154,12 @@ t.test('with 200 pods, the default size keeps samples for a day and summaries fo
   const { add, parts } = await openRecorder(1_024 * 2 ** 20);
   const { random } = createSimulation({ seed: 2 }).world('pods');
   const noise = (size: number) => (Number.parseInt(random.id(8), 36) % 1e6) * 1e-6 * size;
-  const names = Array.from({ length: 200 }, () => `web-6d4cf56db6-${random.id(5)}`);
+  const podNames = Array.from({ length: 200 }, () => `web-6d4cf56db6-${random.id(5)}`);
   const values = () => ({ cpu: noise(1), memory: noise(1e8), received: noise(1e5), sent: noise(1e5) });
   for (let atMs = 0; atMs <= 10 * minuteMs; atMs += 10_000)
     await add(
       atMs,
-      names.map((name) => pod(name, { restarts: 0, pods: 1, ...values() })),
+      podNames.map((name) => pod(name, { restarts: 0, pods: 1, ...values() })),
     );
   // The samples cover a sixth of an hour. Extrapolate how many hours each part can hold.
   const hours = Object.fromEntries(parts().map(({ name, bytes, bytesMax }) => [name, bytesMax / bytes / 6]));

@@ -81,8 +81,8 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     linksChanged: (): void => plane.linksChanged?.(),
   };
   const faults = new PodFaults({ ...config, ...planeHooks, world, nodes, followPods, watch });
-  const names = clientNames(world, config, { nodes, followPods, ownPodAt: (ip) => pods.podAt(ip) });
-  const plane = openDataPlane(world, config, { names, spans, policies, faults, services, events });
+  const clientIdentifier = clientNames(world, config, { nodes, followPods, ownPodAt: (ip) => pods.podAt(ip) });
+  const plane = openDataPlane(world, config, { clientIdentifier, spans, policies, faults, services, events });
   const device = network === 'interface' ? { name: 'lo' } : { address: config.nodeIpv6 ?? '' };
   const addresses = new LocalAddresses({ world, log, device });
   let pending: Timer | undefined;
@@ -136,7 +136,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     stop: async () => {
       stopped = true;
       for (const timer of [pending, retry, resync]) timer?.cancel();
-      const parts = [feed, nodes, pods, policies, allNodes, events, plane, names, watch];
+      const parts = [feed, nodes, pods, policies, allNodes, events, plane, clientIdentifier, watch];
       for (const part of parts) part.stop();
       await Promise.all([faults.stop(), rules?.stop()]);
       await server.close();
@@ -160,7 +160,7 @@ function clientNames(
 }
 
 interface PlaneDependencies {
-  readonly names: ClientNames;
+  readonly clientIdentifier: ClientNames;
   readonly spans: ProxySpans;
   readonly policies: NodePolicies;
   readonly faults: PodFaults;
@@ -186,7 +186,7 @@ function openDataPlane(world: World, config: KubeProxyConfig, dependencies: Plan
       timers: world.timers,
       telemetry,
       role: 'kube-proxy',
-      identify: dependencies.names.identify,
+      identify: dependencies.clientIdentifier.identify,
       isAlwaysWatched: config.simulatedPlane !== undefined,
     }),
     spans: dependencies.spans,

@@ -8,8 +8,8 @@ const service: Service = {
   metadata: { name: 'web', namespace: 'default' },
   spec: { clusterIP: '10.96.0.9', ports: [{ port: 80 }] },
 };
-const endpoint = (name: string, more: Partial<Endpoint>): Endpoint => ({
-  addresses: [`10.0.0.${name}`],
+const endpoint = (lastOctet: string, more: Partial<Endpoint>): Endpoint => ({
+  addresses: [`10.0.0.${lastOctet}`],
   conditions: { ready: true },
   ...more,
 });

@@ -27,8 +27,8 @@ const service = (spec: Service['spec'], ingress: { ip: string; ipMode?: string }
   status: { loadBalancer: { ingress } },
 });
 
-const endpoint = (name: string, nodeName: string, conditions = {}): Endpoint => ({
-  addresses: [name],
+const endpoint = (address: string, nodeName: string, conditions = {}): Endpoint => ({
+  addresses: [address],
   conditions: { ready: true, serving: true, terminating: false, ...conditions },
   nodeName,
 });

@@ -5,7 +5,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { copyTools } from './runtime/namespace/host/tools.js';
 import { NamespaceImages } from './runtime/namespace/image/images.js';
 
-const [imageStore, imageDirectory, ...names] = process.argv.slice(2);
+const [imageStore, imageDirectory, ...imageNames] = process.argv.slice(2);
 if (imageStore === undefined || imageDirectory === undefined) {
   process.stderr.write('usage: prepare-images-main.js IMAGE_STORE IMAGE_DIRECTORY NAME...\n');
   process.exit(2);
@@ -25,7 +25,7 @@ const images = new NamespaceImages({
   architecture: machineArchitecture,
   toolsDirectory: await copyTools(world, `${imageStore}/tools`),
 });
-for (const name of names) {
+for (const name of imageNames) {
   await images.pull(name, undefined).catch((error: unknown) => {
     process.stderr.write(`${messageOf(error)}\n`);
     process.exitCode = 1;

@@ -130,8 +130,8 @@ t.test('a new pause process increments the attempt of its sandbox', async (t) =>
     options,
     async (_id, file) => file,
   );
-  const names = { id: 'u', uid: 'u', name: 'web', namespace: 'default', annotations: {} };
-  const sandbox = { ...names, hostNetwork: false, ip: '10.0.0.2', directory: dataDirectory, createdAtMs: 0 };
+  const podIdentity = { id: 'u', uid: 'u', name: 'web', namespace: 'default', annotations: {} };
+  const sandbox = { ...podIdentity, hostNetwork: false, ip: '10.0.0.2', directory: dataDirectory, createdAtMs: 0 };
   const first = await inventory.saveSandbox({ ...sandbox, pause: { pid: 7, startToken: 'a' } });
   const same = await inventory.saveSandbox(first);
   const next = await inventory.saveSandbox({ ...same, pause: { pid: 7, startToken: 'b' } });

@@ -90,7 +90,7 @@ t.test('the usage of pods and of the node is computed from two samples', async (
     before,
     now,
     firstLooks: [{ id: 'brief_main_0', pod: namesOf('brief'), cpuNanoSeconds: 3e9, memoryBytes: 70 }],
-    names: ['steady', 'restarted', 'crashing', 'done'].map(namesOf),
+    podIdentities: ['steady', 'restarted', 'crashing', 'done'].map(namesOf),
     pods: [boundPod('steady', 'Running'), boundPod('done', 'Succeeded')],
     allocatable: { cpu: '4', memory: '4k' },
   };

@@ -13,12 +13,12 @@ function profileOf(text: string) {
 
 t.test('the default profile runs all plugins in the same order as kube-scheduler', async (t) => {
   const { plugins } = profileOf('{}');
-  const names = Object.fromEntries(
+  const pluginNames = Object.fromEntries(
     Object.entries(plugins).map(([point, all]) => [point, all.map(({ name }) => name)]),
   );
-  t.strictSame(names.preEnqueue, ['SchedulingGates', 'DynamicResources', 'DefaultPreemption']);
-  t.strictSame(names.queueSort, ['PrioritySort']);
-  t.strictSame(names.filter, [
+  t.strictSame(pluginNames.preEnqueue, ['SchedulingGates', 'DynamicResources', 'DefaultPreemption']);
+  t.strictSame(pluginNames.queueSort, ['PrioritySort']);
+  t.strictSame(pluginNames.filter, [
     'NodeUnschedulable',
     'NodeName',
     'TaintToleration',
@@ -34,7 +34,7 @@ t.test('the default profile runs all plugins in the same order as kube-scheduler
     'DynamicResources',
     'NodeDeclaredFeatures',
   ]);
-  t.strictSame(names.score, [
+  t.strictSame(pluginNames.score, [
     'TaintToleration',
     'NodeAffinity',
     'NodeResourcesFit',
@@ -44,7 +44,7 @@ t.test('the default profile runs all plugins in the same order as kube-scheduler
     'ImageLocality',
   ]);
   t.strictSame(
-    [names.postFilter, names.bind, names.reserve],
+    [pluginNames.postFilter, pluginNames.bind, pluginNames.reserve],
     [['DynamicResources', 'DefaultPreemption'], ['DefaultBinder'], ['VolumeBinding', 'DynamicResources']],
   );
 });

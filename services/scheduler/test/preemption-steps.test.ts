@@ -76,8 +76,8 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
 });
 
 t.test('the search stops with enough candidates, if one of them violates no disruption budget', async (t) => {
-  const names = [...'abcd'];
-  const pods = names.map((on, index) => pod(on, { on, priority: 9 - index, labels: { on }, ...fillsNode }));
+  const nodeNames = [...'abcd'];
+  const pods = nodeNames.map((on, index) => pod(on, { on, priority: 9 - index, labels: { on }, ...fillsNode }));
   const budgetFor = (matchLabels: Record<string, string>, namespace = 'default') => [
     {
       apiVersion: 'policy/v1',
@@ -97,7 +97,7 @@ t.test('the search stops with enough candidates, if one of them violates no disr
     const config = configOf('DefaultPreemption', { minCandidateNodesAbsolute, minCandidateNodesPercentage });
     const listers = { disruptionBudgets: listerOf(budgets) };
     t.equal(
-      await victimsOf({ nodes: names.map((name) => node(name)), pods, config, listers }, highPriorityPod()),
+      await victimsOf({ nodes: nodeNames.map((name) => node(name)), pods, config, listers }, highPriorityPod()),
       victim,
     );
   }

@@ -89,11 +89,11 @@ t.test(
 t.test('a burst of pods never overfills a node, even before the watch reports the bindings', async (t) => {
   const { api, run, on, put } = await setUp(t);
   for (const name of ['a', 'b', 'c']) api.put('nodes', node(name));
-  const names = Array.from({ length: 20 }, (_, index) => `p${index}`);
-  for (const name of names) put(pod(name, withRequests('1')));
+  const podNames = Array.from({ length: 20 }, (_, index) => `p${index}`);
+  for (const name of podNames) put(pod(name, withRequests('1')));
   await run(2_000);
   const used = new Map<string, number>();
-  for (const name of names) {
+  for (const name of podNames) {
     const nodeName = on(name);
     if (nodeName !== undefined) used.set(nodeName, (used.get(nodeName) ?? 0) + 1);
   }
@@ -123,8 +123,8 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
     metadata: { name: 'late' },
     ...late,
   });
-  const names = Array.from({ length: 70 }, (_, index) => `db-${index}`);
-  for (const claimName of names) {
+  const podNames = Array.from({ length: 70 }, (_, index) => `db-${index}`);
+  for (const claimName of podNames) {
     const spec = { storageClassName: 'late', accessModes: ['ReadWriteOnce'] };
     const metadata = { name: claimName, namespace: 'default' };
     api.put('persistentvolumeclaims', { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec });
@@ -135,11 +135,11 @@ t.test('pods whose volumes are never provisioned do not delay others, and can be
   put(pod('web', withRequests('20')));
   await advance(2_000);
   t.equal(on('web'), 'a');
-  for (const name of names) api.remove('pods', `default/${name}`);
+  for (const name of podNames) api.remove('pods', `default/${name}`);
   await advance(1_000);
   const failedAttempts = 'scheduler_schedule_attempts_total{result="error",profile="default-scheduler"} 70';
   t.ok(metrics.text().includes(`${failedAttempts}\n`));
-  t.notOk(api.events.some(({ name, reason }) => names.includes(name) && reason === 'FailedScheduling'));
+  t.notOk(api.events.some(({ name, reason }) => podNames.includes(name) && reason === 'FailedScheduling'));
 });
 
 t.test('a deleted pod frees its resources', async (t) => {
@@ -213,7 +213,7 @@ t.test('pods that arrive together get different devices, also after a failed wri
     api.put(resource, { apiVersion: 'resource.k8s.io/v1', kind, metadata, spec });
   const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
   const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }];
-  const names = ['p', 'q', 'r'];
+  const podNames = ['p', 'q', 'r'];
   api.put('nodes', node('a'));
   add('deviceclasses', 'DeviceClass', { name: 'gpu' }, {});
   add(
@@ -222,13 +222,13 @@ t.test('pods that arrive together get different devices, also after a failed wri
     { name: 'a' },
     { driver: 'gpu', nodeName: 'a', pool, devices: [{ name: 'x' }, { name: 'y' }] },
   );
-  for (const name of names)
+  for (const name of podNames)
     add('resourceclaims', 'ResourceClaim', { name, namespace: 'default' }, { devices: { requests } });
   await advance(100);
   api.refuse = (_method, path) => (path.endsWith('resourceclaims/p/status') ? 500 : undefined);
-  for (const name of names) put(pod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
+  for (const name of podNames) put(pod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName: name }] }));
   await advance(5_000);
-  t.strictSame(names.map(on), [undefined, 'a', 'a']);
+  t.strictSame(podNames.map(on), [undefined, 'a', 'a']);
   t.strictSame(
     JSON.stringify(api.list('resourceclaims'))
       .match(/(?<="device":")\w/g)

@@ -206,7 +206,7 @@ for (const { title, plugin, wanted, want, ...shape } of cases) {
 
 t.test('weights are those of Kubernetes', async (t) => {
   const { weights } = cluster({ nodes: [] }).profile;
-  const names = [
+  const pluginNames = [
     'TaintToleration',
     'NodeAffinity',
     fit,
@@ -216,7 +216,7 @@ t.test('weights are those of Kubernetes', async (t) => {
     'ImageLocality',
   ];
   t.strictSame(
-    names.map((name) => weights.get(name)),
+    pluginNames.map((name) => weights.get(name)),
     [3, 2, 1, 2, 2, 1, 1],
   );
 });

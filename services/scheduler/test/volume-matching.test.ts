@@ -141,12 +141,12 @@ t.test("a node's limit counts attached volumes, and those that will be provision
       [spec, { ...spec, source: {} }].map((spec) => ({ spec, ...baseObject('VolumeAttachment', 'v') })),
     ),
   };
-  for (const [names, expected] of [
+  for (const [pvcNames, expected] of [
     [['x', 'free'], 'b'],
     [['x', 'y'], ''],
     [['attached', 'plain'], 'ab'],
   ] as const)
-    t.equal(feasibleNodes(cluster({ nodes, listers }), podWithPvcs(...names)), expected, names.join());
+    t.equal(feasibleNodes(cluster({ nodes, listers }), podWithPvcs(...pvcNames)), expected, pvcNames.join());
 });
 
 t.test('pods on a node share a disk only if both are read-only, and never share an EBS volume', async (t) => {

@@ -70,14 +70,14 @@ export const storageClasses = listerOf([
   storageClass('now', 'kubelab.dev/local', { volumeBindingMode: 'Immediate' }),
 ]);
 export const nodes = [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' } })];
-export const podWithPvcs = (...names: string[]) =>
+export const podWithPvcs = (...pvcNames: string[]) =>
   pod('p', {
-    volumes: names.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
+    volumes: pvcNames.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
   });
-export const user = (name: string, nodeName: string, ...names: string[]): Pod => ({
-  ...podWithPvcs(...names),
+export const user = (name: string, nodeName: string, ...pvcNames: string[]): Pod => ({
+  ...podWithPvcs(...pvcNames),
   metadata: meta(name),
-  spec: { ...podWithPvcs(...names).spec, containers: [], nodeName },
+  spec: { ...podWithPvcs(...pvcNames).spec, containers: [], nodeName },
 });
 export const noNodesMessage = (why: string, head = '0/2 nodes are available:') => `${head} ${why}.`;
 export const csiNode = (name: string, count: number): CSINode => ({

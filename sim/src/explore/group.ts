@@ -45,7 +45,7 @@ const electionTicks = 4;
  * `electionTicks` ticks, a member is willing to vote but does not campaign yet.
  */
 const longestTimeout = 0.99;
-const names = ['a', 'b', 'c', 'd', 'e'];
+const memberNames = ['a', 'b', 'c', 'd', 'e'];
 
 interface Member {
   readonly name: string;
@@ -87,7 +87,7 @@ export class RaftGroup {
     const { campaigns, proposals, crashes, deviations } = bounds;
     this.#remaining = { campaign: campaigns, propose: proposals, crash: crashes, deviate: deviations };
     const hardState = { term: 0, votedFor: undefined, commit: 0 };
-    this.#members = names.slice(0, bounds.members).map((name) => {
+    this.#members = memberNames.slice(0, bounds.members).map((name) => {
       const raft = this.#start(name, hardState, []);
       return { name, raft, hardState, entries: [], writing: undefined };
     });
@@ -115,11 +115,11 @@ export class RaftGroup {
   describeAction(action: Action): string {
     switch (action.type) {
       case 'campaign':
-        return `${names[action.at]} hears no leader and stands`;
+        return `${memberNames[action.at]} hears no leader and stands`;
       case 'propose':
-        return `${names[action.at]} is given an entry`;
+        return `${memberNames[action.at]} is given an entry`;
       case 'crash':
-        return `${names[action.at]} crashes and starts again`;
+        return `${memberNames[action.at]} crashes and starts again`;
       case 'next':
         return describePending(this.#pending[action.place], 'comes');
       case 'lose':
@@ -184,7 +184,7 @@ export class RaftGroup {
   #start(id: string, hardState: HardState, entries: readonly Entry[]): Raft {
     const { members } = this.#bounds;
     const log = new RaftLog({ index: 0, term: 0 }, entries, hardState.commit, 0);
-    const configuration = { voters: names.slice(0, members), votersOutgoing: [], learners: [] };
+    const configuration = { voters: memberNames.slice(0, members), votersOutgoing: [], learners: [] };
     const config = {
       id,
       electionTicks,
@@ -207,7 +207,7 @@ export class RaftGroup {
     if (place > 0) this.#remaining.deviate -= 1;
     const [item] = this.#pending.splice(place, 1);
     if (item === undefined) throw new RangeError(`nothing waits at ${place}`);
-    const member = this.#member(item.type === 'write' ? item.at : names.indexOf(item.message.to));
+    const member = this.#member(item.type === 'write' ? item.at : memberNames.indexOf(item.message.to));
     if (item.type === 'write') this.#finishWrite(member);
     else member.raft.step(item.message);
     this.#processReady(member);
@@ -310,7 +310,7 @@ export class RaftGroup {
 function describePending(item: Pending | undefined, what: string): string {
   if (item === undefined) return 'nothing waits';
   return item.type === 'write'
-    ? `${names[item.at]}'s disk has written`
+    ? `${memberNames[item.at]}'s disk has written`
     : `${formatMessage(item.message)} ${what}`;
 }
 

@@ -103,7 +103,7 @@ export class FaultInjector {
 
   #effects(fault: HostFault): readonly Effect[] {
     return faultTypeOf(fault.kind).effects(fault, {
-      names: this.#dependencies.hosts(),
+      instanceNames: this.#dependencies.hosts(),
       instances: (name) => [name],
       healable: (name) => [name],
       links: (candidates) => candidates,

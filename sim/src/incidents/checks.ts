@@ -166,8 +166,8 @@ function failingPeriods({ failures }: GroundTruth, service: string): Period[] {
 /** The reported connection failures must match those that the client saw. */
 function* toldConnections(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   const effects = incidents.flatMap(({ effect }) => effect?.services ?? []);
-  const names = [...truth.failures, ...effects].map(({ service }) => service.replace('default/', ''));
-  for (const name of new Set(names)) {
+  const serviceNames = [...truth.failures, ...effects].map(({ service }) => service.replace('default/', ''));
+  for (const name of new Set(serviceNames)) {
     const matching = effects.filter(({ service }) => service === `default/${name}`);
     yield* compareOutages(
       `Service ${name}`,

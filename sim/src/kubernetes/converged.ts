@@ -74,8 +74,8 @@ function checkStatefulSets(history: History): string[] {
   return history.list<StatefulSet>('StatefulSet').flatMap(({ metadata, spec, status }) => {
     const wanted = Array.from({ length: spec?.replicas ?? 1 }, (_, ordinal) => `${metadata.name}-${ordinal}`);
     const active = activePodsOf(history, metadata.uid);
-    const names = active.map((pod) => pod.metadata.name).sort();
-    if (names.join() !== wanted.join()) return `StatefulSet ${metadata.name} has [${names}], not [${wanted}]`;
+    const podNames = active.map((pod) => pod.metadata.name).sort();
+    if (podNames.join() !== wanted.join()) return `StatefulSet ${metadata.name} has [${podNames}], not [${wanted}]`;
     const roll = spec?.template?.metadata?.annotations?.roll;
     const old = active.filter((pod) => pod.metadata.annotations?.roll !== roll);
     if (old.length > 0) return `StatefulSet ${metadata.name} has ${old.length} pods of an older template`;
@@ -86,7 +86,7 @@ function checkStatefulSets(history: History): string[] {
 }
 
 function checkDaemonSets(history: History): string[] {
-  const names = history
+  const nodeNames = history
     .list<Node>('Node')
     .map(({ metadata }) => metadata.name)
     .sort();
@@ -94,9 +94,9 @@ function checkDaemonSets(history: History): string[] {
     const podNodes = activePodsOf(history, metadata.uid)
       .map(({ spec }) => spec?.nodeName ?? '')
       .sort();
-    if (podNodes.join() !== names.join())
-      return `DaemonSet ${metadata.name} runs on [${podNodes}], not on [${names}]`;
-    return status?.numberReady === names.length
+    if (podNodes.join() !== nodeNames.join())
+      return `DaemonSet ${metadata.name} runs on [${podNodes}], not on [${nodeNames}]`;
+    return status?.numberReady === nodeNames.length
       ? []
       : `the status of DaemonSet ${metadata.name} is not up to date`;
   });

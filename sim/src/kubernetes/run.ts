@@ -88,11 +88,11 @@ class Run {
     this.#simulation = createSimulation({ seed: options.seed });
     const { random } = this.#simulation;
     this.#settings = drawClusterSettings(random);
-    const names = componentNames(this.#settings);
+    const hostNames = componentNames(this.#settings);
     const { seed, record } = options;
     this.#recorder =
       record &&
-      new SimulationRecorder({ seed, simulation: this.#simulation, components: names, write: record });
+      new SimulationRecorder({ seed, simulation: this.#simulation, components: hostNames, write: record });
     this.#cluster = new SimulatedCluster(this.#simulation, {
       settings: this.#settings,
       startControllerManager: start,
@@ -104,7 +104,7 @@ class Run {
     this.#faultMs = (options.minutes ?? faultMinutesDefault) * 60_000;
     const span = { fromMs: 0, untilMs: this.#faultMs };
     const { faultEveryMsMax } = this.#settings;
-    const hosts = { all: names, watchers: watcherHosts };
+    const hosts = { all: hostNames, watchers: watcherHosts };
     const { schedule } = options;
     this.#faults = drawClusterFaults(random, hosts, { ...span, everyMsMax: faultEveryMsMax }).filter(
       ({ id }) => schedule === undefined || schedule.faults.includes(id),

@@ -29,11 +29,11 @@ export function publishedPort({ published }: Pick<ClusterOptions, 'published'>, 
 }
 
 /** Returns the address at which programs on the host reach a component's named port. */
-export function machineAddress(cluster: ClusterOptions, instance: Instance, name: string): Address {
+export function machineAddress(cluster: ClusterOptions, instance: Instance, portName: string): Address {
   const { published } = cluster;
-  if (published === undefined) return local(localPort(instance, name, cluster.port));
-  const port = publishedPort(cluster, localPort(instance, name, defaultPort));
-  return portOf(instance.description, name).forOthers ? { host: published.address, port } : local(port);
+  if (published === undefined) return local(localPort(instance, portName, cluster.port));
+  const port = publishedPort(cluster, localPort(instance, portName, defaultPort));
+  return portOf(instance.description, portName).forOthers ? { host: published.address, port } : local(port);
 }
 
 /** The Compose expression for the host address at which the API and the dashboard are published. */
@@ -44,9 +44,9 @@ export const addressExpression = `\${KUBELAB_ADDRESS:-127.0.0.1}`;
  * shares.
  */
 export function publishedPorts(instance: Instance, topology: Topology): string[] {
-  const named = Object.keys(instance.description.ports).map((name) => {
-    const { container, forOthers, variable } = portOf(instance.description, name);
-    const port = portExpression(localPort(instance, name, defaultPort), variable);
+  const named = Object.keys(instance.description.ports).map((portName) => {
+    const { container, forOthers, variable } = portOf(instance.description, portName);
+    const port = portExpression(localPort(instance, portName, defaultPort), variable);
     return `${forOthers ? addressExpression : '127.0.0.1'}:${port}:${container}`;
   });
   // Services may have no authentication, so KUBELAB_ADDRESS does not expose them to a network.

@@ -108,14 +108,14 @@ async function statusOfContainers(
   api: string,
   { hasMoved, lacksContainer }: ContainerSupervisorOptions,
 ): Promise<ClusterStatus> {
-  const names = containers.map(({ spec }) => spec.name);
+  const componentNames = containers.map(({ spec }) => spec.name);
   const statusOf = async (container: WatchedContainer): Promise<ComponentStatus> => {
     const status = await container.status();
     if (status.needsDocker !== undefined && lacksContainer?.(status.name))
       return { ...status, needsDocker: unfinishedChange };
     const isRunning = status.state === 'running' || status.state === 'starting';
     if (!isRunning || !(await hasMoved?.(status.name))) return status;
-    return { ...status, ready: false, needsDocker: movedAdvice(status.name, names) };
+    return { ...status, ready: false, needsDocker: movedAdvice(status.name, componentNames) };
   };
   const components = await Promise.all(containers.map(statusOf));
   return { ready: components.every(({ ready }) => ready), api, components };

@@ -73,13 +73,13 @@ export const topologyText = (file: FileTopology): string => JSON.stringify(file)
 /** Returns undefined if the variable is not set. Throws UsageError if its value is damaged. */
 export function topologyFromEnv(
   env: Readonly<Record<string, string | undefined>>,
-  name: string,
+  variableName: string,
 ): FileTopology | undefined {
-  const text = env[name];
+  const text = env[variableName];
   if (text === undefined || text === '') return undefined;
   const fields = tryParseJson(text);
   if (!isRecord(fields) || typeof fields.nodes !== 'number' || typeof fields.members !== 'number')
-    throw new UsageError(`${name} in the compose file is damaged; 'kubelab compose-file' writes a new file`);
+    throw new UsageError(`${variableName} in the compose file is damaged; 'kubelab compose-file' writes a new file`);
   const nodePorts = typeof fields.nodePorts === 'string' ? fields.nodePorts : undefined;
   return { nodes: fields.nodes, members: fields.members, nodePorts, ...parseStoredTopology(fields) };
 }

@@ -35,12 +35,12 @@ export class WatchedContainer {
     context: WireContext,
     tls: TlsMaterial,
     spec: ComponentSpec,
-    allNames: () => readonly string[],
+    getComponentNames: () => readonly string[],
   ) {
     this.spec = spec;
     this.#context = context;
     this.#tls = tls;
-    this.#allNames = allNames;
+    this.#allNames = getComponentNames;
     this.client = dialWire(context, {
       addresses: [spec.listen],
       tls,

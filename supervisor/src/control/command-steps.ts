@@ -4,17 +4,17 @@ import type { ControlAction } from './contract.js';
 
 type Action = ControlAction | 'remove' | 'replace';
 
-const phrases: Readonly<Record<Action, (names: string) => string>> = {
-  kill: (names) => `kills ${names} (SIGKILL)`,
-  pause: (names) => `pauses ${names} (SIGSTOP)`,
-  stop: (names) => `stops ${names}`,
-  restart: (names) => `restarts ${names}`,
-  expire: (names) => `restarts ${names} with an expired certificate`,
-  renew: (names) => `restarts ${names} with a new certificate`,
-  resume: (names) => `lets ${names} continue (SIGCONT)`,
-  start: (names) => `starts ${names}`,
-  remove: (names) => `removes ${names}`,
-  replace: (names) => `stops ${names} to give it an empty disk`,
+const phrases: Readonly<Record<Action, (targetList: string) => string>> = {
+  kill: (targetList) => `kills ${targetList} (SIGKILL)`,
+  pause: (targetList) => `pauses ${targetList} (SIGSTOP)`,
+  stop: (targetList) => `stops ${targetList}`,
+  restart: (targetList) => `restarts ${targetList}`,
+  expire: (targetList) => `restarts ${targetList} with an expired certificate`,
+  renew: (targetList) => `restarts ${targetList} with a new certificate`,
+  resume: (targetList) => `lets ${targetList} continue (SIGCONT)`,
+  start: (targetList) => `starts ${targetList}`,
+  remove: (targetList) => `removes ${targetList}`,
+  replace: (targetList) => `stops ${targetList} to give it an empty disk`,
 };
 
 interface Command {
@@ -34,13 +34,13 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
   const isFault = caller?.commonName.startsWith('kubelab:chaos-') === true;
   const requester = isFault ? 'chaos-0' : caller?.commonName;
   const withPods = wholeNode && (action === 'kill' || action === 'stop' || action === 'pause');
-  const names = [...targets, ...(withPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
+  const targetList = [...targets, ...(withPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
   const causeOf = (name: string): StepCause =>
     isFault && !isHealing ? { kind: 'fault.injected', subject: `process/${name}` } : failureOf(name);
   tracer.step({
     kind: isHealing ? 'command.mended' : 'command.given',
     subject: `command/${action}`,
-    text: `${phrases[action](names)}${requester === undefined ? '' : `, as ${requester} asks`}`,
+    text: `${phrases[action](targetList)}${requester === undefined ? '' : `, as ${requester} asks`}`,
     targets,
     ...(withPods ? { includesPods: true } : {}),
     causes: isFault || isHealing ? targets.map(causeOf) : [],

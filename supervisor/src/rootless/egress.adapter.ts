@@ -70,8 +70,8 @@ export async function serveEgress(path: string, ranges: readonly string[] = []):
 
 /** Parses HOST:PORT or [IPv6]:PORT. Pure. */
 export function parseAuthority(authority: string): Address | undefined {
-  const [, v6, name, digits] = /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
-  const host = v6 ?? name;
+  const [, v6, hostname, digits] = /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
+  const host = v6 ?? hostname;
   const port = Number(digits);
   return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };
 }

@@ -29,30 +29,30 @@ export class ViewingNetwork {
   readonly #hosts = new Map<string, Host>();
 
   /** Makes a simulated host's listener reachable on this network too. */
-  offer(name: string, options: ListenOptions): void {
-    const host = this.#hosts.get(name) ?? { listeners: [], missed: undefined };
-    this.#hosts.set(name, host);
+  offer(hostName: string, options: ListenOptions): void {
+    const host = this.#hosts.get(hostName) ?? { listeners: [], missed: undefined };
+    this.#hosts.set(hostName, host);
     const accept = (connection: Connection) => options.accept(dropMessagesWhilePaused(host, connection));
     host.listeners.push(this.network.listen({ ...options, accept }));
   }
 
-  pause(name: string): void {
-    const host = this.#hosts.get(name);
+  pause(hostName: string): void {
+    const host = this.#hosts.get(hostName);
     if (host !== undefined) host.missed ??= new Set();
   }
 
-  resume(name: string): void {
-    const host = this.#hosts.get(name);
+  resume(hostName: string): void {
+    const host = this.#hosts.get(hostName);
     if (host?.missed === undefined) return;
     for (const connection of host.missed) connection.close(1001, 'messages were lost during a pause');
     host.missed = undefined;
   }
 
-  crash(name: string): void {
-    this.pause(name);
-    for (const listening of this.#hosts.get(name)?.listeners ?? [])
+  crash(hostName: string): void {
+    this.pause(hostName);
+    for (const listening of this.#hosts.get(hostName)?.listeners ?? [])
       void listening.then((listener) => listener.close());
-    this.#hosts.delete(name);
+    this.#hosts.delete(hostName);
   }
 }
 

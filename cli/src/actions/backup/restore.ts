@@ -12,7 +12,7 @@ import {
   openFile,
   writeAtomically,
 } from '../../features/backup/files.adapter.js';
-import { type Backup, backupName, loadBackup, planRestore } from '../../features/backup/plan.js';
+import { type Backup, describeBackup, loadBackup, planRestore } from '../../features/backup/plan.js';
 import { RunningClusterDriver } from '../../features/backup/running-site.js';
 import { backupPath } from '../../features/backup/sources.js';
 import { runRestore } from '../../features/backup/steps.js';
@@ -34,14 +34,14 @@ export interface RestoreOptions {
 export async function restore(
   host: CommandHost,
   dataDirectory: string,
-  name: string,
+  fileName: string,
   options: RestoreOptions,
 ): Promise<void> {
-  const file = await openFile(backupPath(host, name));
+  const file = await openFile(backupPath(host, fileName));
   try {
     const backup = await loadBackup(host.world, file);
     if (options.volumes === true && backup.archive.manifest?.withVolumes !== true)
-      throw new UsageError(`${name} contains no volume data, because it was made without --volumes`);
+      throw new UsageError(`${fileName} contains no volume data, because it was made without --volumes`);
     const known = await chosenCluster(host.world, dataDirectory);
     if (known === undefined) await stageForFirstStart(host, { dataDirectory, file, backup }, options);
     // A restore does not wait for the lock, because it would overwrite the result of the other command.
@@ -71,11 +71,11 @@ async function restoreInto(
   await confirm(
     host,
     options,
-    `Replace all objects of the cluster in ${where} with ${backupName(backup)}? Later changes will be lost.`,
+    `Replace all objects of the cluster in ${where} with ${describeBackup(backup)}? Later changes will be lost.`,
   );
   const lock = isClusterRunning ? undefined : await lockForRestore(host, cluster.dataDirectory);
   const facts = {
-    name: backupName(backup),
+    name: describeBackup(backup),
     isOfThisVersion: backup.archive.manifest?.version === host.version,
     minors: plan.minors,
   };
@@ -95,7 +95,7 @@ async function restoreInto(
     await driver.close();
     await lock?.release();
   }
-  terminal.print(`restored ${backupName(backup)}`);
+  terminal.print(`restored ${describeBackup(backup)}`);
   if (!isClusterRunning) terminal.progress("run 'kubelab up' to start the cluster");
 }
 
@@ -128,7 +128,7 @@ async function stageForFirstStart(
   await confirm(
     host,
     options,
-    `There is no cluster in ${dataDirectory}. Create a new one there from ${backupName(backup)}?`,
+    `There is no cluster in ${dataDirectory}. Create a new one there from ${describeBackup(backup)}?`,
   );
   await world.disk.makeDirectory(dataDirectory);
   const lock = await lockForRestore(host, dataDirectory);
@@ -140,6 +140,6 @@ async function stageForFirstStart(
   } finally {
     await lock.release();
   }
-  terminal.print(`${backupName(backup)} is in ${dataDirectory}`);
+  terminal.print(`${describeBackup(backup)} is in ${dataDirectory}`);
   terminal.progress("run 'kubelab up', with any options, to start a new cluster from it");
 }

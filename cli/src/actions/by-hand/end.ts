@@ -13,11 +13,11 @@ export async function end(
   host: CommandHost,
   directory: string,
   action: 'kill' | 'stop',
-  names: readonly string[],
+  componentNames: readonly string[],
 ): Promise<void> {
   const cluster = await requireByHand(host, directory);
-  for (const name of names) requireInstance(cluster, name);
-  const running = (await componentProcesses(directory)).filter(({ name }) => names.includes(name));
+  for (const name of componentNames) requireInstance(cluster, name);
+  const running = (await componentProcesses(directory)).filter(({ name }) => componentNames.includes(name));
   const inPod = running.find(({ isInPod }) => isInPod);
   if (action === 'stop' && inPod !== undefined)
     throw new UsageError(
@@ -26,7 +26,7 @@ export async function end(
   await Promise.all(
     running.map((target) => terminateProcess(host.world, target, action === 'kill' ? 0 : stopGraceMs)),
   );
-  for (const name of new Set(names)) {
+  for (const name of new Set(componentNames)) {
     const target = running.find((candidate) => candidate.name === name);
     const restartNote = target?.isInPod ? `restarting it is up to ${firstNode}` : 'nothing restarts it';
     const message = `${name} (pid ${target?.pid}) was ${action === 'kill' ? 'killed' : 'stopped'}; ${restartNote}`;

@@ -28,9 +28,9 @@ const pollMs = 100;
  * Implements `kubelab by-hand start`. Starts the components one after the other, each as a process that
  * outlives this command.
  */
-export async function start(host: CommandHost, directory: string, names: readonly string[]): Promise<void> {
+export async function start(host: CommandHost, directory: string, componentNames: readonly string[]): Promise<void> {
   const cluster = await requireByHand(host, directory);
-  for (const instance of names.map((name) => requireInstance(cluster, name)))
+  for (const instance of componentNames.map((name) => requireInstance(cluster, name)))
     await startComponent(host, await requireByHand(host, directory), instance);
 }
 

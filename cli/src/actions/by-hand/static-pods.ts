@@ -64,14 +64,14 @@ export function staticPodOf(cluster: ClusterOptions, instance: Instance): Pod {
 export async function makeStatic(
   host: CommandHost,
   directory: string,
-  names: readonly string[] | 'all',
+  componentNames: readonly string[] | 'all',
 ): Promise<void> {
   const { world, terminal } = host;
   const cluster = await requireByHand(host, directory);
   const instances =
-    names === 'all'
+    componentNames === 'all'
       ? addedInstances(cluster).filter(({ description }) => controlPlaneKinds.includes(description.kind))
-      : names.map((name) => requireInstance(cluster, name));
+      : componentNames.map((name) => requireInstance(cluster, name));
   const facts = await observeMachine(host, cluster);
   const obstacle = staticPodProblem(
     facts,

@@ -143,12 +143,12 @@ export function createSlowStartReporter(): (status: ClusterStatus, overload?: st
   let before = '';
   let hasAdvised = false;
   return (status, overload) => {
-    const names = status.components.flatMap(({ ready, name }) => (ready ? [] : name)).join(', ');
-    if (names === '' || hasAdvised) return [];
-    if (overload !== undefined) return [`kubelab is starting slowly: ${overload}. Waiting for ${names}`];
-    hasAdvised = names === before;
-    before = names;
-    return hasAdvised ? waitingLines(status) : [`kubelab is still starting; waiting for ${names}`];
+    const pendingNames = status.components.flatMap(({ ready, name }) => (ready ? [] : name)).join(', ');
+    if (pendingNames === '' || hasAdvised) return [];
+    if (overload !== undefined) return [`kubelab is starting slowly: ${overload}. Waiting for ${pendingNames}`];
+    hasAdvised = pendingNames === before;
+    before = pendingNames;
+    return hasAdvised ? waitingLines(status) : [`kubelab is still starting; waiting for ${pendingNames}`];
   };
 }
 
@@ -158,9 +158,9 @@ function waitingLines({ components: all }: ClusterStatus): string[] {
   // Components are listed in dependency order, so the first one that is stuck is the likely cause.
   const cause = waiting.find(({ state }) => state !== 'starting') ?? waiting[0];
   if (cause === undefined) return [];
-  const names = waiting.map(({ name, state }) => `${name} (${state})`).join(', ');
+  const pendingNames = waiting.map(({ name, state }) => `${name} (${state})`).join(', ');
   return [
-    `kubelab has made no progress for ${reportIntervalMs / 1_000} s; still waiting for: ${names}`,
+    `kubelab has made no progress for ${reportIntervalMs / 1_000} s; still waiting for: ${pendingNames}`,
     ...remediesOf(all),
     `Check the logs first: docker compose logs ${cause.name}`,
   ];

@@ -60,12 +60,12 @@ export async function applyFlags(
   test: FailoverTest,
   { only, report }: FailoverFlags,
 ): Promise<FailoverTest> {
-  const names: readonly string[] = [...new Set(test.cases.flatMap(({ name, id }) => [name, id]))];
-  const wanted = only?.split(',') ?? names;
-  const unknown = wanted.find((name) => !names.includes(name));
+  const caseNames: readonly string[] = [...new Set(test.cases.flatMap(({ name, id }) => [name, id]))];
+  const wanted = only?.split(',') ?? caseNames;
+  const unknown = wanted.find((name) => !caseNames.includes(name));
   if (unknown !== undefined)
     throw new UsageError(
-      `--only: this test has no '${unknown}'; it has ${names.join(', ')}`,
+      `--only: this test has no '${unknown}'; it has ${caseNames.join(', ')}`,
       exitCodes.invalid,
     );
   if (report !== undefined) await host.world.disk.makeDirectory(host.resolvePath(report));

@@ -16,8 +16,8 @@ export async function which(
   targets: readonly string[],
 ): Promise<void> {
   try {
-    const names = await Promise.all(targets.map((target) => namesOf(host, dataDirectory, target)));
-    for (const name of new Set(names.flat())) host.terminal.print(name);
+    const componentNames = await Promise.all(targets.map((target) => namesOf(host, dataDirectory, target)));
+    for (const name of new Set(componentNames.flat())) host.terminal.print(name);
   } catch (error) {
     if (host.terminal.columns === undefined) host.terminal.print('no-such-component');
     throw error;
@@ -27,8 +27,8 @@ export async function which(
 async function namesOf(host: CommandHost, dataDirectory: string, target: string): Promise<string[]> {
   if (!isTarget(target)) throw new UsageError(`'${target}' is not ${targetForms}`, 2);
   const { components } = await clusterStatus(host, await clusterOf(host, dataDirectory));
-  const names = resolveTargets(target, components);
-  if (names.length > 0) return names;
+  const componentNames = resolveTargets(target, components);
+  if (componentNames.length > 0) return componentNames;
   throw new UsageError(
     roleOf(target) === undefined
       ? `this cluster has no ${target}; 'kubelab status' lists its components`

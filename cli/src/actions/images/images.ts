@@ -54,14 +54,14 @@ export async function loadImageFile(
   { file, name }: { readonly file: string; readonly name?: string },
 ): Promise<void> {
   const path = file === '-' ? standardInput : host.resolvePath(file);
-  const names = await withImages(host, dataDirectory, async (images) => {
+  const imageNames = await withImages(host, dataDirectory, async (images) => {
     if (file !== '-' && !(await host.world.disk.exists(path)))
       throw new UsageError(
         `there is no file '${file}'; to load an image from Docker: docker save ${shellQuote(file)} | ${commandName(host) ?? 'kubelab'} image load -`,
       );
     return images.load(await openImageFile(path), name);
   });
-  for (const loaded of names) host.terminal.print(`Loaded image: ${familiarName(loaded)}`);
+  for (const loaded of imageNames) host.terminal.print(`Loaded image: ${familiarName(loaded)}`);
 }
 
 /** Fetches an image before pods need it. Uses the credentials of `docker login`, if there are any. */
@@ -100,8 +100,8 @@ async function showProgress(images: ImageManager, line: LiveLine): Promise<void>
 export async function removeImages(
   host: CommandHost,
   dataDirectory: string,
-  names: readonly string[],
+  imageNames: readonly string[],
 ): Promise<void> {
-  const removed = await withImages(host, dataDirectory, (images) => images.remove(names));
+  const removed = await withImages(host, dataDirectory, (images) => images.remove(imageNames));
   for (const name of removed) host.terminal.print(`Removed image: ${familiarName(name)}`);
 }

@@ -29,7 +29,7 @@ export async function logs(host: CommandHost, dataDirectory: string, options: Lo
   const namespace = await chosenNamespace(host, dataDirectory, options.namespace);
   const filter = buildLogFilter(options, host.world.clock.nowMs(), namespace);
   const { cluster } = await clusterOf(host, dataDirectory);
-  const names = components(cluster).map(({ name }) => name);
+  const componentNames = components(cluster).map(({ name }) => name);
   await withHistory(
     host,
     dataDirectory,
@@ -37,7 +37,7 @@ export async function logs(host: CommandHost, dataDirectory: string, options: Lo
       printLogs(host, (query) => history.query<LogResponse>('logs', query), {
         ...options,
         filter,
-        components: names,
+        components: componentNames,
       }),
     waitWhileBusy,
   );

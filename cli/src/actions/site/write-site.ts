@@ -121,10 +121,10 @@ async function missingFolders(disk: Disk, folder: string): Promise<string[]> {
 }
 
 async function removeEarlierAssets(disk: Disk, folder: string): Promise<void> {
-  const names = await disk.list(folder);
-  if (!names.includes(assetList)) return;
+  const fileNames = await disk.list(folder);
+  if (!fileNames.includes(assetList)) return;
   const earlier = new Set((await readUserFile(disk, join(folder, assetList))).split(/\r?\n/));
-  for (const name of names) if (earlier.has(name)) await disk.remove(join(folder, name));
+  for (const name of fileNames) if (earlier.has(name)) await disk.remove(join(folder, name));
 }
 
 /**
@@ -132,10 +132,10 @@ async function removeEarlierAssets(disk: Disk, folder: string): Promise<void> {
  * ignored.
  */
 async function requireSiteFolder(disk: Disk, folder: string): Promise<void> {
-  const names = (await disk.exists(folder)) ? await disk.list(folder) : [];
-  if (names.every((name) => name.startsWith('.'))) return;
+  const fileNames = (await disk.exists(folder)) ? await disk.list(folder) : [];
+  if (fileNames.every((name) => name.startsWith('.'))) return;
   if (
-    names.includes('index.html') &&
+    fileNames.includes('index.html') &&
     Buffer.from(await disk.readFile(join(folder, 'index.html'))).includes(marker)
   )
     return;

@@ -4,7 +4,7 @@ import { connectionMatches, unrecordedConnectionsHint } from '../../features/tra
 import { matches, type TraceFilter } from '../../features/trace/message-filter.js';
 import { SeenMessageKinds } from '../../features/trace/passing-messages.js';
 import { isTraffic } from '../../features/trace/pod-traffic.js';
-import { RoutineMessages, routineName } from '../../features/trace/routine-messages.js';
+import { RoutineMessages, routineDescription } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { BodyPrinter, formatRecord } from './message-lines.js';
 
@@ -81,7 +81,7 @@ export class TraceMerger {
     if (about?.kind.kind === 'Service')
       return `no connection${follow ? ' yet' : ''}. ${unrecordedConnectionsHint}`;
     if (this.#hidden || this.#pending.length > 0)
-      return follow ? 'no other messages yet' : `there were only ${routineName}; --all shows them`;
+      return follow ? 'no other messages yet' : `there were only ${routineDescription}; --all shows them`;
     return `no message matches${follow ? ' yet' : ''}; ${this.#seenMessages.hint(this.#filter)}`;
   }
 

@@ -5,7 +5,7 @@ import { readFeed } from '../../features/trace/component-feed.js';
 import { LiveMessages } from '../../features/trace/live-messages.js';
 import { hidesRoutine, type TraceFilter } from '../../features/trace/message-filter.js';
 import { parseMessageRecords } from '../../features/trace/message-records.js';
-import { routineName } from '../../features/trace/routine-messages.js';
+import { routineDescription } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { settleMs, type TraceMerger } from './merger.js';
 
@@ -41,16 +41,16 @@ export async function followMessages(
   // Lifts the listener limit, because the streams of all components share this signal.
   setMaxListeners(0, stop.signal);
   host.onInterrupt(async () => stop.abort());
-  if (hidesRoutine(filter)) terminal.progress(`${routineName} are hidden; --all shows them`);
+  if (hidesRoutine(filter)) terminal.progress(`${routineDescription} are hidden; --all shows them`);
   const targets = components(known.cluster).map(({ name, listen }) => ({
     name,
     client: dialWire(context, { addresses: [listen], tls: known.tls, to: name }),
   }));
-  const names = targets.map(({ name }) => name);
-  const live = new LiveMessages(names);
+  const componentNames = targets.map(({ name }) => name);
+  const live = new LiveMessages(componentNames);
   const feed = {
     method: 'debug.messages',
-    contentsOf: filter.bodies ? names : undefined,
+    contentsOf: filter.bodies ? componentNames : undefined,
     sinceMs: clock.nowMs(),
     signal: stop.signal,
   };

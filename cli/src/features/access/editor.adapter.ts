@@ -7,12 +7,12 @@ import { withCleanUp } from '../../host/signals.adapter.js';
  * Opens `text` in `KUBE_EDITOR` or `EDITOR` for the built-in `kubectl edit`, and returns the edited content.
  * Only the user can read the temporary file, because it may hold a Secret.
  */
-export async function editInTerminal(host: CommandHost, name: string, text: string): Promise<Uint8Array> {
+export async function editInTerminal(host: CommandHost, fileName: string, text: string): Promise<Uint8Array> {
   const { env, world } = host;
   const isWindows = host.platform === 'win32';
   const editor = env.KUBE_EDITOR || env.EDITOR || (isWindows ? 'notepad' : 'vi');
   const folder = host.resolvePath(`${env.TMPDIR || env.TEMP || '/tmp'}/kubectl-edit-${world.random.uuid()}`);
-  const path = `${folder}/${name}`;
+  const path = `${folder}/${fileName}`;
   const defined = Object.entries(env).flatMap(([key, value]) => (value === undefined ? [] : [[key, value]]));
   const [shell, args] = isWindows
     ? ['cmd', ['/c', ...editor.split(' '), path]]

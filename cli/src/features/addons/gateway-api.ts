@@ -58,8 +58,8 @@ async function fetchBody(http: Http, url: URL): Promise<Uint8Array> {
 }
 
 /** Returns the named CRDs among the objects of a user's file. Throws UsageError if one is absent. */
-export function selectCrds(objects: readonly KubeObject[], names: readonly string[]): KubeObject[] {
-  return names.map((name) => {
+export function selectCrds(objects: readonly KubeObject[], crdNames: readonly string[]): KubeObject[] {
+  return crdNames.map((name) => {
     const crd = objects.find((object) => isCrd(object) && object.metadata.name === name);
     if (crd === undefined) throw new UsageError(`the file does not contain the CRD ${name}. ${remedy}`);
     return crd;

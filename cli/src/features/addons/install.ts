@@ -24,11 +24,11 @@ const reportAfterMs = 2_000;
  */
 export async function loadMissingCrds(host: CommandHost, client: Client, file: string | undefined) {
   const { items } = await client.for(crdKind).list();
-  const names = gatewayCrdNames.filter((name) => !items.some(({ metadata }) => metadata.name === name));
-  if (file !== undefined) return selectCrds(await readManifestFile(host, file), names);
+  const missingNames = gatewayCrdNames.filter((name) => !items.some(({ metadata }) => metadata.name === name));
+  if (file !== undefined) return selectCrds(await readManifestFile(host, file), missingNames);
   const http = createHttp({ proxies: proxySettings(host.env) });
   try {
-    const downloads = Promise.all(names.map((name) => downloadCrd(http, name)));
+    const downloads = Promise.all(missingNames.map((name) => downloadCrd(http, name)));
     return (await withWaitNotice(host, 'the Gateway API CRDs', downloads)).flat();
   } finally {
     http.close();

@@ -51,13 +51,13 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
   editObjects<Service>(keys, 'core/services/', (service) => {
     const { metadata, spec } = service;
     if (spec === undefined || parseIp(spec.clusterIP ?? '') === undefined) return undefined;
-    const name = `${metadata.namespace}/${metadata.name}`;
+    const serviceKey = `${metadata.namespace}/${metadata.name}`;
     const before = spec.clusterIPs ?? [spec.clusterIP ?? ''];
     const after = before.map((address) => {
       const next = isStillValid(address) ? address : remapAddress(ranges, address);
       if (next === undefined)
         throw new UsageError(
-          `the Service ${name} has the address ${address}, but this cluster lacks that IP family. Restore into a cluster started with 'kubelab up --runtime namespace --ip-families ipv4,ipv6'`,
+          `the Service ${serviceKey} has the address ${address}, but this cluster lacks that IP family. Restore into a cluster started with 'kubelab up --runtime namespace --ip-families ipv4,ipv6'`,
         );
       if (taken.has(next))
         throw new UsageError(`the addresses of the backup's Services do not fit into ${network.serviceCidr}`);
@@ -67,7 +67,7 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     if (before.every(isStillValid)) return undefined;
     count += 1;
     for (const address of before) keys.delete(`${allocationPrefix}${address}`);
-    for (const address of after) keys.put(`${allocationPrefix}${address}`, name);
+    for (const address of after) keys.put(`${allocationPrefix}${address}`, serviceKey);
     Object.assign(spec, { clusterIP: after[0], clusterIPs: after });
     moveLoadBalancer(service, balancers);
     return undefined;

@@ -13,9 +13,9 @@ export const storedMinorVersion = (keys: BackupKeys, name = 'the backup'): numbe
   minorInRecord(name, keys.list('/kubelab/format')[0]?.value);
 
 export const isFromOtherCluster = (keys: BackupKeys, caPem: string): boolean =>
-  listStoredObjects<ConfigMap>(keys, 'core/configmaps/').some((configMap) => namesOtherCa(configMap, caPem));
+  listStoredObjects<ConfigMap>(keys, 'core/configmaps/').some((configMap) => containsOtherCa(configMap, caPem));
 
-const namesOtherCa = ({ metadata, data }: ConfigMap, caPem: string) =>
+const containsOtherCa = ({ metadata, data }: ConfigMap, caPem: string) =>
   metadata.name === rootCaName && data?.['ca.crt'] !== caPem;
 
 /**
@@ -58,7 +58,7 @@ export function adaptToTarget(keys: BackupKeys, target: RestoreTarget): string[]
 function adaptCa(keys: BackupKeys, { caPem }: RestoreTarget): boolean {
   let hasOtherCa = false;
   editObjects<ConfigMap>(keys, 'core/configmaps/', (configMap) => {
-    if (!namesOtherCa(configMap, caPem)) return undefined;
+    if (!containsOtherCa(configMap, caPem)) return undefined;
     hasOtherCa = true;
     configMap.data = { 'ca.crt': caPem };
     return undefined;

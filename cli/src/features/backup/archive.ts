@@ -10,7 +10,7 @@ import { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError 
 import type { OpenFile } from './files.adapter.js';
 
 const format = 1;
-const names = {
+const entryNames = {
   manifest: 'backup.json',
   snapshot: 'snapshot.db',
   gaps: 'gaps.txt',
@@ -62,7 +62,7 @@ function headerOf(path: string, sizeBytes: number, mtimeSeconds: number): Buffer
 
 function trailerOf(digest: string): Buffer {
   const text = Buffer.from(`${digest}\n`);
-  return Buffer.concat([headerOf(names.checksum, text.length, 0), text], trailerBytes);
+  return Buffer.concat([headerOf(entryNames.checksum, text.length, 0), text], trailerBytes);
 }
 
 export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uint8Array> {
@@ -77,8 +77,8 @@ export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uin
 async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent): AsyncGenerator<Uint8Array> {
   const text = Buffer.from(encodeDocument(format, manifest, 2));
   const seconds = Date.parse(manifest.created) / 1_000;
-  yield Buffer.concat([headerOf(names.manifest, text.length, seconds), text, padding(text.length)]);
-  yield headerOf(names.snapshot, snapshot.bytes, seconds);
+  yield Buffer.concat([headerOf(entryNames.manifest, text.length, seconds), text, padding(text.length)]);
+  yield headerOf(entryNames.snapshot, snapshot.bytes, seconds);
   yield* snapshot.chunks;
   yield padding(snapshot.bytes);
   yield* volumes;
@@ -88,7 +88,7 @@ async function* entriesOf({ manifest, snapshot, volumes, gaps }: ArchiveContent)
       .join(''),
   );
   if (lines.length > 0)
-    yield Buffer.concat([headerOf(names.gaps, lines.length, seconds), lines, padding(lines.length)]);
+    yield Buffer.concat([headerOf(entryNames.gaps, lines.length, seconds), lines, padding(lines.length)]);
 }
 
 /** Reads and checks the whole file, except for the content of its snapshot. Rejects with UsageError. */
@@ -104,7 +104,7 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
         volumes: new Map(),
         gaps: [],
       };
-    if (!head.toString('latin1').startsWith(`${names.manifest}\0`))
+    if (!head.toString('latin1').startsWith(`${entryNames.manifest}\0`))
       throw new UsageError(`${path} is neither a kubelab backup nor an etcdctl snapshot`);
     const manifest = await readManifest(file);
     await verifyChecksum(file);
@@ -137,7 +137,7 @@ async function readManifest(file: OpenFile): Promise<BackupManifest> {
   for await (const part of readTar(readChunks(file, { from: 0, to: file.bytes }))) {
     if (Buffer.isBuffer(part)) parts.push(part);
     else if (sizeBytes !== undefined) break;
-    else if (part.sizeBytes > manifestBytesMax) throw new TarError(`${names.manifest} is too large`);
+    else if (part.sizeBytes > manifestBytesMax) throw new TarError(`${entryNames.manifest} is too large`);
     else sizeBytes = part.sizeBytes;
   }
   const { version, created, withVolumes } = decodeDocument(
@@ -146,14 +146,14 @@ async function readManifest(file: OpenFile): Promise<BackupManifest> {
     format,
   );
   if (typeof version !== 'string' || typeof created !== 'string' || Number.isNaN(Date.parse(created)))
-    throw new TarError(`${names.manifest} lacks the version or the time`);
+    throw new TarError(`${entryNames.manifest} lacks the version or the time`);
   return { version, created: new Date(created).toISOString(), withVolumes: withVolumes === true };
 }
 
 async function verifyChecksum(file: OpenFile): Promise<void> {
   const to = Math.max(0, file.bytes - trailerBytes);
   const trailer = Buffer.from(await file.read(to, trailerBytes));
-  if (!trailer.toString('latin1').startsWith(`${names.checksum}\0`))
+  if (!trailer.toString('latin1').startsWith(`${entryNames.checksum}\0`))
     throw new TarError('it does not end with its checksum, so it may be truncated');
   const hash = createHash('sha256');
   for await (const chunk of readChunks(file, { from: 0, to })) hash.update(chunk);
@@ -174,11 +174,11 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
     // Only entry headers matter here. The first entry is the manifest, which has already been read.
     if (Buffer.isBuffer(part) || from === 0) continue;
     if (snapshot === undefined) {
-      if (part.path !== names.snapshot) break;
+      if (part.path !== entryNames.snapshot) break;
       snapshot = { from: position, to: position + part.sizeBytes };
       continue;
     }
-    if (part.path === names.gaps && part.sizeBytes <= gapsBytesMax) {
+    if (part.path === entryNames.gaps && part.sizeBytes <= gapsBytesMax) {
       gaps = Buffer.from(await file.read(position, part.sizeBytes))
         .toString()
         .trimEnd()
@@ -197,7 +197,7 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
     current.order.take(part);
     current.span.to = position + part.sizeBytes + padding(part.sizeBytes).length;
   }
-  if (snapshot === undefined) throw new TarError(`its second entry is not ${names.snapshot}`);
+  if (snapshot === undefined) throw new TarError(`its second entry is not ${entryNames.snapshot}`);
   if (position !== file.bytes - trailerBytes) throw new TarError('it has extra data after its entries');
   const volumes = new Map([...spans].map(([volume, span]) => [volume, () => readChunks(file, span)]));
   return { snapshot: snapshotAt(file, snapshot), volumes, gaps };

@@ -4,7 +4,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { interruptible, uninterrupted } from '../../host/signals.adapter.js';
 import { storedMinorVersion } from './adapt.js';
 import { openFile } from './files.adapter.js';
-import { backupName, loadBackup, type PlanOptions, planRestore } from './plan.js';
+import { describeBackup, loadBackup, type PlanOptions, planRestore } from './plan.js';
 import { runRestore } from './steps.js';
 import { stoppedClusterDriver } from './stopped-site.js';
 
@@ -27,7 +27,7 @@ export async function restoreAtStart(host: CommandHost, path: string, options: P
         runRestore(world, driver, plan, { progress: terminal.progress, interrupted }),
       ),
     );
-    terminal.progress(`restored ${backupName(backup)}`);
+    terminal.progress(`restored ${describeBackup(backup)}`);
   } finally {
     await file.close();
   }

@@ -33,7 +33,7 @@ export async function loadBackup(world: World, file: OpenFile): Promise<Backup> 
 }
 
 /** Describes the backup for messages, for example `the backup of 2026-12-26 23:10:05 UTC`. */
-export function backupName({ archive: { manifest }, keys }: Backup): string {
+export function describeBackup({ archive: { manifest }, keys }: Backup): string {
   if (manifest === undefined) return `the snapshot of revision ${keys.revision}`;
   return `the backup of ${manifest.created.slice(0, 19).replace('T', ' ')} UTC`;
 }

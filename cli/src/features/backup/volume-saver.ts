@@ -49,9 +49,9 @@ export class VolumeSaver {
     for (const volume of volumes) yield* this.#entriesOf(volume);
     if (volumes.length === 0) return;
     const staying = (await this.#source.present()).filter((volume) => !isBeingDeleted(volume));
-    const names = new Set(staying.map(({ metadata }) => metadata.name));
+    const remainingNames = new Set(staying.map(({ metadata }) => metadata.name));
     for (const volume of volumes)
-      if (!isBeingDeleted(volume) && !names.has(volume.metadata.name))
+      if (!isBeingDeleted(volume) && !remainingNames.has(volume.metadata.name))
         this.gaps.add(`${titleOf(volume)}: it was deleted during the backup, so its data may be missing`);
   }
 

@@ -106,9 +106,9 @@ export async function findTakenPort(
 /** Maps each certificate's name to its problem, or to undefined if it is valid. */
 async function certificateDefects({ world }: CommandHost, cluster: ClusterOptions) {
   const { pki } = clusterPaths(cluster.dataDirectory);
-  const names = (await world.disk.exists(pki)) ? await world.disk.list(pki) : [];
+  const fileNames = (await world.disk.exists(pki)) ? await world.disk.list(pki) : [];
   const files = new Map<string, string>();
-  for (const name of names.filter((file) => /\.(crt|key|pub)$/.test(file)))
+  for (const name of fileNames.filter((file) => /\.(crt|key|pub)$/.test(file)))
     files.set(name, new TextDecoder().decode(await world.disk.readFile(`${pki}/${name}`)));
   return new Map(
     certificatesOf(completeCluster(cluster)).map((request) => {

@@ -47,8 +47,8 @@ export function requireInstance(cluster: ClusterOptions, name: string): Instance
   const all = possibleInstances(cluster);
   const match = all.find((instance) => instance.name === name);
   if (match !== undefined) return match;
-  const names = all.map((instance) => instance.name).join(', ');
-  throw new UsageError(`unknown component '${name}'; choose from: ${names}`, 2);
+  const validNames = all.map((instance) => instance.name).join(', ');
+  throw new UsageError(`unknown component '${name}'; choose from: ${validNames}`, 2);
 }
 
 export function withInstance(

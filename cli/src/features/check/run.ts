@@ -157,8 +157,8 @@ export class Check {
     const { supervisor, members } = this.#dependencies;
     const { components } = await supervisor.status();
     const leader = components.find(({ kind, role }) => kind === 'etcd-raft' && role === 'leader');
-    const names = members.map(({ name }) => name);
-    const bound = bindFault(planned, names, leader?.name);
+    const memberNames = members.map(({ name }) => name);
+    const bound = bindFault(planned, memberNames, leader?.name);
     if (bound === undefined) return;
     const { fault, what } = bound;
     const { kind, forMs } = planned;

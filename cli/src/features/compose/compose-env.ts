@@ -56,7 +56,7 @@ export function findEnvSetting(text: string, name: string): { value: string; lin
  */
 export function envAddition(text: string, separator: string, present: readonly string[]): string {
   const setting = findEnvSetting(text, 'COMPOSE_FILE');
-  const existingDefaults = defaultFiles.flatMap((names) => names.find((name) => present.includes(name)) ?? []);
+  const existingDefaults = defaultFiles.flatMap((candidates) => candidates.find((name) => present.includes(name)) ?? []);
   const extended = (files: string) => withTopologyFile(files, separator, topologyFileExpression);
   // Recomputes a line that kubelab wrote for the main file alone: the user may have added an override file.
   const isDefault = setting === undefined || ['', extended(existingDefaults[0] ?? '')].includes(setting.value);

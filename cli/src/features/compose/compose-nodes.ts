@@ -102,8 +102,8 @@ export function fieldsOnMachine(node: number, { name, description }: Instance, v
   if (description.kind !== 'kubelet') return shared;
   // The variables get a prefix, which kubelet.sh removes. An empty HTTPS_PROXY here would override the proxy
   // in ~/.docker/config.json.
-  const names = proxyVariables.flatMap((variable) => [variable, variable.toLowerCase()]);
-  const proxies = names.map((variable) => [`SHELL_${variable}`, `\${${variable}:-}`]);
+  const proxyNames = proxyVariables.flatMap((variable) => [variable, variable.toLowerCase()]);
+  const proxies = proxyNames.map((variable) => [`SHELL_${variable}`, `\${${variable}:-}`]);
   return {
     ...shared,
     entrypoint: [

@@ -34,8 +34,8 @@ export async function readPendingWork(
   const path = pendingWorkPath(hostFolder);
   if (!(await disk.exists(path))) return undefined;
   const { start, remove } = decodeDocument(path, await disk.readFile(path), 1);
-  const names = (list: unknown) => String(list).match(/[a-z][a-z-]*-\d+/g) ?? [];
-  return { start: names(start), remove: names(remove) };
+  const parseServiceNames = (list: unknown) => String(list).match(/[a-z][a-z-]*-\d+/g) ?? [];
+  return { start: parseServiceNames(start), remove: parseServiceNames(remove) };
 }
 
 export function writePendingWork(

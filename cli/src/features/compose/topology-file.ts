@@ -35,11 +35,11 @@ export const serviceNames = (topology: Topology): string[] =>
 /** Returns the services that Compose knows from a compose file and the text of its topology file. */
 export function parseTopologyServices(file: FileTopology, text: string): TopologyServices {
   const listed = (key: string) => new RegExp(`^x-${key}: \\[(.*)\\]\\r?$`, 'm').exec(text)?.[1];
-  const names = (list: string | undefined) => list?.match(/[a-z][a-z-]*-\d+/g) ?? [];
+  const parseNames = (list: string | undefined) => list?.match(/[a-z][a-z-]*-\d+/g) ?? [];
   const active = listed('active');
   return {
-    active: active === undefined ? serviceNames(topologyOfFile(file)) : names(active),
-    removed: names(listed('removed')),
+    active: active === undefined ? serviceNames(topologyOfFile(file)) : parseNames(active),
+    removed: parseNames(listed('removed')),
   };
 }
 

@@ -2,16 +2,16 @@ import { UsageError } from '@kubelab/terminal';
 import type { ApiserverFlag, Warn } from './contract.js';
 import type { GoFlags } from './go-flags.js';
 
-const names = (text: string): string[] => text.split(/\s+/);
+const splitWords = (text: string): string[] => text.split(/\s+/);
 
 // The plugins that `kube-apiserver --help` of Kubernetes 1.34 lists.
-const onByDefault = names(`NamespaceLifecycle LimitRanger ServiceAccount TaintNodesByCondition PodSecurity
+const onByDefault = splitWords(`NamespaceLifecycle LimitRanger ServiceAccount TaintNodesByCondition PodSecurity
   Priority DefaultTolerationSeconds DefaultStorageClass StorageObjectInUseProtection RuntimeClass
   PersistentVolumeClaimResize CertificateApproval CertificateSigning CertificateSubjectRestriction
   DefaultIngressClass MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy
   ValidatingAdmissionWebhook ResourceQuota ClusterTrustBundleAttest PodTopologyLabels PodResizeValidator`);
-const offByDefault = names('AlwaysAdmit NodeRestriction OwnerReferencesPermissionEnforcement');
-const missingInKubelab = names(`AlwaysDeny AlwaysPullImages DenyServiceExternalIPs
+const offByDefault = splitWords('AlwaysAdmit NodeRestriction OwnerReferencesPermissionEnforcement');
+const missingInKubelab = splitWords(`AlwaysDeny AlwaysPullImages DenyServiceExternalIPs
   EventRateLimit ExtendedResourceToleration ImagePolicyWebhook LimitPodHardAntiAffinityTopology
   NamespaceAutoProvision NamespaceExists PodNodeSelector PodTolerationRestriction`);
 

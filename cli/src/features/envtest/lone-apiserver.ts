@@ -6,7 +6,7 @@ import { createInProcessNetwork, identityOf, type World } from '@kubelab/world';
 import type { ApiserverSettings } from './apiserver-flags.js';
 import type { Server } from './contract.js';
 
-const name = 'apiserver-0';
+const instanceName = 'apiserver-0';
 const readyPollMs = 2;
 
 export interface ApiserverDependencies {
@@ -32,17 +32,17 @@ export async function startStandaloneApiserver(
   const tls = { ...certificate, caPem: certificate.certPem, identity: identityOf(certificate.certPem) };
   const config: ApiserverConfig = {
     ...settings.config,
-    name,
+    name: instanceName,
     tls,
     secureTls: { ...tls, caPem: clientCaPem || tls.caPem },
     serveSecure,
     extraObjects: 'none',
-    listen: { host: name, port: 0 },
+    listen: { host: instanceName, port: 0 },
     links: createLinks(),
     debug: {},
     telemetry: createTelemetry({
       component: 'apiserver',
-      instance: name,
+      instance: instanceName,
       world,
       level: logLevel,
       destination: { write: writeLog },

@@ -34,15 +34,15 @@ async function readControllers(text: string): Promise<Pick<Components, 'controll
   if (text === 'all' || text === 'none') return { controllers: text === 'all', scheduler: text === 'all' };
   const { controllers } = await import('@kubelab/controller-manager');
   const known = ['scheduler', ...controllers.map(({ name }) => name)].sort();
-  const names = text.split(',').map((name) => name.trim());
-  const unknown = names.find((name) => !known.includes(name));
+  const requestedNames = text.split(',').map((name) => name.trim());
+  const unknown = requestedNames.find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw new UsageError(
       `KUBELAB_ENVTEST_CONTROLLERS has '${unknown}'; it takes all, none, or a list of: ${known.join(', ')}`,
       2,
     );
   return {
-    controllers: names.filter((name) => name !== 'scheduler'),
-    scheduler: names.includes('scheduler'),
+    controllers: requestedNames.filter((name) => name !== 'scheduler'),
+    scheduler: requestedNames.includes('scheduler'),
   };
 }

@@ -41,19 +41,19 @@ function withInstances<T extends TopologyOptions>(
   const numbers = resizedNumbers(cluster, kind, wanted.length).sort((a, b) => a - b);
   const hasState = kind === 'etcd-raft' || kind === 'kubelet';
   const leaving = hasState ? before.filter((number) => !numbers.includes(number)) : [];
-  const name = (number: number) => nameOf(descriptionOf(kind), number);
+  const instanceName = (number: number) => nameOf(descriptionOf(kind), number);
   let next = withNumbers(cluster, kind, [...numbers, ...leaving]);
-  for (const number of leaving) next = withPhase(next, name(number), 'leaving');
+  for (const number of leaving) next = withPhase(next, instanceName(number), 'leaving');
   for (const [index, number] of numbers.entries()) {
-    const [old = {}, settings = {}] = [cluster.own?.[name(number)], wanted[index]];
+    const [old = {}, settings = {}] = [cluster.own?.[instanceName(number)], wanted[index]];
     const joins =
       kind === 'kubelet'
         ? [old, settings].some(({ labels, taints }) => labels !== undefined || taints !== undefined)
         : kind === 'etcd-raft' && hasRun && !before.includes(number);
     const phase = old.phase ?? (joins ? 'joining' : undefined);
     next = withPhase(
-      withSettings(next, name(number), old.joins ? { ...settings, joins: true } : settings),
-      name(number),
+      withSettings(next, instanceName(number), old.joins ? { ...settings, joins: true } : settings),
+      instanceName(number),
       phase,
     );
   }

@@ -24,14 +24,14 @@ function isRolloutHistory(difference: Difference): boolean {
 export class Baseline {
   readonly stages: readonly Stage[];
   readonly runs: readonly Run[];
-  readonly names: StableNames;
+  readonly stableNames: StableNames;
   readonly #ignores: readonly IgnoreRule[];
   readonly #checkpoints = new Map<number, Checkpoint[]>();
 
   constructor(stages: readonly Stage[], runs: readonly Run[], ignores: readonly IgnoreRule[]) {
     this.stages = stages;
     this.runs = runs;
-    this.names = new StableNames(runs[0]?.entries, runs[1]?.entries);
+    this.stableNames = new StableNames(runs[0]?.entries, runs[1]?.entries);
     this.#ignores = ignores;
   }
 
@@ -111,7 +111,7 @@ export class Baseline {
   }
 
   #checkpoint(entries: readonly Entry[], step: number): Checkpoint {
-    const stateAt = (stageStep: number) => new State(entries, stageStep, this.names, this.#ignores);
+    const stateAt = (stageStep: number) => new State(entries, stageStep, this.stableNames, this.#ignores);
     return { now: stateAt(step), before: stateAt(step - 1) };
   }
 }

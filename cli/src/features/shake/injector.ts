@@ -18,7 +18,7 @@ export interface InjectorDependencies {
   readonly user: string;
   readonly recorder: Recorder;
   readonly operator: Operator;
-  readonly names: StableNames;
+  readonly stableNames: StableNames;
   /** Resources that the operator must be watching before it can count as settled. */
   readonly awaited: Set<string>;
 }
@@ -139,7 +139,7 @@ export class Injector {
       this.#isDue() &&
       'trigger' in plan &&
       plan.trigger.action === action &&
-      plan.trigger.object === this.#dependencies.names.label(target)
+      plan.trigger.object === this.#dependencies.stableNames.label(target)
     );
   }
 

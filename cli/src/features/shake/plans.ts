@@ -37,13 +37,13 @@ export function triggersOf(
   entries: readonly Entry[],
   step: number,
   entryType: 'write' | 'event',
-  names: StableNames,
+  stableNames: StableNames,
 ): Trigger[] {
   const counts = new Map<string, number>();
   return entries.flatMap((entry) => {
     if (entry.step !== step || entry.is !== entryType || (entry.is === 'write' && !entry.hadEffect))
       return [];
-    const object = names.label(entry.target);
+    const object = stableNames.label(entry.target);
     const key = `${entry.action} ${object}`;
     const occurrence = (counts.get(key) ?? 0) + 1;
     counts.set(key, occurrence);
@@ -52,8 +52,8 @@ export function triggersOf(
 }
 
 function plansOfStage(baseline: Baseline, entries: readonly Entry[], step: number): Plan[] {
-  const writes = triggersOf(entries, step, 'write', baseline.names);
-  const events = triggersOf(entries, step, 'event', baseline.names);
+  const writes = triggersOf(entries, step, 'write', baseline.stableNames);
+  const events = triggersOf(entries, step, 'event', baseline.stableNames);
   if (step === 0 && writes.length === 0) return [];
   const resources = [...new Set(events.map(({ object }) => object.split('/')[0] ?? ''))];
   const plans: Plan[] = [
@@ -87,13 +87,13 @@ function plansForUndoneChanges(
   return inputs
     .filter((input) => input.step === step)
     .flatMap(({ target }): Plan[] => {
-      const label = baseline.names.label(target);
+      const label = baseline.stableNames.label(target);
       const trigger = events.find(({ object }) => object === label);
       const isDeleted = baseline.state(step)?.counts(label).existence === 0;
       const until = inputs.find(
         (later) =>
           later.step > step &&
-          baseline.names.label(later.target) === label &&
+          baseline.stableNames.label(later.target) === label &&
           (isDeleted || baseline.isRestored(label, { step, until: later.step })),
       )?.step;
       if (trigger === undefined || until === undefined) return [];

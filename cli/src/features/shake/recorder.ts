@@ -158,9 +158,9 @@ export class Recorder {
   }
 
   /** Describes the busiest object of a stage that does not settle. */
-  unrest(names: StableNames): Difference {
+  unrest(stableNames: StableNames): Difference {
     const [busiest] = [...this.#repeats.values()].sort((a, b) => b.count - a.count);
-    const object = busiest === undefined ? '' : names.label(busiest.target);
+    const object = busiest === undefined ? '' : stableNames.label(busiest.target);
     const cause =
       busiest === undefined
         ? 'it keeps sending new requests'

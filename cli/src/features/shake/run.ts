@@ -120,7 +120,7 @@ class ScenarioRun {
         user: settings.identity.user,
         recorder: this.#recorder,
         operator,
-        names: baseline.names,
+        stableNames: baseline.stableNames,
         awaited: this.#awaited,
       });
   }
@@ -339,7 +339,7 @@ class ScenarioRun {
   #failIfUnsettled(sinceMs: number): void {
     const isActive = this.#idleMs === 0 && this.#startingSinceMs === undefined;
     if (isActive && this.#nowMs() - sinceMs > this.#settings.timeoutMs)
-      throw new Differs([this.#recorder.unrest(this.#baseline.names)]);
+      throw new Differs([this.#recorder.unrest(this.#baseline.stableNames)]);
   }
 
   /**
@@ -350,7 +350,7 @@ class ScenarioRun {
     await this.#settings.world.timers.sleep(tickMs);
     this.#settings.signal.throwIfAborted();
     this.#stopped.signal.throwIfAborted();
-    if (this.#recorder.isRunaway) throw new Differs([this.#recorder.unrest(this.#baseline.names)]);
+    if (this.#recorder.isRunaway) throw new Differs([this.#recorder.unrest(this.#baseline.stableNames)]);
     this.#releaseFault();
     await this.#supervise();
     const { activity, changes, step } = this.#recorder;

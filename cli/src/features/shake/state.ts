@@ -39,13 +39,13 @@ export class State {
   readonly #generatedNames: RegExp | undefined;
   readonly #ignores: readonly IgnoreRule[];
 
-  constructor(entries: readonly Entry[], step: number, names: StableNames, ignores: readonly IgnoreRule[]) {
+  constructor(entries: readonly Entry[], step: number, stableNames: StableNames, ignores: readonly IgnoreRule[]) {
     this.#ignores = ignores;
     const generated = new Set<string>();
     for (const entry of entries) {
       if (entry.is !== 'change' || entry.step > step) continue;
-      this.#count(names.labelWithOwner(entry.target), entry);
-      const label = names.label(entry.target);
+      this.#count(stableNames.labelWithOwner(entry.target), entry);
+      const label = stableNames.label(entry.target);
       this.#addPlaceholders(label, entry);
       if (isGenerated(label)) generated.add(entry.target.name);
     }

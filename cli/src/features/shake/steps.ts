@@ -25,8 +25,8 @@ export function stepOperations(tools: ApplyTools, step: Step): (() => Promise<Ob
       await applyAll(tools, [{ object, file: undefined }]);
       return identityOf(await kindOf(client, object), object.metadata);
     });
-  const names = step.do === 'delete' ? step.targets : step.do === 'patch' ? [step.target] : [];
-  return names.map((name) => async () => {
+  const targetNames = step.do === 'delete' ? step.targets : step.do === 'patch' ? [step.target] : [];
+  return targetNames.map((name) => async () => {
     const { kind, target } = await resolveTarget(client, name);
     if (step.do === 'patch')
       await client.for(kind).patch(target, 'merge', step.merge, { fieldManager: 'kubelab' });

@@ -80,8 +80,8 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
     ? undefined
     : await history?.query<ChangeList>('changes', { name });
   const change = recorded?.changes.findLast(({ group, resource, kind, namespace }) => {
-    const names = [resource, kind.toLowerCase()].flatMap((short) => [short, `${short}.${group}`]);
-    return names.includes(word.toLowerCase()) && ['', options.namespace].includes(namespace);
+    const kindAliases = [resource, kind.toLowerCase()].flatMap((short) => [short, `${short}.${group}`]);
+    return kindAliases.includes(word.toLowerCase()) && ['', options.namespace].includes(namespace);
   });
   if (change !== undefined) {
     const { group, resource, namespace, kind } = change;

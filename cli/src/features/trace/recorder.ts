@@ -73,13 +73,13 @@ interface RecorderOptions {
  */
 export class Recorder {
   readonly #options: RecorderOptions;
-  readonly #names: ReadonlySet<string>;
+  readonly #componentNames: ReadonlySet<string>;
   readonly #counts = { message: 0, span: 0, status: 0, raft: 0, fault: 0, note: 0 };
   #pending: RecordingEntry[] = [];
 
   constructor(options: RecorderOptions) {
     this.#options = options;
-    this.#names = new Set(options.specs.map(({ name }) => name));
+    this.#componentNames = new Set(options.specs.map(({ name }) => name));
   }
 
   readers(): Promise<void>[] {
@@ -153,7 +153,7 @@ export class Recorder {
   #addMessages(head: unknown): number {
     const all = parseMessageRecords(head);
     for (const message of all) {
-      if (message.direction === 'send' || !this.#names.has(message.from))
+      if (message.direction === 'send' || !this.#componentNames.has(message.from))
         this.add({ t: this.#offsetOf(message.timeMs), message });
     }
     return Math.max(0, ...all.map(({ timeMs }) => timeMs));

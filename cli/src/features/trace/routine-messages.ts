@@ -3,7 +3,7 @@ import { isRoutineMessage } from '@kubelab/telemetry/contents';
 import { hidesRoutine, type TraceFilter } from './message-filter.js';
 
 /** Names the hidden routine messages in help texts and messages. */
-export const routineName = "leases, heartbeats, health checks and kubelab's own requests";
+export const routineDescription = "leases, heartbeats, health checks and kubelab's own requests";
 
 /**
  * kubelab's commands (`kubelab`, `kubelab-trace`) and history-0 only observe the cluster, so their messages

@@ -93,9 +93,9 @@ export function isSameChange(a: ObjectChange, b: ObjectChange): boolean {
 
 async function backendPods(evidence: LiveEvidence, target: Target): Promise<Pod[]> {
   const ingress = await get(evidence, 'Ingress', target);
-  const names = new Set(ingress && backendsOf(ingress).map(({ name }) => name));
+  const serviceNames = new Set(ingress && backendsOf(ingress).map(({ name }) => name));
   return (
-    await Promise.all([...names].map((name) => podsOf(evidence, { ...target, kind: 'Service', name })))
+    await Promise.all([...serviceNames].map((name) => podsOf(evidence, { ...target, kind: 'Service', name })))
   ).flat();
 }
 

@@ -76,11 +76,11 @@ export function separates(
 /** Returns the index of the node's group, or -1 if that is unknown. */
 function sideOf(groups: readonly (readonly string[])[], node: Node | undefined): number {
   if (node === undefined || groups.flat().some((name) => name.startsWith('node-of/'))) return -1;
-  const names = [
+  const nodeAliases = [
     node.metadata.name,
     'kubelet',
     `zone=${node.metadata.labels?.['topology.kubernetes.io/zone']}`,
   ];
-  const named = groups.findIndex((group) => group.some((name) => names.includes(name)));
+  const named = groups.findIndex((group) => group.some((name) => nodeAliases.includes(name)));
   return named >= 0 ? named : groups.findIndex((group) => group.includes('*'));
 }

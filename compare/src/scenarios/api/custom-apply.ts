@@ -5,8 +5,8 @@ import type { Scenario } from '../../contract.js';
 import { anySchema, crds, named, things } from './custom.js';
 import { script } from './script.js';
 
-const version = (name: string, properties: string) =>
-  `{name: ${name}, served: true, storage: ${name === 'v1'}, schema: {openAPIV3Schema: {type: object,
+const version = (versionName: string, properties: string) =>
+  `{name: ${versionName}, served: true, storage: ${versionName === 'v1'}, schema: {openAPIV3Schema: {type: object,
           properties: {spec: {type: object, properties: {size: {type: integer}, ${properties}}}}}}}`;
 const ports = (key: string) =>
   `ports: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [${key}], items: {type:
@@ -14,8 +14,8 @@ const ports = (key: string) =>
 const tags = (type: string) =>
   `tags: {type: object, x-kubernetes-map-type: ${type}, additionalProperties: {type: string}}`;
 /** Returns the start of an APPLY step. The caller appends more fields and the object's closing brace. */
-const apply = (manager: string, name = 'v1') =>
-  `APPLY $NS.io/${name}/things/a?fieldManager=${manager} {apiVersion: $NS.io/${name}, kind: Thing,
+const apply = (manager: string, versionName = 'v1') =>
+  `APPLY $NS.io/${versionName}/things/a?fieldManager=${manager} {apiVersion: $NS.io/${versionName}, kind: Thing,
           metadata: {name: a}`;
 
 const versionDivergence =

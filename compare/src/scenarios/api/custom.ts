@@ -5,11 +5,11 @@ import type { Scenario } from '../../contract.js';
 import { script } from './script.js';
 
 export const crds = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
-const names = 'names: {plural: things, kind: Thing}';
+const crdNames = 'names: {plural: things, kind: Thing}';
 /**
  * The start of a CRD for the test kind Thing. The caller appends the versions and the spec's closing brace.
  */
-export const named = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${names}`;
+export const named = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${crdNames}`;
 const anyObject = '{type: object, x-kubernetes-preserve-unknown-fields: true}';
 export const anySchema = `schema: {openAPIV3Schema: ${anyObject}}`;
 export const things = '$NS.io/v1/things';

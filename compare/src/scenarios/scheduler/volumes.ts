@@ -148,9 +148,9 @@ export const volumeScenarios: readonly Scenario[] = [
       for (const [name, labels] of Object.entries(labelsByName))
         await session.create(volume(name, {}, { labels }));
       await session.settle();
-      const names = Object.keys(labelsByName);
-      await bind(session, ...names.map((name) => claim(name, { volumeName: `fast-${name}` })));
-      await schedule(session, ...names.map((name) => pod(name, mounting(name))));
+      const volumeNames = Object.keys(labelsByName);
+      await bind(session, ...volumeNames.map((name) => claim(name, { volumeName: `fast-${name}` })));
+      await schedule(session, ...volumeNames.map((name) => pod(name, mounting(name))));
       await session.snapshot('decided');
     },
   },

@@ -6,7 +6,7 @@ import { head } from './parts.js';
 import { register, withWebhook } from './webhooks.js';
 
 /** The stable and beta metrics of kube-apiserver, without those that docs/reference/differences.md names. */
-const names = [
+const metricNames = [
   ...['controller', 'step', 'webhook'].map(
     (part) => `apiserver_admission_${part}_admission_duration_seconds`,
   ),
@@ -63,7 +63,7 @@ export const monitoring: Scenario = {
     await activity.run(session);
     await session.request({
       path: '/metrics',
-      select: ({ body }) => Object.fromEntries(names.map((name) => [name, shapeOf(String(body), name)])),
+      select: ({ body }) => Object.fromEntries(metricNames.map((name) => [name, shapeOf(String(body), name)])),
     });
   },
 };

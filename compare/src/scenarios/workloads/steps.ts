@@ -24,10 +24,10 @@ export async function reach(
 }
 
 /** Waits for a condition with this type or reason. */
-export function condition(session: Session, target: string, name: string): Promise<void> {
-  return session.until(`${target} is ${name}`, async () =>
+export function condition(session: Session, target: string, typeOrReason: string): Promise<void> {
+  return session.until(`${target} is ${typeOrReason}`, async () =>
     (await session.get<Job>(target))?.status?.conditions?.some(
-      ({ type, reason }) => type === name || reason === name,
+      ({ type, reason }) => type === typeOrReason || reason === typeOrReason,
     ),
   );
 }

@@ -26,10 +26,10 @@ function definitionColumn(
 }
 
 function servedVersions({ spec }: CustomResourceDefinition): string {
-  const names = spec.versions
+  const versionNames = spec.versions
     .filter(({ served }) => served)
     .map(({ name, storage }) => (storage ? `${name}(storage)` : name));
-  return names.sort().join(',');
+  return versionNames.sort().join(',');
 }
 
 function isEstablished({ status }: CustomResourceDefinition): boolean {

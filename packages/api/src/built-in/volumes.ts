@@ -13,7 +13,7 @@ import { volumeValidator } from '../validate/storage/volume.js';
 import { claimWarner, storageClassWarner, volumeWarner } from '../warnings/storage.js';
 import type { BuiltInKind } from './contract.js';
 
-const modeNames: Readonly<Record<string, string>> = {
+const modeAbbreviations: Readonly<Record<string, string>> = {
   ReadWriteOnce: 'RWO',
   ReadOnlyMany: 'ROX',
   ReadWriteMany: 'RWX',
@@ -22,13 +22,13 @@ const modeNames: Readonly<Record<string, string>> = {
 
 /** Returns abbreviations without duplicates, in Kubernetes' order: `RWO,RWX`. */
 function accessModes(modes: readonly string[] | undefined): string {
-  return Object.entries(modeNames)
+  return Object.entries(modeAbbreviations)
     .filter(([mode]) => modes?.includes(mode) === true)
     .map(([, short]) => short)
     .join(',');
 }
 
-function className({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string {
+function storageClassOf({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string {
   return metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
 }
 
@@ -50,7 +50,7 @@ export const persistentVolume: BuiltInKind = {
     column<PersistentVolume>('Claim', ({ spec }) =>
       spec?.claimRef === undefined ? '' : `${spec.claimRef.namespace ?? ''}/${spec.claimRef.name ?? ''}`,
     ),
-    column<PersistentVolume>('StorageClass', className),
+    column<PersistentVolume>('StorageClass', storageClassOf),
     column<PersistentVolume>('VolumeAttributesClass', ({ spec }) => spec?.volumeAttributesClassName ?? unset),
     column<PersistentVolume>('Reason', ({ status }) => status?.reason ?? ''),
     ageColumn,
@@ -79,7 +79,7 @@ export const persistentVolumeClaim: BuiltInKind = {
     column<PersistentVolumeClaim>('Access Modes', (object) =>
       isBound(object) ? accessModes(object.status?.accessModes) : '',
     ),
-    column<PersistentVolumeClaim>('StorageClass', className),
+    column<PersistentVolumeClaim>('StorageClass', storageClassOf),
     column<PersistentVolumeClaim>(
       'VolumeAttributesClass',
       ({ spec }) => spec?.volumeAttributesClassName ?? unset,

@@ -51,13 +51,13 @@ export function check(source: string, expr: Expr, declarations: Declarations): C
   const checker = new Checker(declarations);
   const type = checker.typeOf(expr);
   if (checker.problems.length > 0) throw new CompileError(source, checker.problems);
-  const { mapping, exprTypes, overloads, names, variables } = checker;
+  const { mapping, exprTypes, overloads, resolvedNames, variables } = checker;
   return {
     expr,
     type: mapping.resolve(type, true),
     typeOf: (part) => mapping.resolve(exprTypes.get(part) ?? types.dyn, true),
     overloadsOf: (part) => overloads.get(part) ?? [],
-    nameOf: (part) => names.get(part),
+    nameOf: (part) => resolvedNames.get(part),
     variables,
     declared: (variable) => declarations.variables.get(variable),
   };
@@ -68,7 +68,7 @@ class Checker {
   readonly problems: Problem[] = [];
   readonly exprTypes = new Map<Expr, Type>();
   readonly overloads = new Map<Expr, readonly Overload[]>();
-  readonly names = new Map<Expr, string>();
+  readonly resolvedNames = new Map<Expr, string>();
   readonly variables = new Set<string>();
   readonly #declarations: Declarations;
   /** Variables of comprehensions, the innermost last. */
@@ -146,7 +146,7 @@ class Checker {
     if (variable !== undefined) this.variables.add(name);
     const type = Object.hasOwn(typeNames, name) ? typeNames[name] : undefined;
     const found = variable ?? (type === undefined ? undefined : typeOf(type));
-    if (found !== undefined) this.names.set(expr, name);
+    if (found !== undefined) this.resolvedNames.set(expr, name);
     return found;
   }
 
@@ -198,7 +198,7 @@ class Checker {
     // `a.b.c()` calls the function a.b.c if it exists, and otherwise the member function c of a.b.
     const qualified = qualifiedName(target);
     if (qualified !== undefined && functions.has(`${qualified}.${name}`)) {
-      this.names.set(expr, `${qualified}.${name}`);
+      this.resolvedNames.set(expr, `${qualified}.${name}`);
       return this.#overload(expr, `${qualified}.${name}`, actual, false);
     }
     return this.#overload(expr, name, [this.typeOf(target), ...actual], true);

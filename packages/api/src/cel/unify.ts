@@ -109,13 +109,13 @@ function isLessSpecific(a: Type, b: Type): boolean {
 }
 
 /** Replaces the type parameters of a declaration by new ones. */
-export function instantiate(type: Type, names: Map<string, Type>, mapping: TypeBindings): Type {
+export function instantiate(type: Type, replacements: Map<string, Type>, mapping: TypeBindings): Type {
   if (type.kind === 'param') {
-    const known = names.get(type.name) ?? mapping.fresh();
-    names.set(type.name, known);
+    const known = replacements.get(type.name) ?? mapping.fresh();
+    replacements.set(type.name, known);
     return known;
   }
-  const params = type.params.map((param) => instantiate(param, names, mapping));
+  const params = type.params.map((param) => instantiate(param, replacements, mapping));
   const [first = types.dyn, second = types.dyn] = params;
   switch (type.kind) {
     case 'list':

@@ -163,8 +163,8 @@ class JsonMap extends MapValue {
 
   override *keys(): Iterable<Value> {
     const { kind, fields } = this.#type;
-    const names = kind === 'struct' ? (fields?.keys() ?? []) : Object.keys(this.#json);
-    for (const name of names) if (this.get(name) !== undefined) yield name;
+    const fieldNames = kind === 'struct' ? (fields?.keys() ?? []) : Object.keys(this.#json);
+    for (const name of fieldNames) if (this.get(name) !== undefined) yield name;
   }
 }
 

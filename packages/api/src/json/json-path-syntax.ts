@@ -25,7 +25,7 @@ export function fail(message: string): never {
 }
 
 const templateLengthMax = 65_536;
-const name = String.raw`(?:\\.?|[^ \t\r\n.,[\]$@{}\\])*`;
+const namePattern = String.raw`(?:\\.?|[^ \t\r\n.,[\]$@{}\\])*`;
 const letter = String.raw`[\p{L}\p{Nd}_]`;
 const quoted = String.raw`"(?:[^"\n]|(?<=\\)")*(?<!\\)"|'(?:[^'\n]|(?<=\\)')*(?<!\\)'`;
 const sticky = (source: string) => new RegExp(source, 'uy');
@@ -44,15 +44,15 @@ const kubernetesRules: readonly Rule[] = [
   [/\[/y, () => fail('unterminated array')],
   [/\.\.[ $@]*\.\./y, () => fail('invalid multiple recursive descent')],
   [
-    sticky(String.raw`\.\.(${letter}${name})?`),
+    sticky(String.raw`\.\.(${letter}${namePattern})?`),
     (text) => [{ is: 'descendants' }, ...(text ? [field(text)] : [])],
   ],
-  [sticky(String.raw`\.(${name})`), (text) => [field(text)]],
+  [sticky(String.raw`\.(${namePattern})`), (text) => [field(text)]],
   [sticky(`(${quoted})`), (text) => [{ is: 'constant', value: unquoted(text) }]],
   [/["']/y, () => fail('unterminated quoted string')],
   [/([-+\d][\d.]*)/y, number],
   [
-    sticky(`(${letter}${name})`),
+    sticky(`(${letter}${namePattern})`),
     (word) => [
       /^(true|false)$/.test(word) ? { is: 'constant', value: word === 'true' } : { is: 'word', name: word },
     ],

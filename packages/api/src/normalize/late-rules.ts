@@ -38,10 +38,10 @@ function defaultRule(type: string, name: string, fallback: (value: JsonObject) =
 
 function dropImageVolumes(spec: Partial<PodSpec>): void {
   const { volumes = [], containers = [], initContainers = [] } = spec;
-  const names = new Set(volumes.filter(({ image }) => image).map(({ name }) => name));
+  const imageVolumeNames = new Set(volumes.filter(({ image }) => image).map(({ name }) => name));
   spec.volumes = volumes.filter(({ image }) => !image);
   for (const container of [...initContainers, ...containers])
-    container.volumeMounts = (container.volumeMounts ?? []).filter(({ name }) => !names.has(name));
+    container.volumeMounts = (container.volumeMounts ?? []).filter(({ name }) => !imageVolumeNames.has(name));
 }
 
 const typeRules: readonly TypeRule[] = [

@@ -256,9 +256,9 @@ export function pathText(path: readonly string[]): string {
     .join('');
 }
 
-export function without(object: JsonObject, names: ReadonlySet<string>): JsonObject {
+export function without(object: JsonObject, omittedNames: ReadonlySet<string>): JsonObject {
   const rest: JsonObject = {};
-  for (const name in object) if (!names.has(name)) setField(rest, name, object[name]);
+  for (const name in object) if (!omittedNames.has(name)) setField(rest, name, object[name]);
   return rest;
 }
 

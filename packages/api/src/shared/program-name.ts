@@ -1,4 +1,4 @@
-const names: ReadonlyMap<string, string> = new Map([
+const programNames: ReadonlyMap<string, string> = new Map([
   ['apiserver', 'kube-apiserver'],
   ['controller-manager', 'kube-controller-manager'],
   ['scheduler', 'kube-scheduler'],
@@ -8,5 +8,5 @@ const names: ReadonlyMap<string, string> = new Map([
 
 /** Kubernetes' name for a component. It is the User-Agent's prefix, and thus the default field manager. */
 export function programName(component: string): string {
-  return names.get(component) ?? component;
+  return programNames.get(component) ?? component;
 }

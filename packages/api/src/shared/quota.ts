@@ -234,11 +234,11 @@ export function mutableScopeFields(kind: KindInfo, object: KubeObject): unknown 
 
 function selectsClass(
   { operator, values = [] }: ScopedResourceSelectorRequirement,
-  names: readonly string[],
+  classNames: readonly string[],
 ): boolean {
-  if (names.length === 0) return operator === 'DoesNotExist' || operator === 'NotIn';
+  if (classNames.length === 0) return operator === 'DoesNotExist' || operator === 'NotIn';
   if (operator === 'Exists' || operator === 'DoesNotExist') return operator === 'Exists';
-  return names.some((name) => values.includes(name) === (operator === 'In'));
+  return classNames.some((name) => values.includes(name) === (operator === 'In'));
 }
 
 function podInScope(scope: ScopedResourceSelectorRequirement, spec: PodSpec): boolean {
@@ -279,10 +279,10 @@ const requiredInContainers: Readonly<Record<string, readonly ['requests' | 'limi
 };
 
 /** Returns `must specify limits.cpu for: a,b; ...`, or undefined if nothing is missing. */
-export function missingResourcesMessage(names: readonly string[], pod: Pod): string | undefined {
+export function missingResourcesMessage(resourceNames: readonly string[], pod: Pod): string | undefined {
   if (pod.spec !== undefined && hasPodLevelResources(pod.spec)) return undefined;
   const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
-  const missing = [...names].sort().flatMap((name) => {
+  const missing = [...resourceNames].sort().flatMap((name) => {
     const rule = requiredInContainers[name];
     if (rule === undefined) return [];
     const [list, resource] = rule;

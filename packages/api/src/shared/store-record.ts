@@ -17,11 +17,11 @@ export function storeRecord(minor: number): string {
 
 /**
  * Returns the Kubernetes minor version in the record. Throws NewerFormatError if the record's format is newer
- * than this release supports. `name` appears in the error message.
+ * than this release supports. `storeName` appears in the error message.
  */
-export function minorInRecord(name: string, value: Uint8Array | undefined): number {
+export function minorInRecord(storeName: string, value: Uint8Array | undefined): number {
   try {
-    const minor = value && decodeDocument(name, value, format).kubernetesMinor;
+    const minor = value && decodeDocument(storeName, value, format).kubernetesMinor;
     return typeof minor === 'number' ? minor : oldestVersion.minor;
   } catch (error) {
     // A corrupt record must not stop the cluster, so the oldest supported version is assumed.

@@ -9,9 +9,9 @@ import type { Format } from './formats.js';
  */
 export interface Validator<T extends KubeObject> {
   /** The format of `metadata.name`. Defaults to a DNS subdomain. */
-  readonly name?: Format;
+  readonly nameFormat?: Format;
   /** Returns the format of `metadata.name`, if the format depends on the object or the Kubernetes version. */
-  nameOf?(object: Cursor<T>): Format;
+  nameFormatOf?(object: Cursor<T>): Format;
   /** Whether to reject non-standard finalizers that have no domain prefix.  */
   readonly strictFinalizers?: boolean;
   /** Checks a new object, or one that replaces `old`. */

@@ -259,8 +259,8 @@ export class Cursor<T> {
       this.invalid(detail ?? `must be between ${min} and ${max}, inclusive`);
   }
 
-  nonNegative(...names: readonly (keyof T & string)[]): void {
-    for (const name of names) this.given(name)?.atLeast(0);
+  nonNegative(...fieldNames: readonly (keyof T & string)[]): void {
+    for (const name of fieldNames) this.given(name)?.atLeast(0);
   }
 
   immutable(old: unknown, detail = 'field is immutable'): void {

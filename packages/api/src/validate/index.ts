@@ -62,7 +62,7 @@ function builtInErrors(
   const stored = (version: KubeObject) => (storedAs === undefined ? version : toStored(kind, version));
   const root = Cursor.root(stored(object), schema, cluster);
   const metadata = new Cursor(object.metadata, metadataType, undefined, root.errors).reportedAt('metadata');
-  checkMetadata(metadata, validator.nameOf?.(root) ?? validator.name ?? dnsSubdomain);
+  checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? dnsSubdomain);
   if (validator.strictFinalizers)
     for (const name of metadata.each('finalizers')) name.format(qualifiedFinalizer);
   if (old === undefined) validator.check?.(root, undefined);

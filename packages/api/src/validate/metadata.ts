@@ -8,9 +8,9 @@ export type StringMap = Record<string, string>;
 const annotationsBytesMax = 256 * 1024;
 const builtInFinalizers = ['kubernetes', 'orphan', 'foregroundDeletion'];
 
-export function checkMetadata(metadata: Cursor<ObjectMeta>, name: Format): void {
-  metadata.given('generateName')?.format(asPrefix(name));
-  metadata.need('name', 'name or generateName is required')?.format(name);
+export function checkMetadata(metadata: Cursor<ObjectMeta>, nameFormat: Format): void {
+  metadata.given('generateName')?.format(asPrefix(nameFormat));
+  metadata.need('name', 'name or generateName is required')?.format(nameFormat);
   metadata.nonNegative('generation');
   checkLabelsAndAnnotations(metadata);
   metadata.given('ownerReferences')?.check(checkOwners);

@@ -78,12 +78,12 @@ function podAffinityWarnings(affinity: Cursor<Affinity>): string[] {
 }
 
 function* duplicateWarnings(spec: Cursor<PodSpec>): Iterable<string> {
-  const [addresses, names] = [new Set(), new Set()];
+  const [addresses, seenNames] = [new Set(), new Set()];
   for (const ip of spec.each('hostAliases').map((alias) => alias.at('ip')))
     if (repeats(addresses, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;
   const secrets = spec.each('imagePullSecrets').map((secret) => secret.at('name'));
   for (const name of secrets)
-    if (repeats(names, name.text)) yield `${name.path}: duplicate name "${name.text}"`;
+    if (repeats(seenNames, name.text)) yield `${name.path}: duplicate name "${name.text}"`;
   for (const name of secrets) if (name.text === '') yield `${name.path}: invalid empty name ""`;
 }
 
@@ -107,10 +107,10 @@ function* profileWarnings(
 }
 
 function* variableWarnings(container: Cursor<Container>): Iterable<string> {
-  const names = new Set();
+  const seenNames = new Set();
   for (const variable of container.each('env')) {
     const { name, value = '' } = variable.fields;
-    if (!repeats(names, name)) continue;
+    if (!repeats(seenNames, name)) continue;
     const extendsItself = value.includes(`$(${name})`) && value !== `$(${name})`;
     if (!extendsItself)
       yield `${variable.path}: hides previous definition of "${name}", which may be dropped when using apply`;

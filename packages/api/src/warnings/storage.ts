@@ -37,9 +37,9 @@ export function sourceWarnings(volume: Cursor<object>): string[] {
 
 export function fractionWarnings(
   amounts: Cursor<StringMap>,
-  names = ['memory', 'ephemeral-storage'],
+  resourceNames = ['memory', 'ephemeral-storage'],
 ): string[] {
-  return names
+  return resourceNames
     .filter((name) => isFractional(amounts.value?.[name] ?? '0'))
     .map(
       (name) =>

@@ -166,10 +166,10 @@ t.test('an update owns the fields that it changes, and removed fields lose their
 t.test('each item of a map list belongs to the manager that applied it', async (t) => {
   const first = apply(deploymentKind, 'one', undefined, deployment(containers({ name: 'a', image: 'a' })));
   const both = apply(deploymentKind, 'two', first, deployment(containers({ name: 'b', image: 'b' })));
-  const names = (object: KubeObject) => JSON.stringify(object.spec).match(/"name":"\w"/g);
-  t.strictSame(names(both), ['"name":"a"', '"name":"b"']);
+  const containerNamesOf = (object: KubeObject) => JSON.stringify(object.spec).match(/"name":"\w"/g);
+  t.strictSame(containerNamesOf(both), ['"name":"a"', '"name":"b"']);
   const afterRemoval = apply(deploymentKind, 'one', both, deployment({ template: { spec: {} } }));
-  t.strictSame(names(afterRemoval), ['"name":"b"']);
+  t.strictSame(containerNamesOf(afterRemoval), ['"name":"b"']);
 });
 
 t.test('an item that its first owner abandons keeps only the fields of its other owner', async (t) => {

@@ -26,9 +26,9 @@ function randomMembers(int: (max: number) => number): string[][] {
   );
 }
 
-const names = (list: readonly (readonly string[])[]) =>
+const uniqueSortedPaths = (list: readonly (readonly string[])[]) =>
   [...new Set(list.map((path) => path.join('')))].sort();
-const members = (set: FieldSet) => names(paths(set));
+const members = (set: FieldSet) => uniqueSortedPaths(paths(set));
 
 function setOf(members: readonly (readonly string[])[]): FieldSet {
   const single = (path: readonly string[]) =>
@@ -41,7 +41,7 @@ t.test('operations on field sets give the same results as on sets of paths', asy
     const int = generator(seed);
     const [left, right] = [randomMembers(int), randomMembers(int)];
     const [a, b] = [setOf(left), setOf(right)];
-    const [inA, inB] = [names(left), names(right)];
+    const [inA, inB] = [uniqueSortedPaths(left), uniqueSortedPaths(right)];
     const wanted = {
       itself: inA,
       union: [...new Set([...inA, ...inB])].sort(),
@@ -76,7 +76,7 @@ t.test('differences between two objects are listed by item and field', async (t)
   const before = pod({ name: 'a', image: '1', args: ['x'] }, { name: 'b', image: '1' });
   const after = pod({ name: 'b', image: '2' }, { name: 'a', image: '1', args: ['x', 'y'] }, { name: 'c' });
   const { changed, removed } = compareObjects(podKind.schema, before, after);
-  t.strictSame(names(paths(changed).map((path) => [pathText(path)])), [
+  t.strictSame(uniqueSortedPaths(paths(changed).map((path) => [pathText(path)])), [
     '.spec.containers[name="a"].args',
     '.spec.containers[name="b"].image',
     '.spec.containers[name="c"]',
@@ -84,7 +84,7 @@ t.test('differences between two objects are listed by item and field', async (t)
   ]);
   t.strictSame(paths(removed), []);
   t.strictSame(
-    names(
+    uniqueSortedPaths(
       paths(compareObjects(podKind.schema, before, pod({ name: 'a', image: '1' })).removed).map((p) => [
         pathText(p),
       ]),

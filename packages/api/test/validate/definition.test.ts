@@ -42,7 +42,7 @@ function validationErrors(crd: CustomResourceDefinition, old?: CustomResourceDef
   );
 }
 
-const names = { plural: 'xs', singular: 'x', kind: 'X', listKind: 'XList' };
+const validNames = { plural: 'xs', singular: 'x', kind: 'X', listKind: 'XList' };
 const version = (name: string, more: Partial<Version> = {}): Version => ({
   name,
   served: true,
@@ -89,19 +89,19 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
     ],
     [
       'has a valid kind name',
-      crdWith({ names: { ...names, kind: 'x_y' } }),
+      crdWith({ names: { ...validNames, kind: 'x_y' } }),
       [
         /^spec.names.kind: Invalid value: "x_y": may have mixed case, but should otherwise match: a DNS-1035 label/,
       ],
     ],
     [
       'has different kind and listKind',
-      crdWith({ names: { ...names, listKind: 'X' } }),
+      crdWith({ names: { ...validNames, listKind: 'X' } }),
       ['spec.names.listKind: Invalid value: "X": kind and listKind may not be the same'],
     ],
     [
       'has valid short names',
-      crdWith({ names: { ...names, shortNames: ['A'] } }),
+      crdWith({ names: { ...validNames, shortNames: ['A'] } }),
       [/^spec.names.shortNames\[0\]: Invalid value: "A": a DNS-1035 label/],
     ],
     [
@@ -176,7 +176,7 @@ t.test('an established CRD cannot change its scope or kind, or drop a stored ver
     ...crdWith(),
     status: { conditions: [{ type: 'Established', status: 'True' }], storedVersions: ['v1'] },
   };
-  const changed = { ...crdWith({ scope: 'Cluster', names: { ...names, kind: 'Y' } }), status: old.status };
+  const changed = { ...crdWith({ scope: 'Cluster', names: { ...validNames, kind: 'Y' } }), status: old.status };
   t.strictSame(validationErrors(changed, old), [
     'spec.scope: Invalid value: "Cluster": field is immutable',
     'spec.names.kind: Invalid value: "Y": field is immutable',

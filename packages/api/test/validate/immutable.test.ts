@@ -15,9 +15,9 @@ const crdSpec = {
 };
 const volume = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
 
-const kindOf = (name: string) => {
-  const kind = findResourceByName(name);
-  if (kind === undefined) throw new Error(`no kind ${name}`);
+const kindOf = (kindName: string) => {
+  const kind = findResourceByName(kindName);
+  if (kind === undefined) throw new Error(`no kind ${kindName}`);
   return kind;
 };
 
@@ -160,12 +160,12 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
   ];
 
 t.test('immutable fields', async (t) => {
-  for (const [name, before, after, expectedErrors] of updates) {
+  for (const [kindName, before, after, expectedErrors] of updates) {
     const actualErrors = findings(
-      kindOf(name),
+      kindOf(kindName),
       { metadata: { name: 'x' }, ...after },
       { metadata: { name: 'x' }, ...before },
     );
-    t.strictSame(actualErrors.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(after).slice(0, 100)}`);
+    t.strictSame(actualErrors.sort(), [...expectedErrors].sort(), `${kindName} ${JSON.stringify(after).slice(0, 100)}`);
   }
 });

@@ -31,23 +31,23 @@ const errorsOf = (kind: KindInfo, fields: object, old?: object, subresource = ''
 const shorten = (text: string) => text.replace(/ (must )?(consist|be an empty string).*/, '');
 
 t.test('validation of object names by kind', async (t) => {
-  const name = (kind: KindInfo, text: string) => findings(kind, { metadata: { name: text } }).map(shorten);
+  const nameErrors = (kind: KindInfo, text: string) => findings(kind, { metadata: { name: text } }).map(shorten);
   t.strictSame(findings(configMapKind, {}), [
     'metadata.name: Required value: name or generateName is required',
   ]);
-  t.strictSame(name(configMapKind, 'a.b'), []);
-  t.strictSame(name(configMapKind, 'A'), [
+  t.strictSame(nameErrors(configMapKind, 'a.b'), []);
+  t.strictSame(nameErrors(configMapKind, 'A'), [
     'metadata.name: Invalid value: "A": a lowercase RFC 1123 subdomain',
   ]);
-  t.strictSame(name(configMapKind, 'a'.repeat(254)), [
+  t.strictSame(nameErrors(configMapKind, 'a'.repeat(254)), [
     `metadata.name: Invalid value: "${'a'.repeat(254)}": must be no more than 253 characters`,
   ]);
-  t.strictSame(name(namespaceKind, 'a.b'), ['metadata.name: Invalid value: "a.b": must not contain dots']);
-  t.strictSame(name(roleKind, 'system:node%a/b'), [
+  t.strictSame(nameErrors(namespaceKind, 'a.b'), ['metadata.name: Invalid value: "a.b": must not contain dots']);
+  t.strictSame(nameErrors(roleKind, 'system:node%a/b'), [
     'metadata.name: Invalid value: "system:node%a/b": may not contain \'/\'',
     'metadata.name: Invalid value: "system:node%a/b": may not contain \'%\'',
   ]);
-  t.strictSame(name(roleKind, '..'), ['metadata.name: Invalid value: "..": may not be \'..\'']);
+  t.strictSame(nameErrors(roleKind, '..'), ['metadata.name: Invalid value: "..": may not be \'..\'']);
   t.match(findings(serviceKind, { metadata: { name: '1a' }, spec: { ports: [{ port: 1 }] } }), [
     /^metadata.name: Invalid value: "1a": a DNS-1035 label must consist/,
   ]);

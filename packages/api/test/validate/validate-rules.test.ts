@@ -486,15 +486,15 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ],
 ];
 
-const kindOf = (name: string) => {
-  const kind = findResourceByName(name);
-  if (kind === undefined) throw new Error(`no kind ${name}`);
+const kindOf = (resourceName: string) => {
+  const kind = findResourceByName(resourceName);
+  if (kind === undefined) throw new Error(`no kind ${resourceName}`);
   return kind;
 };
 
 t.test('objects of each kind get the expected validation errors', async (t) => {
-  for (const [name, body, expectedErrors] of cases) {
-    const errors = findings(kindOf(name), { metadata: { name: 'x' }, ...body });
-    t.strictSame(errors.sort(), [...expectedErrors].sort(), `${name} ${JSON.stringify(body).slice(0, 100)}`);
+  for (const [resourceName, body, expectedErrors] of cases) {
+    const errors = findings(kindOf(resourceName), { metadata: { name: 'x' }, ...body });
+    t.strictSame(errors.sort(), [...expectedErrors].sort(), `${resourceName} ${JSON.stringify(body).slice(0, 100)}`);
   }
 });

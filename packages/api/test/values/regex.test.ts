@@ -53,9 +53,9 @@ t.test('a trailing backslash does not slow down rejecting an unterminated charac
 });
 
 t.test('the cache of compiled patterns is limited by size', async (t) => {
-  const large = (name: number) => `^${name}.{1,1000}${'[a-z]{1,1000}'.repeat(19)}$`;
+  const large = (id: number) => `^${id}.{1,1000}${'[a-z]{1,1000}'.repeat(19)}$`;
   const first = compilePattern(large(0));
   t.equal(compilePattern(large(0)), first, 'kept');
-  for (let name = 1; name <= 12; name += 1) compilePattern(large(name));
+  for (let id = 1; id <= 12; id += 1) compilePattern(large(id));
   t.not(compilePattern(large(0)), first, 'evicted: twelve more patterns exceed the size limit');
 });

@@ -29,7 +29,7 @@ export const api: FaultType<ApiFault> = {
   kind: 'api',
   parse: parseApiFault,
   describe: describeApiFault,
-  effects: (fault, { names }) => trafficEffects(fault, names),
+  effects: (fault, { instanceNames }) => trafficEffects(fault, instanceNames),
   scope: { text: describeClients, needs: () => [trafficCarriers.api.component] },
   properties: {
     effect: { ...text('For api: the effect on each matching request.'), enum: [...apiEffects] },
@@ -190,7 +190,7 @@ function parseEffect(fields: FieldReader): EffectSettings {
 
 function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault, 'verbs'> {
   const possible = possibleVerbs(effect);
-  const verbs = fields.names('verbs', apiVerbs.length, 'verbs: [update, patch]')?.map((given) => {
+  const verbs = fields.readNames('verbs', apiVerbs.length, 'verbs: [update, patch]')?.map((given) => {
     const verb = possible.find((known) => known === given);
     if (verb !== undefined) return verb;
     const cause = effect.code === undefined ? `the effect ${effect.effect}` : `the code ${effect.code}`;

@@ -31,7 +31,7 @@ export const dns: FaultType<DnsFault> = {
         `must be a DNS server (dns-0), or dns for all of them, not ${target}`,
       );
     const delay = fields.duration('delay', { most: faultLimits.delayMsMax });
-    const names = fields.names('names', faultLimits.namesMax, 'names: [db, api.example.com]');
+    const names = fields.readNames('names', faultLimits.namesMax, 'names: [db, api.example.com]');
     const given = fields.text('answer');
     const answer = dnsAnswers.find((known) => known === given);
     if (given !== undefined && answer === undefined)

@@ -93,7 +93,7 @@ function nodeEffects(
   // The packet filter leaves the ports of the node's components open, so that the fault can be healed. Link
   // faults therefore block the messages of those components.
   const peerKinds = from === undefined ? ['apiserver', 'load-balancer'] : ['apiserver'];
-  const peers = cluster.names.filter((name) => peerKinds.includes(kindOf(name) ?? ''));
+  const peers = cluster.instanceNames.filter((name) => peerKinds.includes(kindOf(name) ?? ''));
   const block = (instance: string, to: string): Effect => ({ kind: 'link', at: instance, to, fault: { blocked: true } });
   const links = nodes
     .flatMap((node) => componentsOnNodeNetwork(cluster, node))

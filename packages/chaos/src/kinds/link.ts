@@ -26,7 +26,7 @@ export const link: FaultType<LinkFault> = {
   kind: 'link',
   parse(fields) {
     const blocked = fields.flag('blocked');
-    const messages = fields.names('messages', faultLimits.messagesMax);
+    const messages = fields.readNames('messages', faultLimits.messagesMax);
     const effects: LinkDisturbance = {
       ...fields.duration('delay', { most: faultLimits.delayMsMax }),
       ...fields.duration('jitter', { most: faultLimits.delayMsMax }),
@@ -49,7 +49,7 @@ export const link: FaultType<LinkFault> = {
   describe: (fault) => `link ${fault.from} -> ${fault.to}: ${describeDisturbance(fault)}`,
   effects({ kind, from: senders, to: receivers, durationMs, messages, ...disturbance }, cluster) {
     const ends = (end: string, field: string) =>
-      end === '*' ? cluster.names : cluster.instances(end, field);
+      end === '*' ? cluster.instanceNames : cluster.instances(end, field);
     const pairs = ends(senders, 'from').flatMap((from) =>
       ends(receivers, 'to').flatMap((to) => (from === to ? [] : { from, to })),
     );

@@ -12,9 +12,9 @@ const services: readonly { readonly service: ClusterService; readonly kind: stri
   { service: 'dns', kind: 'dns' },
 ];
 
-const ofKind = (names: readonly string[], kind: string) => names.filter((name) => kindOf(name) === kind);
+const ofKind = (instances: readonly string[], kind: string) => instances.filter((name) => kindOf(name) === kind);
 
-export const nodesAmong = (names: readonly string[]): string[] => ofKind(names, 'kubelet');
+export const nodesAmong = (instances: readonly string[]): string[] => ofKind(instances, 'kubelet');
 
 /** Returns the effects that make kubelets and kube-proxies block pod traffic between the groups. */
 export function podCuts(groups: Groups, oneWay: boolean, cluster: Resolver): Effect[] {
@@ -62,25 +62,25 @@ function separatedInstances(groups: Groups, index: number, oneWay: boolean): str
   return groups.filter((_, other) => other !== index && (!oneWay || index === 0 || other === 0)).flat();
 }
 
-function hasAllOfKind(names: readonly string[], kind: string, cluster: Resolver): boolean {
-  return ofKind(cluster.names, kind).every((name) => names.includes(name));
+function hasAllOfKind(instances: readonly string[], kind: string, cluster: Resolver): boolean {
+  return ofKind(cluster.instanceNames, kind).every((name) => instances.includes(name));
 }
 
-function rangesOf(names: readonly string[], cluster: Resolver): string[] {
-  return nodesAmong(names).flatMap((node) => {
+function rangesOf(instances: readonly string[], cluster: Resolver): string[] {
+  return nodesAmong(instances).flatMap((node) => {
     const facts = requireLookupResults(cluster).facts(node);
     return typeof facts === 'string' ? [] : facts.ranges;
   });
 }
 
 /**
- * Returns the addresses to block in order to separate pods from the instances in `names`. The API and DNS
- * each have one Service address, which is blocked only if `names` contains all instances behind it.
+ * Returns the addresses to block in order to separate pods from the instances in `instances`. The API and DNS
+ * each have one Service address, which is blocked only if `instances` contains all instances behind it.
  */
-function peersOf(names: readonly string[], cluster: Resolver): Peer[] {
-  const lost = services.filter(({ kind }) => hasAllOfKind(names, kind, cluster));
+function peersOf(instances: readonly string[], cluster: Resolver): Peer[] {
+  const lost = services.filter(({ kind }) => hasAllOfKind(instances, kind, cluster));
   return [
-    ...rangesOf(names, cluster).map((range) => ({ range })),
+    ...rangesOf(instances, cluster).map((range) => ({ range })),
     ...lost.flatMap(({ service }) => requireLookupResults(cluster).peers(service)),
   ];
 }

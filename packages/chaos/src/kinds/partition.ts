@@ -49,7 +49,7 @@ export const partition: FaultType<PartitionFault> = {
     };
   },
   describe(fault) {
-    const groups = fault.groups.map((names) => names.join(', '));
+    const groups = fault.groups.map((memberNames) => memberNames.join(', '));
     const suffix = fault.wholeNode === true ? ' (whole nodes)' : '';
     return `partition ${groups.join(fault.oneWay === true ? ' -x-> ' : ' | ')}${suffix}`;
   },
@@ -83,11 +83,11 @@ export const partition: FaultType<PartitionFault> = {
   warnings(fault, cluster) {
     const resolved = resolveGroups(fault, cluster);
     if (fault.wholeNode === true) return podCutWarnings(resolved, fault.oneWay === true, cluster);
-    const namesNode = fault.groups.flat().some((name) => (kindOf(name) ?? name) === 'kubelet');
-    return namesNode ? ['pods keep their connections: add --whole-node to cut them too'] : [];
+    const includesNode = fault.groups.flat().some((name) => (kindOf(name) ?? name) === 'kubelet');
+    return includesNode ? ['pods keep their connections: add --whole-node to cut them too'] : [];
   },
   scope: {
-    text: ({ groups }) => groups.map((names) => names.join(',')).join(' / '),
+    text: ({ groups }) => groups.map((memberNames) => memberNames.join(',')).join(' / '),
     needs: ({ groups }) => groups.flat(),
   },
   properties: {
@@ -156,8 +156,8 @@ function parseGroup(text: string): string[] {
  */
 function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: Resolver): string[][] {
   const seen = new Set<string>();
-  const takeUnassigned = (names: readonly string[]) => {
-    const members = [...new Set(names)].filter((name) => !seen.has(name));
+  const takeUnassigned = (memberNames: readonly string[]) => {
+    const members = [...new Set(memberNames)].filter((name) => !seen.has(name));
     for (const name of members) seen.add(name);
     return members;
   };
@@ -171,6 +171,6 @@ function resolveGroups({ groups, wholeNode = false }: PartitionFault, cluster: R
     takeUnassigned(nodes.flatMap((node) => componentsOn(cluster, node)));
     return [...members, ...nodeComponents];
   });
-  const rest = takeUnassigned(cluster.names.filter((name) => !isObserver(name)));
-  return named.map((names, index) => (groups[index]?.includes('*') ? [...names, ...rest] : names));
+  const rest = takeUnassigned(cluster.instanceNames.filter((name) => !isObserver(name)));
+  return named.map((memberNames, index) => (groups[index]?.includes('*') ? [...memberNames, ...rest] : memberNames));
 }

@@ -26,7 +26,7 @@ const podScope: NonNullable<FaultType<PodNetworkFault>['scope']> = {
 
 const betweenPods: Pick<FaultType<PodNetworkFault>, 'describe' | 'effects' | 'scope'> = {
   describe,
-  effects: (fault, { names }) => trafficEffects(fault, names),
+  effects: (fault, { instanceNames }) => trafficEffects(fault, instanceNames),
   scope: podScope,
 };
 
@@ -111,7 +111,7 @@ export const podLink: FaultType<PodNetworkFault> = {
     };
     const ends = { from: pin(fault.from), to: pin(fault.to) };
     if (new Set([...ends.from.uids, ...ends.to.uids]).size > 1)
-      return trafficEffects(fault, cluster.names, ends);
+      return trafficEffects(fault, cluster.instanceNames, ends);
     throw new FaultError('fault.to', `must select different pods than ${describePodSet(fault.from)}`);
   },
   properties: { reset: flag('For podLink: resets TCP connections when they send data.') },

@@ -95,8 +95,8 @@ export const processType = (kind: ProcessFault['kind']): FaultType<ProcessFault>
     const { target } = fault;
     if (selectsPods(target)) return podEffects(fault, cluster);
     const needsHealing = (kind === 'stop' || kind === 'pause') && parsePlacementTarget(target) === undefined;
-    const names = needsHealing ? cluster.healable(target) : resolveInstances(cluster, target);
-    return names.flatMap((name) => effectsAt(name, fault, cluster));
+    const instances = needsHealing ? cluster.healable(target) : resolveInstances(cluster, target);
+    return instances.flatMap((name) => effectsAt(name, fault, cluster));
   },
   warnings({ target, wholeNode, durationMs }, cluster) {
     if (kind === 'kill' && wholeNode !== true && durationMs !== undefined)
@@ -146,9 +146,9 @@ function effectsAt(
   cluster: Resolver,
 ): Effect[] {
   if (kind === 'pause' && parsePlacementTarget(target) !== undefined) requireAbility(cluster, name, 'freeze');
-  const names = wholeNode ? [...new Set([name, ...componentsOn(cluster, name)])] : [name];
-  if (kind === 'restart' || (kind === 'kill' && !wholeNode)) return names.map((at) => ({ kind, at }));
-  return names.map((at) => ({
+  const instances = wholeNode ? [...new Set([name, ...componentsOn(cluster, name)])] : [name];
+  if (kind === 'restart' || (kind === 'kill' && !wholeNode)) return instances.map((at) => ({ kind, at }));
+  return instances.map((at) => ({
     kind: kind === 'pause' ? 'asleep' : 'down',
     at,
     wholeNode: wholeNode && at === name,

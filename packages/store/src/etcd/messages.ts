@@ -280,7 +280,7 @@ export const userAddRequest = message({
   password: text(2),
   options: inner(3, () => userAddOptions),
 });
-export const name = message({ name: text(1) });
+export const nameRequest = message({ name: text(1) });
 export const userRole = message({ user: text(1), role: text(2) });
 /** Lists a user's roles, all users, or all roles. */
 export const namesResponse = message({ header: header(), names: manyTexts(2) });

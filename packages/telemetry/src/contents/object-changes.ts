@@ -31,8 +31,8 @@ export function changesOf(before: unknown, after: unknown, hideValues = false): 
     }
     const [a, b] = [fieldsOf(oldValue), fieldsOf(newValue)];
     if (b !== undefined && (a !== undefined || (oldValue === undefined && isListedByField(path, b)))) {
-      const names = new Set([...Object.keys(a ?? {}), ...Object.keys(b)]);
-      for (const name of names)
+      const fieldNames = new Set([...Object.keys(a ?? {}), ...Object.keys(b)]);
+      for (const name of fieldNames)
         if (!ignoredFields.test(name))
           visit(childPath(path, name), a?.[name] ?? undefined, b[name] ?? undefined);
     } else if (newValue === undefined) changes.push(`${label} removed`);

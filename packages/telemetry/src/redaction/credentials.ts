@@ -88,9 +88,9 @@ function credentialRanges(text: string): Range[] {
   return ranges;
 }
 
-function namedValues(text: string, names: RegExp): Range[] {
+function namedValues(text: string, namePattern: RegExp): Range[] {
   const ranges: Range[] = [];
-  for (const match of text.matchAll(names)) {
+  for (const match of text.matchAll(namePattern)) {
     if (match.index < (ranges.at(-1)?.end ?? 0) || !isCredentialName(match[1] ?? match[2] ?? '')) continue;
     const start = match.index + match[0].length;
     assignedValue.lastIndex = start;

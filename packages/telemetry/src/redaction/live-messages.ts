@@ -36,7 +36,7 @@ const visibleResources = new Map(
     'rbac.authorization.k8s.io': 'clusterrolebindings clusterroles rolebindings roles',
     'scheduling.k8s.io': 'priorityclasses',
     'storage.k8s.io': 'csinodes storageclasses',
-  }).map(([group, names]) => [group, names.split(/\s+/)]),
+  }).map(([group, resourceNames]) => [group, resourceNames.split(/\s+/)]),
 );
 
 const identityPaths =
@@ -66,9 +66,9 @@ export function withoutSecrets({ group, resource }: Resource, object: unknown, b
     if (isRecord(value)) {
       // A Secret may be sent to the wrong path, or be wrapped in another object.
       const stillShowsValues = showsValues && !(value.kind === 'Secret' && 'data' in value);
-      const names = Object.keys(value).filter((name) => name !== 'managedFields');
+      const fieldNames = Object.keys(value).filter((name) => name !== 'managedFields');
       return Object.fromEntries(
-        names.map((name) => [name, copy(value[name], [...path, name], value, stillShowsValues)]),
+        fieldNames.map((name) => [name, copy(value[name], [...path, name], value, stillShowsValues)]),
       );
     }
     if (value === null || value === undefined) return value;

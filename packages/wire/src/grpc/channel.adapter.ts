@@ -92,12 +92,12 @@ export class GrpcChannel {
     if (this.#session !== undefined && !this.#session.closed && !this.#session.destroyed)
       return this.#session;
     const target = this.#target;
-    const name = typeof target === 'string' ? target : `${target.host}:${target.port}`;
+    const targetName = typeof target === 'string' ? target : `${target.host}:${target.port}`;
     const session =
       typeof target === 'string'
         ? connect('http://localhost', { createConnection: () => socketTo(target) })
-        : connect(`http://${name}`, { createConnection: () => connectSocket(target) });
-    session.on('error', (error) => fail(grpcCode.unavailable, `${name}: ${error.message}`));
+        : connect(`http://${targetName}`, { createConnection: () => connectSocket(target) });
+    session.on('error', (error) => fail(grpcCode.unavailable, `${targetName}: ${error.message}`));
     session.on('close', () => {
       if (this.#session === session) this.#session = undefined;
     });

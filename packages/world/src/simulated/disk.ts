@@ -43,8 +43,8 @@ export class SimulatedDisk {
   /** If true, disk operations take no virtual time. */
   isInstant = false;
   readonly #kernel: Kernel;
-  #names = new Map<string, FileState>();
-  #durableNames = new Map<string, FileState>();
+  #filesByPath = new Map<string, FileState>();
+  #durableFilesByPath = new Map<string, FileState>();
   #nameChanges: NameChange[] = [];
   readonly #folders = new Set<string>(['/']);
   readonly #locks = new Map<string, { readonly holder: string }>();
@@ -60,8 +60,8 @@ export class SimulatedDisk {
     const retained = this.#nameChanges.slice(0, random.int(this.#nameChanges.length + 1));
     for (const change of retained) this.#makeDurable(change);
     this.#nameChanges = [];
-    this.#names = new Map(this.#durableNames);
-    for (const file of new Set(this.#names.values())) this.#tear(file);
+    this.#filesByPath = new Map(this.#durableFilesByPath);
+    for (const file of new Set(this.#filesByPath.values())) this.#tear(file);
   }
 
   /**
@@ -70,7 +70,7 @@ export class SimulatedDisk {
    * undefined if there is no suitable file.
    */
   rot(folder: string, selector: number): { readonly path: string; readonly position: number } | undefined {
-    const files = [...this.#names]
+    const files = [...this.#filesByPath]
       .map(([path, file]) => ({ path, file, bytes: file.synced.findLastIndex((byte) => byte !== 0) + 1 }))
       .filter(({ path, bytes }) => path.startsWith(`${folder}/`) && bytes >= rotBytesMin)
       .sort((a, b) => (a.path < b.path ? -1 : 1));
@@ -126,12 +126,12 @@ export class SimulatedDisk {
           const content = typeof data === 'string' ? new TextEncoder().encode(data) : new Uint8Array(data);
           const file = { content, synced: content.slice(), dirty: [] };
           this.#dropPendingChanges(path);
-          this.#names.set(path, file);
-          this.#durableNames.set(path, file);
+          this.#filesByPath.set(path, file);
+          this.#durableFilesByPath.set(path, file);
         }),
       list: (path) => this.#io(async () => this.#list(path)),
       exists: (path) =>
-        this.#io(async () => this.#names.has(path) || this.#folders.has(path) || this.#list(path).length > 0),
+        this.#io(async () => this.#filesByPath.has(path) || this.#folders.has(path) || this.#list(path).length > 0),
       makeDirectory: (path) => this.#io(async () => void this.#folders.add(path)),
       rename: (from, to) =>
         this.#io(async () => {
@@ -144,7 +144,7 @@ export class SimulatedDisk {
         }),
       remove: (path) =>
         this.#io(async () => {
-          for (const name of [...this.#names.keys()])
+          for (const name of [...this.#filesByPath.keys()])
             if (name === path || name.startsWith(`${path}/`)) this.#change([{ path: name, file: undefined }]);
           for (const folder of this.#folders)
             if (folder === path || folder.startsWith(`${path}/`)) this.#folders.delete(folder);
@@ -189,26 +189,26 @@ export class SimulatedDisk {
   }
 
   #file(path: string): FileState {
-    const file = this.#names.get(path);
+    const file = this.#filesByPath.get(path);
     if (file === undefined) throw new DiskError('notFound', path, `${path}: no such file`);
     return file;
   }
 
   #list(path: string): string[] {
     const prefix = `${path}/`;
-    const names = [...this.#names.keys(), ...this.#folders]
+    const childNames = [...this.#filesByPath.keys(), ...this.#folders]
       .filter((name) => name.startsWith(prefix))
       .map((name) => name.slice(prefix.length).split('/')[0] ?? '');
-    return [...new Set(names)].filter((name) => name !== '').sort();
+    return [...new Set(childNames)].filter((name) => name !== '').sort();
   }
 
   #change(change: NameChange): void {
-    applyTo(this.#names, change);
+    applyTo(this.#filesByPath, change);
     this.#nameChanges.push(change);
   }
 
   #makeDurable(change: NameChange): void {
-    applyTo(this.#durableNames, change);
+    applyTo(this.#durableFilesByPath, change);
   }
 
   /** Drops earlier pending changes of a name that has just become durable. */
@@ -219,7 +219,7 @@ export class SimulatedDisk {
   }
 
   #open(path: string, create: boolean, truncate: boolean): DiskFile {
-    if (!this.#names.has(path)) {
+    if (!this.#filesByPath.has(path)) {
       if (!create) throw new DiskError('notFound', path, `${path}: no such file`);
       this.#requireWritable(path);
       this.#change([{ path, file: { content: new Uint8Array(0), synced: new Uint8Array(0), dirty: [] } }]);
@@ -272,10 +272,10 @@ export class SimulatedDisk {
   }
 }
 
-function applyTo(names: Map<string, FileState>, change: NameChange): void {
+function applyTo(filesByPath: Map<string, FileState>, change: NameChange): void {
   for (const { path, file } of change) {
-    if (file === undefined) names.delete(path);
-    else names.set(path, file);
+    if (file === undefined) filesByPath.delete(path);
+    else filesByPath.set(path, file);
   }
 }
 

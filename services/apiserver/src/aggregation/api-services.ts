@@ -42,7 +42,7 @@ import { Extension } from './extension.js';
 import { withExtensions } from './extension-documents.js';
 import { type DialedEndpoint, ExtensionServer } from './extension-server.adapter.js';
 import { authenticationData } from './front-proxy.js';
-import { automanagedLabel, customPriority, isBuiltIn, localServices, nameOf } from './local-services.js';
+import { automanagedLabel, customPriority, isBuiltIn, localServices, apiServiceName } from './local-services.js';
 
 /** Extension servers are checked this often even if nothing changes, like in kube-aggregator. */
 const recheckMs = 30_000;
@@ -350,8 +350,8 @@ export class ApiServices {
       if (outcome.status === 'rejected' && !isReason(outcome.reason, 'AlreadyExists')) throw outcome.reason;
     const isAutoManaged = ({ metadata }: KubeObject) => metadata.labels?.[automanagedLabel] === 'true';
     const obsolete = () => {
-      const names = new Set(custom.groupVersions().map(nameOf));
-      return cache.all().filter(({ object }) => isAutoManaged(object) && !names.has(object.metadata.name));
+      const servedNames = new Set(custom.groupVersions().map(apiServiceName));
+      return cache.all().filter(({ object }) => isAutoManaged(object) && !servedNames.has(object.metadata.name));
     };
     if (obsolete().length === 0) return undefined;
     // Catches up before deleting: another apiserver may have registered a CRD that this one has not

@@ -23,8 +23,8 @@ export async function readFrontProxyFlags(
   const given = Object.values(flags).filter((path) => path !== '').length;
   if (given === 0) return undefined;
   if (given === 3) return loadTls(world, flags);
-  const names = '--requestheader-client-ca-file, --proxy-client-cert-file and --proxy-client-key-file';
-  throw new FlagError(`${names} go together: one is missing`);
+  const flagNames = '--requestheader-client-ca-file, --proxy-client-cert-file and --proxy-client-key-file';
+  throw new FlagError(`${flagNames} go together: one is missing`);
 }
 
 const usernameHeader = 'X-Remote-User';

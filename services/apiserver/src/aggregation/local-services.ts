@@ -37,10 +37,10 @@ const ownGroup = 'apiregistration.k8s.io';
 /** The priorities of custom resources. */
 export const customPriority = { group: 1_000, version: 100 };
 
-const builtIn: ReadonlySet<string> = new Set(groupVersions({ kubernetesVersion: newestVersion }).map(nameOf));
+const builtIn: ReadonlySet<string> = new Set(groupVersions({ kubernetesVersion: newestVersion }).map(apiServiceName));
 
 /** The name of the APIService of a group and version. */
-export function nameOf({ group, version }: { readonly group: string; readonly version: string }): string {
+export function apiServiceName({ group, version }: { readonly group: string; readonly version: string }): string {
   return `${version}.${group}`;
 }
 
@@ -57,13 +57,13 @@ export function localServices(served: readonly GroupVersion[]): APIService[] {
   return served
     .filter(({ group }) => group !== ownGroup)
     .map(({ group, version }) => {
-      const isCustom = !isBuiltIn(nameOf({ group, version }));
+      const isCustom = !isBuiltIn(apiServiceName({ group, version }));
       const versionPriority = versionPriorities[`${group}/${version}`] ?? versionPriorityDefault;
       return {
         apiVersion: `${ownGroup}/v1`,
         kind: 'APIService',
         metadata: {
-          name: nameOf({ group, version }),
+          name: apiServiceName({ group, version }),
           labels: { [automanagedLabel]: isCustom ? 'true' : 'onstart' },
         },
         spec: {

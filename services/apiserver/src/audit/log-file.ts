@@ -18,7 +18,7 @@ export interface Rotation {
 export class AuditLogFile implements AuditSink {
   readonly #world: Pick<World, 'disk' | 'clock'>;
   readonly #path: string;
-  readonly #name: { readonly folder: string; readonly stem: string; readonly extension: string };
+  readonly #pathParts: { readonly folder: string; readonly stem: string; readonly extension: string };
   readonly #rotation: Rotation;
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
@@ -30,12 +30,12 @@ export class AuditLogFile implements AuditSink {
     this.#path = path;
     this.#rotation = rotation;
     const [, folder = './', stem = '', extension = ''] = /^(.*[/\\])?(.*?)(\.[^.]*)?$/s.exec(path) ?? [];
-    this.#name = { folder, stem, extension };
+    this.#pathParts = { folder, stem, extension };
   }
 
   /** Rejects with DiskError if the file cannot be written. */
   async prepare(): Promise<void> {
-    await this.#world.disk.makeDirectory(this.#name.folder);
+    await this.#world.disk.makeDirectory(this.#pathParts.folder);
     await this.#append();
   }
 
@@ -70,7 +70,7 @@ export class AuditLogFile implements AuditSink {
 
   async #rotate(): Promise<void> {
     const { disk, clock } = this.#world;
-    const { folder, stem, extension } = this.#name;
+    const { folder, stem, extension } = this.#pathParts;
     const { backupsMax, ageMsMax } = this.#rotation;
     const nameAt = (ms: number) =>
       `${stem}-${new Date(Math.max(0, ms)).toISOString().slice(0, -1).replaceAll(':', '-')}${extension}`;

@@ -112,11 +112,11 @@ function splitRule(rule: PolicyRule): PolicyRule[] {
   const paths = (rule.nonResourceURLs ?? []).flatMap((url) =>
     rule.verbs.map((verb): PolicyRule => ({ nonResourceURLs: [url], verbs: [verb] })),
   );
-  const names = (rule.resourceNames ?? []).length === 0 ? [undefined] : (rule.resourceNames ?? []);
+  const resourceNames = (rule.resourceNames ?? []).length === 0 ? [undefined] : (rule.resourceNames ?? []);
   const resources = (rule.apiGroups ?? []).flatMap((group) =>
     (rule.resources ?? []).flatMap((resource) =>
       rule.verbs.flatMap((verb) =>
-        names.map((name): PolicyRule => {
+        resourceNames.map((name): PolicyRule => {
           const rule: PolicyRule = { apiGroups: [group], resources: [resource], verbs: [verb] };
           return name === undefined ? rule : { ...rule, resourceNames: [name] };
         }),
@@ -136,8 +136,8 @@ function covers(held: PolicyRule, needed: PolicyRule): boolean {
       known.endsWith('*') ? url.startsWith(known.slice(0, -1)) : known === url,
     );
   }
-  const names = held.resourceNames ?? [];
-  const namesFit = names.length === 0 || needed.resourceNames?.every((name) => names.includes(name)) === true;
+  const resourceNames = held.resourceNames ?? [];
+  const namesFit = resourceNames.length === 0 || needed.resourceNames?.every((name) => resourceNames.includes(name)) === true;
   const [resource = ''] = needed.resources ?? [];
   const subresource = resource.split('/')[1];
   const resourceFits =

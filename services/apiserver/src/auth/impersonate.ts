@@ -133,9 +133,9 @@ function valuesOf({ headers, repeated }: ApiCall, name: string): readonly string
 
 /** Keys are percent-encoded, because header names are not case-sensitive and allow few characters. */
 function extraOf(call: ApiCall): Record<string, string[]> {
-  const names = Object.keys(call.headers).filter((name) => name.startsWith(extraPrefix));
+  const headerNames = Object.keys(call.headers).filter((name) => name.startsWith(extraPrefix));
   return Object.fromEntries(
-    names.map((name) => [decoded(name.slice(extraPrefix.length)), [...valuesOf(call, name)]]),
+    headerNames.map((name) => [decoded(name.slice(extraPrefix.length)), [...valuesOf(call, name)]]),
   );
 }
 

@@ -94,9 +94,9 @@ export class Rbac {
   /** Cluster-wide bindings first, like in Kubernetes. */
   #boundTo(user: UserInfo, namespace: string): BoundSubject[] {
     const indexes = [this.#clusterIndex(), ...(namespace === '' ? [] : [this.#localIndex(namespace)])];
-    const names = [`User/${user.name}`, ...new Set(user.groups.map((group) => `Group/${group}`))];
+    const subjectKeys = [`User/${user.name}`, ...new Set(user.groups.map((group) => `Group/${group}`))];
     return indexes.flatMap((index) => {
-      const matches = names.flatMap((name) => index?.get(name) ?? []);
+      const matches = subjectKeys.flatMap((name) => index?.get(name) ?? []);
       // Remove duplicates: a binding may name both the user and their groups.
       return matches.filter(({ binding }, at) => matches.findIndex((other) => other.binding === binding) === at);
     });

@@ -43,8 +43,8 @@ function topLevel(call: ApiCall, root: 'api' | 'apis', all: readonly ServedVersi
     const serverAddressByClientCIDRs = [{ clientCIDR: '0.0.0.0/0', serverAddress: call.headers.host ?? '' }];
     return reply(call, 200, { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs }, jsonForm);
   }
-  const names = [...new Set(all.map(({ group }) => group))].filter((group) => group !== '');
-  const groups = names.map((name) => groupObject(name, all));
+  const groupNames = [...new Set(all.map(({ group }) => group))].filter((group) => group !== '');
+  const groups = groupNames.map((name) => groupObject(name, all));
   return reply(call, 200, { kind: 'APIGroupList', apiVersion: 'v1', groups }, jsonForm);
 }
 

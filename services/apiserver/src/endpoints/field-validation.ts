@@ -46,8 +46,8 @@ export function invalidPatch(why: string, badValue: unknown): ApiError {
 export function strategicPatchErrorText(decodingError: string): string {
   const match = /cannot unmarshal (\w+) .*into Go struct field .* of type (\S+)$/.exec(decodingError);
   if (match === null) return decodingError;
-  const [, type = '', name = ''] = match;
-  const wanted = goKindOf(name);
+  const [, type = '', goTypeName = ''] = match;
+  const wanted = goKindOf(goTypeName);
   const given = { array: 'slice', object: 'map', number: 'int64' }[type] ?? type;
   if (wanted === 'slice' || wanted === 'map') return `cannot restore ${wanted} from ${given}`;
   if (wanted === 'struct') return `cannot restore struct from: ${given}`;

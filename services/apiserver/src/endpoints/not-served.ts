@@ -4,9 +4,9 @@ import { jsonForm, reply, textReply } from './negotiate.js';
 
 /** The response for an unknown path: a Status below /api and built-in groups, and plain text elsewhere. */
 export function notServed(cluster: Versioned, call: ApiCall): ApiReply {
-  const [, root, name] = call.path.split('/');
+  const [, root, groupName] = call.path.split('/');
   const isResource =
-    root === 'api' || (root === 'apis' && groupVersions(cluster).some(({ group }) => group === name));
+    root === 'api' || (root === 'apis' && groupVersions(cluster).some(({ group }) => group === groupName));
   if (!isResource) return textReply(404, '404 page not found\n');
   const status = {
     kind: 'Status',

@@ -29,8 +29,8 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
 
   constructor(schemas: readonly T[]) {
     const precedence = ({ schema }: T) => schema.spec?.matchingPrecedence ?? 1_000;
-    const name = ({ schema }: T) => schema.metadata.name;
-    this.#sorted = [...schemas].sort((a, b) => precedence(a) - precedence(b) || (name(a) < name(b) ? -1 : 1));
+    const nameOf = ({ schema }: T) => schema.metadata.name;
+    this.#sorted = [...schemas].sort((a, b) => precedence(a) - precedence(b) || (nameOf(a) < nameOf(b) ? -1 : 1));
   }
 
   find(user: UserInfo, info: RequestInfo): T | undefined {

@@ -25,13 +25,13 @@ export function flowSchemaStatusController(
     );
   };
   const run = async () => {
-    const names = new Set(
+    const levelNames = new Set(
       storage
         .cache(priorityLevelKind)
         .all()
         .map(({ object }) => object.metadata.name),
     );
-    for (const { object } of storage.cache(flowSchemaKind).all()) await report(object, names);
+    for (const { object } of storage.cache(flowSchemaKind).all()) await report(object, levelNames);
   };
   return new CheckOnChange(dependencies, {
     name: 'flowschemas',

@@ -171,8 +171,8 @@ export class FlowControl {
     const schemas = this.#all<FlowSchema>(flowSchemaKind, defaults.schemas);
     const levels = this.#all<PriorityLevelConfiguration>(priorityLevelKind, defaults.levels);
     this.#limits = limitsOf(levels, seatsTotal);
-    const names = new Set(levels.map(({ metadata }) => metadata.name));
-    for (const name of this.#levels.keys()) if (!names.has(name)) this.#levels.delete(name);
+    const levelNames = new Set(levels.map(({ metadata }) => metadata.name));
+    for (const name of this.#levels.keys()) if (!levelNames.has(name)) this.#levels.delete(name);
     for (const config of levels) {
       const { name } = config.metadata;
       const level = this.#levels.get(name) ?? new PriorityLevel(this.#world, config, this.#observer(name));
@@ -203,9 +203,9 @@ export class FlowControl {
     const cache = this.#storage.cache(kind);
     const cachedObjects = cache.all().map(({ object }) => object as T);
     if (cachedObjects.length === 0) return defaultObjects;
-    const names = new Set(cachedObjects.map(({ metadata }) => metadata.name));
+    const cachedNames = new Set(cachedObjects.map(({ metadata }) => metadata.name));
     const isMissing = ({ metadata: { name } }: T) =>
-      ['exempt', 'catch-all'].includes(name) && !names.has(name);
+      ['exempt', 'catch-all'].includes(name) && !cachedNames.has(name);
     return [...cachedObjects, ...defaultObjects.filter(isMissing)];
   }
 

@@ -17,11 +17,11 @@ import type { RequestScope } from '../request/scope.js';
  * it.
  */
 export function identityErrors({ metadata }: KubeObject, { metadata: old }: KubeObject): FieldError[] {
-  const names =
+  const immutableFields =
     old.deletionTimestamp === undefined
       ? (['uid', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const)
       : (['uid', 'deletionGracePeriodSeconds'] as const);
-  return names
+  return immutableFields
     .filter((name) => (metadata[name] ?? '') !== '' && metadata[name] !== old[name])
     .map((name) => fieldErrors.invalid(`metadata.${name}`, metadata[name], 'field is immutable'));
 }

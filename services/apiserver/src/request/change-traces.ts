@@ -11,7 +11,7 @@ const changingMethods = ['POST', 'PUT', 'PATCH', 'DELETE'];
 /** Paths that are not traced: clients write Leases and Events all the time, and reviews change nothing. */
 const routinePaths =
   /^\/apis\/(coordination|events|authorization|authentication)\.k8s\.io\/|^\/api\/v1\/(namespaces\/[^/]+\/)?events(\/|$)/;
-const componentNames = /^(system:(?!serviceaccount:)|system:serviceaccount:kube-system:|kubelab:)/;
+const componentUserPattern = /^(system:(?!serviceaccount:)|system:serviceaccount:kube-system:|kubelab:)/;
 const componentGroups = ['kubelab:apiservers', 'kubelab:etcd-members', 'kubelab:hollow-nodes'];
 
 /** The parts of a request that are known before its body is read. */
@@ -62,5 +62,5 @@ function isUserWrite({ method, path, query, headers, user }: RequestHead): boole
   if (query.dryRun !== undefined || routinePaths.test(path)) return false;
   // An impersonated write counts as a user's write, because the dashboard impersonates the signed-in user.
   if (headers['impersonate-user'] !== undefined) return true;
-  return !componentNames.test(user.name) && !user.groups.some((group) => componentGroups.includes(group));
+  return !componentUserPattern.test(user.name) && !user.groups.some((group) => componentGroups.includes(group));
 }

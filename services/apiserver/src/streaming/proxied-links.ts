@@ -130,11 +130,11 @@ export class HtmlLinkRewriter {
 
   #rewriteTag(tag: string, links: string | undefined): string {
     if (links === undefined) return tag;
-    const names = links.split(' ');
+    const attributeNames = links.split(' ');
     return tag.replace(
       /([\s/"'])([^\s"'<>/=]+)(\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/g,
       (whole, before: string, name: string, equals: string, value: string) => {
-        if (!names.includes(name.toLowerCase())) return whole;
+        if (!attributeNames.includes(name.toLowerCase())) return whole;
         const quote = /^["']/.test(value) ? value.charAt(0) : '';
         const link = quote === '' ? value : value.slice(1, -1);
         return `${before}${name}${equals}${quote}${this.#rewrite(link)}${quote}`;

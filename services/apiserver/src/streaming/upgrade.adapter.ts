@@ -111,8 +111,8 @@ const protocols: Readonly<Record<string, readonly string[]>> = {
 
 function clientProtocols({ request, protocol }: UpgradeRequest): string[] {
   if (protocol === 'websocket') {
-    const names = offeredProtocols(request);
-    return names.length === 0 ? [''] : names;
+    const offeredNames = offeredProtocols(request);
+    return offeredNames.length === 0 ? [''] : offeredNames;
   }
   const versions = request.headersDistinct['x-stream-protocol-version'] ?? [];
   return versions.flatMap((value) => value.split(',').map((version) => version.trim()));
@@ -120,12 +120,12 @@ function clientProtocols({ request, protocol }: UpgradeRequest): string[] {
 
 /** Returns the preferred protocol among those that the client offers, or undefined if none is supported. */
 function chooseProtocol(client: UpgradeRequest, upgrade: StreamUpgrade): string | undefined {
-  const names = clientProtocols(client);
+  const offeredNames = clientProtocols(client);
   // The plain WebSocket protocols can forward only the ports that the request's query lists.
   const needsPorts = (name: string) => client.protocol === 'websocket' && name !== tunnelProtocol;
   return protocols[`${client.protocol} ${upgrade.type}`]?.find(
     (name) =>
-      names.includes(name) &&
+      offeredNames.includes(name) &&
       !(upgrade.type === 'portForward' && upgrade.ports.length === 0 && needsPorts(name)),
   );
 }

@@ -187,11 +187,11 @@ function receivedHeaders(request: IncomingMessage): ReceivedHeaders {
   const { authorization: _secret, ...shown } = headers;
   if (shown['sec-websocket-protocol'] !== undefined)
     shown['sec-websocket-protocol'] = offeredProtocols(request).join(', ');
-  const names = Object.keys(shown).filter((name) => name.startsWith('impersonate-'));
-  if (names.length === 0) return shown;
+  const impersonationNames = Object.keys(shown).filter((name) => name.startsWith('impersonate-'));
+  if (impersonationNames.length === 0) return shown;
   // Read only if needed, because Node.js computes this property at the first access.
   const { headersDistinct } = request;
-  const impersonated = names.map((name) => [name, headersDistinct[name]?.map(utf8Header)] as const);
+  const impersonated = impersonationNames.map((name) => [name, headersDistinct[name]?.map(utf8Header)] as const);
   return { ...shown, ...Object.fromEntries(impersonated) };
 }
 

@@ -68,13 +68,13 @@ function validityError({ validFrom, validTo }: X509Certificate): string | undefi
 
 function hostnameError(leaf: X509Certificate, name: string): string | undefined {
   const prefix = isIP(name) ? 'IP Address:' : 'DNS:';
-  const names = (leaf.subjectAltName ?? '')
+  const altNames = (leaf.subjectAltName ?? '')
     .split(', ')
     .filter((entry) => entry.startsWith(prefix))
     .map((entry) => entry.slice(prefix.length));
   const matchesName = checkServerIdentity(name, leaf.toLegacyObject()) === undefined;
-  if (names.length > 0)
-    return matchesName ? undefined : `certificate is valid for ${names.join(', ')}, not ${name}`;
+  if (altNames.length > 0)
+    return matchesName ? undefined : `certificate is valid for ${altNames.join(', ')}, not ${name}`;
   if (matchesName) return 'certificate relies on legacy Common Name field, use SANs instead';
   return isIP(name)
     ? `cannot validate certificate for ${name} because it doesn't contain any IP SANs`

@@ -454,8 +454,8 @@ t.test('exponentially growing expressions and long strings use bounded time and 
     environment.compile(expression).evaluate((name) => (name === 'x' ? x : undefined), { limit: 1_000_000 });
   /** Binds a0 to a short list, and each further variable to a value that contains the previous one twice. */
   const doubled = (grow: (before: string) => string, result: string) => {
-    const names = Array.from({ length: 40 }, (_, index) => `cel.bind(a${index + 1}, ${grow(`a${index}`)}, `);
-    return `cel.bind(a0, [1, 1], ${names.join('')}${result}${')'.repeat(41)}`;
+    const bindPrefixes = Array.from({ length: 40 }, (_, index) => `cel.bind(a${index + 1}, ${grow(`a${index}`)}, `);
+    return `cel.bind(a0, [1, 1], ${bindPrefixes.join('')}${result}${')'.repeat(41)}`;
   };
   const before = process.cpuUsage();
   t.equal(evaluate(`optional.of(1)${'.optMap(v, v + 1)'.repeat(12)}.value()`), 13n);

@@ -172,10 +172,10 @@ t.test('a variable is evaluated once, even if it is null or fails', async (t) =>
   const object = new LazyMap(new Map(['none', 'bad'].map((name) => [name, lazyValue(name)])));
   const variables = ['none', 'bad'].map((name) => ({ name, expression: `object.${name}` }));
   const budget = policyBudget();
-  const names = withVariables(variables, { object }, budget);
-  t.equal(policyExpressions.evaluate('variables.none == variables.none', names, budget), true);
-  t.equal(policyExpressions.evaluate('variables.bad || variables.bad || true', names, budget), true);
-  t.throws(() => policyExpressions.evaluate('variables.bad', names, budget), {
+  const scope = withVariables(variables, { object }, budget);
+  t.equal(policyExpressions.evaluate('variables.none == variables.none', scope, budget), true);
+  t.equal(policyExpressions.evaluate('variables.bad || variables.bad || true', scope, budget), true);
+  t.throws(() => policyExpressions.evaluate('variables.bad', scope, budget), {
     message: 'composited variable "bad" fails to evaluate: bad',
   });
   t.strictSame(evaluations, ['none', 'bad']);

@@ -99,17 +99,17 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
   t.test('a kubelet requests a certificate for its own pod, and the signer issues it once', async (t) => {
     const requests = `${certificates}/namespaces/default/podcertificaterequests`;
     const sources = [{ podCertificate: { signerName, keyType: 'ECDSAP256', keyPath: 'key' } }];
-    const names = { nodeName: 'a', serviceAccountName: 'web' };
+    const nodeAndAccount = { nodeName: 'a', serviceAccountName: 'web' };
     const { pem } = requestFor([[commonName('web')]]);
     const spec = {
-      ...names,
+      ...nodeAndAccount,
       signerName,
       podName: 'web',
       nodeUID: await create('/api/v1/nodes', 'a'),
       serviceAccountUID: await create(`${core}/serviceaccounts`, 'web'),
       podUID: await create(`${core}/pods`, 'web', {
         spec: {
-          ...names,
+          ...nodeAndAccount,
           containers: [{ name: 'c', image: 'i' }],
           volumes: [{ name: 'v', projected: { sources } }],
         },

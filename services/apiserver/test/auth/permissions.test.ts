@@ -319,8 +319,8 @@ t.test('cluster-admin is the only wildcard role, and it is bound only to system:
 });
 
 t.test('default bindings bind default roles, and aggregated roles start with their rules', (t) => {
-  const names = new Set(bootstrapRoles({}).map((role) => role.metadata.name));
-  for (const { metadata, roleRef } of bootstrapBindings({})) t.ok(names.has(roleRef.name), metadata.name);
+  const roleNames = new Set(bootstrapRoles({}).map((role) => role.metadata.name));
+  for (const { metadata, roleRef } of bootstrapBindings({})) t.ok(roleNames.has(roleRef.name), metadata.name);
   for (const name of ['admin', 'edit', 'view']) {
     const role = bootstrapRoles({}).find((candidate) => candidate.metadata.name === name);
     if (role === undefined) throw new Error(`no role ${name}`);

@@ -22,10 +22,10 @@ t.test('discovery and schema', async (t) => {
 
   t.test('resources are sorted; an Accept header may have its parameters in any order', async (t) => {
     for (const path of ['/api/v1', '/apis/apps/v1']) {
-      const names = asArray((await call('GET', path)).at('resources')).map((resource) =>
+      const resourceNames = asArray((await call('GET', path)).at('resources')).map((resource) =>
         String(pick(resource, 'name')),
       );
-      t.strictSame(names, [...names].sort(), path);
+      t.strictSame(resourceNames, [...resourceNames].sort(), path);
     }
     const accept = 'application/json;v=v2;as=APIGroupDiscoveryList;g=apidiscovery.k8s.io';
     t.equal((await call('GET', '/apis', { headers: { accept } })).at('kind'), 'APIGroupDiscoveryList');
@@ -135,9 +135,9 @@ t.test('discovery and schema', async (t) => {
   t.test('every $ref in the OpenAPI documents resolves', async (t) => {
     const { text, json } = await call('GET', '/openapi/v2');
     const definitions = propertiesOf(pick(json, 'definitions'));
-    const names = new Set([...text.matchAll(/"#\/definitions\/([^"]+)"/g)].map(([, name = '']) => name));
+    const referencedDefinitions = new Set([...text.matchAll(/"#\/definitions\/([^"]+)"/g)].map(([, name = '']) => name));
     t.strictSame(
-      [...names].filter((name) => propertiesOf(definitions)[name] === undefined),
+      [...referencedDefinitions].filter((name) => propertiesOf(definitions)[name] === undefined),
       [],
     );
     for (const served of groupVersions({})) {

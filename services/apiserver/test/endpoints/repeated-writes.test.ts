@@ -46,13 +46,13 @@ t.test('repeated and concurrent writes', async (t) => {
   });
 
   await t.test('simultaneous applies of a new object all succeed', async (t) => {
-    const names = [...'abcdefghijklmnop'];
+    const managerNames = [...'abcdefghijklmnop'];
     await Promise.all(
-      names.map((name) => apply(name, `${core}/configmaps`, { kind: 'ConfigMap', data: { [name]: '' } })),
+      managerNames.map((name) => apply(name, `${core}/configmaps`, { kind: 'ConfigMap', data: { [name]: '' } })),
     );
     t.strictSame(
       (await call('GET', `${core}/configmaps/a`)).at('data'),
-      Object.fromEntries(names.map((name) => [name, ''])),
+      Object.fromEntries(managerNames.map((name) => [name, ''])),
     );
   });
 

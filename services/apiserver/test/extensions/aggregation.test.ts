@@ -13,7 +13,7 @@ import { admin, eventually, pick, readyServer, type TestServer } from '../harnes
 import { startExtension, type TestExtension } from './extension-server.js';
 
 const apiServices = '/apis/apiregistration.k8s.io/v1/apiservices';
-const name = 'v1alpha1.wardle.example.com';
+const wardleApiName = 'v1alpha1.wardle.example.com';
 const flunders = '/apis/wardle.example.com/v1alpha1/namespaces/default/flunders';
 const aggregated = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
@@ -21,7 +21,7 @@ function asArray(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-async function availabilityOf({ call }: TestServer, which = name): Promise<string> {
+async function availabilityOf({ call }: TestServer, which = wardleApiName): Promise<string> {
   const conditions = asArray((await call('GET', `${apiServices}/${which}`)).at('status.conditions'));
   const [available] = conditions.filter((condition) => pick(condition, 'type') === 'Available');
   return `${pick(available, 'status')} ${pick(available, 'reason')}`;
@@ -75,7 +75,7 @@ t.test('an extension apiserver', async (t) => {
       versionPriority: 200,
       caBundle: extension.caBundle,
     };
-    await post(server, apiServices, { metadata: { name }, spec });
+    await post(server, apiServices, { metadata: { name: wardleApiName }, spec });
     await eventually('no Service', async () => (await availabilityOf(server)) === 'False ServiceNotFound');
     const refused = await call('GET', flunders);
     t.strictSame([refused.code, refused.text], [503, 'service unavailable\n']);
@@ -92,11 +92,11 @@ t.test('an extension apiserver', async (t) => {
     );
     extension.discoveryCode = 200;
     await eventually('available', async () => (await availabilityOf(server)) === 'True Passed');
-    const table = await call('GET', `${apiServices}/${name}`, {
+    const table = await call('GET', `${apiServices}/${wardleApiName}`, {
       headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
     });
     t.strictSame(asArray(pick(asArray(table.at('rows'))[0], 'cells')).slice(0, 3), [
-      name,
+      wardleApiName,
       'default/wardle',
       'True',
     ]);
@@ -255,7 +255,7 @@ t.test('an extension apiserver', async (t) => {
       (group) => pick(group, 'metadata.name') === 'wardle.example.com',
     );
     t.equal(pick(wardleGroup, 'versions.0.freshness'), 'Stale');
-    t.equal((await call('DELETE', `${apiServices}/${name}`)).code, 200);
+    t.equal((await call('DELETE', `${apiServices}/${wardleApiName}`)).code, 200);
     await eventually('the API is removed', async () => (await call('GET', flunders)).code === 404);
   });
 

@@ -3,7 +3,7 @@
 export const text = { type: 'string' };
 const integer = { type: 'integer' };
 
-interface Names {
+interface CrdNames {
   readonly plural: string;
   readonly kind: string;
   readonly shortNames?: readonly string[];
@@ -70,14 +70,14 @@ export const version = {
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
   ],
 };
-export const cronTabs: Names = {
+export const cronTabs: CrdNames = {
   plural: 'crontabs',
   kind: 'CronTab',
   shortNames: ['ct'],
   categories: ['all'],
 };
 
-export function crdOf(names: Names, versions: readonly object[] = [version], group = 'stable.example.com') {
+export function crdOf(names: CrdNames, versions: readonly object[] = [version], group = 'stable.example.com') {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',

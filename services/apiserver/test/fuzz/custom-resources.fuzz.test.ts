@@ -11,7 +11,7 @@ fc.configureGlobal({ seed: 1 });
 const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const merge = { 'content-type': 'application/merge-patch+json' };
 const apply = { 'content-type': 'application/apply-patch+yaml' };
-const names = fc.constantFrom(
+const fieldNames = fc.constantFrom(
   'a',
   'b',
   'json',
@@ -34,7 +34,7 @@ const { value } = fc.letrec((tie) => ({
     { maxDepth: 3 },
     scalar,
     fc.array(tie('value'), { maxLength: 3 }),
-    fc.dictionary(names, tie('value'), { maxKeys: 3 }),
+    fc.dictionary(fieldNames, tie('value'), { maxKeys: 3 }),
   ),
 }));
 const rules = fc.constantFrom(
@@ -53,10 +53,10 @@ const { schema } = fc.letrec((tie) => ({
     fc.record(
       {
         type: fc.constantFrom('object', 'object', 'array', 'string', 'integer', 'number', 'boolean', 'odd'),
-        properties: fc.dictionary(names, tie('schema'), { maxKeys: 3 }),
+        properties: fc.dictionary(fieldNames, tie('schema'), { maxKeys: 3 }),
         items: tie('schema'),
         additionalProperties: fc.oneof(tie('schema'), fc.boolean()),
-        required: fc.array(names, { maxLength: 2 }),
+        required: fc.array(fieldNames, { maxLength: 2 }),
         default: value,
         enum: fc.array(value, { maxLength: 2 }),
         nullable: fc.boolean(),
@@ -70,7 +70,7 @@ const { schema } = fc.letrec((tie) => ({
         'x-kubernetes-embedded-resource': fc.boolean(),
         'x-kubernetes-int-or-string': fc.boolean(),
         'x-kubernetes-list-type': fc.constantFrom('set', 'map', 'atomic', 'odd'),
-        'x-kubernetes-list-map-keys': fc.array(names, { maxLength: 2 }),
+        'x-kubernetes-list-map-keys': fc.array(fieldNames, { maxLength: 2 }),
         'x-kubernetes-validations': fc.array(fc.record({ rule: rules }), { maxLength: 2 }),
       },
       { requiredKeys: ['type'] },

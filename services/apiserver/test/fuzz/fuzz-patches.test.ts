@@ -51,7 +51,7 @@ const targets = [
   },
 ];
 
-const names = fc.constantFrom(
+const fieldNames = fc.constantFrom(
   'metadata',
   'spec',
   'status',
@@ -88,11 +88,11 @@ const anything = fc.letrec((tie) => ({
     { maxDepth: 6, depthSize: 'medium' },
     scalars,
     fc.array(tie('value'), { maxLength: 3 }),
-    fc.dictionary(names, tie('value'), { maxKeys: 4 }),
+    fc.dictionary(fieldNames, tie('value'), { maxKeys: 4 }),
   ),
 })).value;
 const pointer = fc
-  .array(fc.oneof(names, fc.constantFrom('0', '1', '-', '-1', '00', '~0', '~1', '~')), { maxLength: 6 })
+  .array(fc.oneof(fieldNames, fc.constantFrom('0', '1', '-', '-1', '00', '~0', '~1', '~')), { maxLength: 6 })
   .map((parts) => parts.map((part) => `/${part.replaceAll('/', '~1')}`).join(''));
 const operation = fc.record(
   {

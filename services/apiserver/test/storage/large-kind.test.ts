@@ -15,8 +15,8 @@ const path = '/api/v1/namespaces/default/configmaps';
 t.test("the watch cache loads a kind whose objects exceed the store's response size limit", async (t) => {
   const first = await readyServer();
   t.teardown(() => first.stop());
-  const names = ['a', 'b', 'c', 'd', 'e'];
-  for (const name of names) await first.call('POST', path, { body: { metadata: { name } } });
+  const configMapNames = ['a', 'b', 'c', 'd', 'e'];
+  for (const name of configMapNames) await first.call('POST', path, { body: { metadata: { name } } });
   const { store } = first;
   const range = store.range.bind(store);
   store.range = async (request: RangeRequest, options) => {
@@ -27,7 +27,7 @@ t.test("the watch cache loads a kind whose objects exceed the store's response s
   };
   const second = await readyServer(store, 'apiserver-1');
   t.teardown(() => second.stop());
-  const items = names.map((name) => ({ metadata: { name } }));
+  const items = configMapNames.map((name) => ({ metadata: { name } }));
   const list = await second.call('GET', path);
   t.match(list.at('items'), items);
   const revision = Number(list.at('metadata.resourceVersion')) - 1;

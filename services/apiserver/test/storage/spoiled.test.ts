@@ -25,11 +25,11 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   const warning = async () => (await call('GET', maps)).headers.warning ?? '';
   await eventually('the warning appears', async () => (await warning()).includes('default/two'));
   t.match(await warning(), `299 - "left out, since the store holds no object there: ${keyOf('before')}, `);
-  const names = async () => {
+  const listNames = async () => {
     const items = (await call('GET', maps)).at('items');
     return Array.isArray(items) ? items.map((item) => pick(item, 'metadata.name')) : [];
   };
-  t.strictSame(await names(), ['one']);
+  t.strictSame(await listNames(), ['one']);
   const corrupt = await call('GET', `${maps}/two`);
   t.equal(corrupt.code, 500);
   t.match(corrupt.at('message'), keyOf('two'));
@@ -42,7 +42,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
     keyOf('two'),
     '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"two","namespace":"default"}}',
   );
-  await eventually('mended', async () => (await names()).join() === 'one,two');
+  await eventually('mended', async () => (await listNames()).join() === 'one,two');
   t.notMatch(await warning(), 'default/two');
 });
 

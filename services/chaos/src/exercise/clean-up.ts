@@ -28,7 +28,7 @@ export async function cleanUp(
   exercise: Exercise,
   nodes: readonly NodeSettings[],
 ): Promise<void> {
-  const stopped = exercise.steps.flatMap((step) => processesStoppedBy(step, calls.names));
+  const stopped = exercise.steps.flatMap((step) => processesStoppedBy(step, calls.componentNames));
   await Promise.all(stopped.map((request) => processes.running(request)));
   await healFaults(engine, faultReason);
   const client = withShortDeadline(cluster.client);

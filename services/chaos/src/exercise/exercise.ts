@@ -42,7 +42,7 @@ export interface Goal {
 export interface ExerciseDependencies {
   readonly world: World;
   readonly engine: Pick<ChaosEngine, 'list' | 'heal'>;
-  readonly calls: Pick<ComponentCalls, 'names'>;
+  readonly calls: Pick<ComponentCalls, 'componentNames'>;
   readonly processes: ProcessControl;
   readonly labsDirectory: string;
   readonly dataDirectory: string;

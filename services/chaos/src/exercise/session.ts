@@ -46,7 +46,7 @@ export class ExerciseSession {
   /** Rejects with WireError, or with ScenarioError if the text is not a valid exercise. */
   async start(source: Required<ExerciseSource>, starter: ExerciseCaller): Promise<OpenExercise> {
     const exercise = exerciseOf(source);
-    const missing = missingComponents(exercise, this.#dependencies.calls.names).join(' and ');
+    const missing = missingComponents(exercise, this.#dependencies.calls.componentNames).join(' and ');
     if (missing !== '')
       throw new WireError(
         'failedPrecondition',

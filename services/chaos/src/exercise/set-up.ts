@@ -31,7 +31,7 @@ export interface ExerciseCaller {
 }
 
 /** Returns the components that the steps name, and that the cluster lacks. */
-export function missingComponents({ steps }: Exercise, names: readonly string[]): string[] {
+export function missingComponents({ steps }: Exercise, componentNames: readonly string[]): string[] {
   const targets = steps.flatMap((step) => {
     if (step.do === 'stop') return [step.target];
     if (step.do === 'patchNodes' || step.do === 'backup') return [];
@@ -40,13 +40,13 @@ export function missingComponents({ steps }: Exercise, names: readonly string[])
       ? [condition.name]
       : targetsOf(step);
   });
-  return missingTargets(targets, names);
+  return missingTargets(targets, componentNames);
 }
 
-export function processesStoppedBy(step: SetUpStep, names: readonly string[]): ProcessRequest[] {
+export function processesStoppedBy(step: SetUpStep, componentNames: readonly string[]): ProcessRequest[] {
   if (step.do !== 'stop') return [];
   const { target, wholeNode } = step;
-  return names
+  return componentNames
     .filter((name) => name === target || kindOf(name) === target)
     .map((name) => ({ name, wholeNode }));
 }
@@ -77,7 +77,7 @@ export async function setUp(
         return caller.perform({ do: 'backup' });
       case 'stop':
         return Promise.all(
-          processesStoppedBy(step, dependencies.calls.names).map((request) =>
+          processesStoppedBy(step, dependencies.calls.componentNames).map((request) =>
             dependencies.processes.down({ ...request, killed: false }),
           ),
         );

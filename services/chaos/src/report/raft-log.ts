@@ -56,10 +56,10 @@ export class RaftLog {
 
   /** Returns the leaders within the period, in order, without repetitions. */
   leaders(fromMs: number, toMs: number): string[] {
-    const names = this.#samples.flatMap(({ atMs, leader }) =>
+    const leaderNames = this.#samples.flatMap(({ atMs, leader }) =>
       atMs < fromMs || atMs > toMs || leader === undefined ? [] : leader,
     );
-    return names.filter((name, index) => name !== names[index - 1]);
+    return leaderNames.filter((name, index) => name !== leaderNames[index - 1]);
   }
 
   leaderAt(atMs: number): string | undefined {

@@ -40,7 +40,7 @@ export interface ScenarioDependencies {
   readonly silence: (name: string) => Promise<string | undefined>;
   /** Returns the components that are not ready. */
   readonly notReady: () => Promise<readonly string[]>;
-  readonly calls: Pick<ComponentCalls, 'names' | 'call'>;
+  readonly calls: Pick<ComponentCalls, 'componentNames' | 'call'>;
   readonly tracer: Pick<Tracer, 'step' | 'nowMs'>;
   /** Issues a server certificate from a new CA, which is unrelated to the cluster CA. */
   readonly certify: (host: string) => Promise<Readonly<Record<'caPem' | 'certPem' | 'keyPem', string>>>;

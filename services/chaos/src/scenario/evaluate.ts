@@ -207,10 +207,10 @@ async function checkNodes({ taint }: Condition & { is: 'nodes' }, client: Client
       ? spec?.unschedulable
       : !spec?.taints?.some(({ key, effect }) => [key, `${key}:${effect}`].includes(taint)),
   );
-  const names = others.map(({ metadata }) => metadata.name).join(', ') || 'none';
+  const nodeNames = others.map(({ metadata }) => metadata.name).join(', ') || 'none';
   return {
     holds: others.length === 0,
-    saw: `${taint === undefined ? 'cordoned' : 'without the taint'}: ${names}`,
+    saw: `${taint === undefined ? 'cordoned' : 'without the taint'}: ${nodeNames}`,
   };
 }
 

@@ -22,7 +22,7 @@ export class Labs {
   async list(): Promise<LabSummary[]> {
     const labs: LabSummary[] = [];
     // One at a time: parsing all labs in one turn of the event loop would delay other requests and pings.
-    for (const name of await this.#names()) {
+    for (const name of await this.#listNames()) {
       const { title, goal, look, stage, steps } = await this.#scenario(name);
       const texts = steps.map(({ text }) => text);
       labs.push({ name, title, goal, look, ...stage, steps: texts, outline: steps.map(outlineOf) });
@@ -32,21 +32,21 @@ export class Labs {
 
   /** Returns undefined if there is no such lab. */
   async read(name: string): Promise<Scenario | undefined> {
-    return (await this.#names()).includes(name) ? this.#scenario(name) : undefined;
+    return (await this.#listNames()).includes(name) ? this.#scenario(name) : undefined;
   }
 
   async #scenario(name: string): Promise<Scenario> {
     return (await readScenarioFile(this.#world.disk, `${this.#directory}/${name}/${labFile}`)).scenario;
   }
 
-  async #names(): Promise<string[]> {
+  async #listNames(): Promise<string[]> {
     const { disk } = this.#world;
     try {
-      const names = await disk.list(this.#directory);
+      const entryNames = await disk.list(this.#directory);
       const isLab = await Promise.all(
-        names.map((name) => disk.exists(`${this.#directory}/${name}/${labFile}`)),
+        entryNames.map((name) => disk.exists(`${this.#directory}/${name}/${labFile}`)),
       );
-      return names.filter((_, index) => isLab[index] === true);
+      return entryNames.filter((_, index) => isLab[index] === true);
     } catch (error) {
       if (error instanceof DiskError && (error.code === 'notFound' || error.code === 'notDirectory'))
         return [];

@@ -5,15 +5,15 @@ import type { Condition, Scenario, Step } from './scenario.js';
 
 /**
  * Returns the components (instances or kinds) that a scenario targets or checks, but that are missing from
- * the cluster. `names` lists the cluster's instances.
+ * the cluster. `instanceNames` lists the cluster's instances.
  */
-export function componentsMissingFor({ steps }: Scenario, names: readonly string[]): string[] {
-  return missingTargets(steps.flatMap(targetsOf), names);
+export function componentsMissingFor({ steps }: Scenario, instanceNames: readonly string[]): string[] {
+  return missingTargets(steps.flatMap(targetsOf), instanceNames);
 }
 
-export function missingTargets(targets: readonly string[], names: readonly string[]): string[] {
+export function missingTargets(targets: readonly string[], instanceNames: readonly string[]): string[] {
   const wanted = targets.map((target) => roleOf(target)?.kind ?? target);
-  const exists = (target: string) => names.some((name) => name === target || kindOf(name) === target);
+  const exists = (target: string) => instanceNames.some((name) => name === target || kindOf(name) === target);
   return [...new Set(wanted)].filter((target) => target !== '*' && !exists(target));
 }
 

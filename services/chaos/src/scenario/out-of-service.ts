@@ -5,16 +5,16 @@ const taint = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown',
 const triesMax = 10;
 
 /** Sets or removes the taint by which an administrator confirms that a node is off. Rejects with ApiError. */
-export async function setOutOfService(client: Client, name: string, isOut: boolean): Promise<void> {
+export async function setOutOfService(client: Client, nodeName: string, isOut: boolean): Promise<void> {
   const nodes = client.for<Node>(nodeKind);
   for (let attempt = 1; ; attempt += 1) {
-    const { metadata, spec } = await nodes.get(undefined, name);
+    const { metadata, spec } = await nodes.get(undefined, nodeName);
     const taints = [
       ...(spec?.taints ?? []).filter(({ key }) => key !== taint.key),
       ...(isOut ? [taint] : []),
     ];
     try {
-      await nodes.patch({ name }, 'merge', {
+      await nodes.patch({ name: nodeName }, 'merge', {
         metadata: { resourceVersion: metadata.resourceVersion },
         spec: { taints },
       });

@@ -73,8 +73,8 @@ function faultPredicate(fault: Fault): string {
     case 'disk':
       return `${fault.full ? 'fills' : 'slows down'} the disk of ${targetPhrase(fault.target)}`;
     case 'dns': {
-      const names = fault.names === undefined ? '' : ` for ${listOf(fault.names)}`;
-      return `${fault.answer === undefined ? 'delays' : 'breaks'} DNS lookups${names}`;
+      const namesText = fault.names === undefined ? '' : ` for ${listOf(fault.names)}`;
+      return `${fault.answer === undefined ? 'delays' : 'breaks'} DNS lookups${namesText}`;
     }
     case 'link':
       return `disrupts traffic from ${targetPhrase(fault.from)} to ${targetPhrase(fault.to)}`;

@@ -181,8 +181,8 @@ export class StepParser {
     const given = stepKinds.filter((kind) => node.fields.has(kind));
     const [kind] = given;
     if (kind === undefined) {
-      const names = [...node.fields.keys()].join(', ');
-      throw errorAt(node, `a step is one of ${stepKinds.join(', ')}; this step has ${names || 'nothing'}`);
+      const fieldNames = [...node.fields.keys()].join(', ');
+      throw errorAt(node, `a step is one of ${stepKinds.join(', ')}; this step has ${fieldNames || 'nothing'}`);
     }
     if (given.length > 1) throw errorAt(node, `a step must have only one action, not ${given.join(' and ')}`);
     rejectUnknownFields(
@@ -205,8 +205,8 @@ export class StepParser {
       case 'apply': {
         const objects =
           typeof value === 'string' ? this.#manifests(value, valueNode) : this.#objects(valueNode);
-        const names = objects.map((object) => `${object.kind} ${object.metadata.name}`);
-        return { do: kind, objects, text: `apply ${names.join(', ')}` };
+        const objectNames = objects.map((object) => `${object.kind} ${object.metadata.name}`);
+        return { do: kind, objects, text: `apply ${objectNames.join(', ')}` };
       }
       case 'patch':
         return this.#patch(value, valueNode);

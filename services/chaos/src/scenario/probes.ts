@@ -59,7 +59,7 @@ async function probeService(
     const host = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
     if (nodePort !== undefined) return host === undefined ? [] : [get({ host, port: nodePort, path: '/' })];
     // In docker compose, only nodes reach a cluster IP.
-    if (!calls.names.includes(name)) return [];
+    if (!calls.componentNames.includes(name)) return [];
     return [
       callKubelet(dependencies, name, 'debug.service.probe', { ...service, port }).then(
         ({ failure }) => failure,
@@ -75,7 +75,7 @@ export async function checkPodCopies(
   { namespace, name, count }: Condition & { is: 'copies' },
   dependencies: Dependencies,
 ): Promise<ConditionResult> {
-  const nodes = dependencies.calls.names.filter((instance) => kindOf(instance) === 'kubelet');
+  const nodes = dependencies.calls.componentNames.filter((instance) => kindOf(instance) === 'kubelet');
   const responses = await Promise.all(
     nodes.map((node) => callKubelet(dependencies, node, 'debug.pod.runs', { namespace, name })),
   );

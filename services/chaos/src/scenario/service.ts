@@ -86,7 +86,7 @@ export class Scenarios {
     try {
       await requirePermissions(dependencies.client, user, () => scenario.steps.flatMap(permissionsOf));
       await this.#loaded;
-      const reason = this.#reasonNotToRun(scenario, dependencies.calls.names);
+      const reason = this.#reasonNotToRun(scenario, dependencies.calls.componentNames);
       if (reason !== undefined) throw new WireError('failedPrecondition', reason);
       const emit = (event: ScenarioEvent) => void stream.send({ head: event, payload: noBytes });
       const stepwise = isRecord(head) && head.step === true;
@@ -100,8 +100,8 @@ export class Scenarios {
     }
   }
 
-  #reasonNotToRun(scenario: Scenario, names: readonly string[]): string | undefined {
-    const missing = componentsMissingFor(scenario, names).join(' and ');
+  #reasonNotToRun(scenario: Scenario, componentNames: readonly string[]): string | undefined {
+    const missing = componentsMissingFor(scenario, componentNames).join(' and ');
     if (missing !== '')
       return `'${scenario.title}' needs ${missing}, which this cluster does not have; add components with 'kubelab add'`;
     if (this.#current !== undefined)
@@ -132,8 +132,8 @@ async function readScenario(head: unknown, labs: Labs): Promise<Scenario> {
     if (typeof lab === 'string') {
       const labScenario = await labs.read(lab);
       if (labScenario === undefined) {
-        const names = (await labs.list()).map(({ name }) => name).join(', ');
-        throw new WireError('notFound', `there is no lab '${lab}'; available labs: ${names || 'none'}`);
+        const labNames = (await labs.list()).map(({ name }) => name).join(', ');
+        throw new WireError('notFound', `there is no lab '${lab}'; available labs: ${labNames || 'none'}`);
       }
       return labScenario;
     }

@@ -14,7 +14,7 @@ const maintenanceMsMax = 30_000;
  * because some members may still be compacting.
  */
 export async function maintainStore({ calls }: ScenarioDependencies, request: StoreAction): Promise<string> {
-  const members = calls.names.filter((name) => kindOf(name) === 'etcd-raft');
+  const members = calls.componentNames.filter((name) => kindOf(name) === 'etcd-raft');
   if (members.length === 0) throw new StepFailure("this cluster does not use kubelab's built-in etcd");
   const responses = members.map((name) => calls.call(name, 'store.maintain', request, maintenanceMsMax));
   await Promise.allSettled(responses);
@@ -49,9 +49,9 @@ export async function rewrite(
  * retry, only if no member could clear the alarm.
  */
 export async function restoreQuota({ calls }: ScenarioDependencies): Promise<void> {
-  const members = calls.names.filter((name) => kindOf(name) === 'etcd-raft');
-  const query = (names: readonly string[], request: StoreAction) =>
-    Promise.allSettled(names.map((name) => calls.call(name, 'store.maintain', request)));
+  const members = calls.componentNames.filter((name) => kindOf(name) === 'etcd-raft');
+  const query = (memberNames: readonly string[], request: StoreAction) =>
+    Promise.allSettled(memberNames.map((name) => calls.call(name, 'store.maintain', request)));
   const lifted = await query(members, { action: 'unlimit' });
   const unresponsive = members.filter((_, index) => lifted[index]?.status === 'rejected');
   const cleared = await query(

@@ -18,8 +18,8 @@ export function objectOf(node: YamlNode): unknown {
   const object = plainValue(node);
   if (!isKubeObject(object)) return object;
   const [version = '', group = ''] = object.apiVersion.split('/').reverse();
-  const name = findKind({ group, version, kind: object.kind })?.schema;
-  return convert(node, name === undefined ? undefined : { is: 'object', name }, ({ word, value }, type) =>
+  const schemaName = findKind({ group, version, kind: object.kind })?.schema;
+  return convert(node, schemaName === undefined ? undefined : { is: 'object', name: schemaName }, ({ word, value }, type) =>
     type?.is === 'scalar' && typesWithoutText.includes(type.scalar) ? value : (word ?? value),
   );
 }

@@ -112,8 +112,8 @@ export class ControllersVerdict {
    * Returns the InternalIPs of the named nodes that are Ready, as a load balancer would choose them. Cordoned
    * nodes may be about to be removed, so they are used only if no other is Ready.
    */
-  readyNodeAddresses(names: readonly string[]): string[] {
-    const ready = names
+  readyNodeAddresses(nodeNames: readonly string[]): string[] {
+    const ready = nodeNames
       .flatMap((name) => this.#informers.nodes.get(name) ?? [])
       .filter(({ status }) =>
         status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True'),

@@ -95,7 +95,7 @@ export class LiveVerdict {
     this.#members = derived(dependencies.components, membersOf);
     this.#memberList = derived(this.#members, Object.values<Address>);
     this.#apiservers = derived(dependencies.apiservers, (list) =>
-      nameAddresses(list, currentOf(dependencies.components)),
+      indexByComponent(list, currentOf(dependencies.components)),
     );
     this.#poller = new RaftPoller(dependencies.context, dependencies.tls, this.#members);
   }
@@ -358,11 +358,11 @@ function membersOf(components: ByName): ByName {
 }
 
 /** Names each address after its component, or else `HOST:PORT`. */
-function nameAddresses(addresses: readonly Address[], components: ByName): ByName {
+function indexByComponent(addresses: readonly Address[], components: ByName): ByName {
   const textOf = ({ host, port }: Address) => `${host}:${port}`;
-  const names = new Map(Object.entries(components).map(([name, address]) => [textOf(address), name]));
+  const namesByAddress = new Map(Object.entries(components).map(([name, address]) => [textOf(address), name]));
   return Object.fromEntries(
-    addresses.map((address) => [names.get(textOf(address)) ?? textOf(address), address]),
+    addresses.map((address) => [namesByAddress.get(textOf(address)) ?? textOf(address), address]),
   );
 }
 

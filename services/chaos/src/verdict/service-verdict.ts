@@ -22,7 +22,7 @@ const timeoutMs = 2_000;
  */
 const inFlightMax = 60;
 const retryMs = 500;
-const name = 'verdict-echo';
+const appName = 'verdict-echo';
 
 export interface ServiceVerdictDependencies {
   readonly world: World;
@@ -175,7 +175,7 @@ export class ServiceVerdict {
     if (!this.#isUp) return;
     this.#requests += 1;
     if (failure === undefined) return this.#outage.succeeded();
-    const readyEndpoints = this.#dependencies.readyEndpoints(`${this.#dependencies.namespace}/${name}`);
+    const readyEndpoints = this.#dependencies.readyEndpoints(`${this.#dependencies.namespace}/${appName}`);
     this.#outage.failed({ atMs, nowMs: world.clock.monotonicMs(), readyEndpoints });
     this.#failed += 1;
     this.#lastFailure = failure;
@@ -195,12 +195,12 @@ export class ServiceVerdict {
     const nodes = nodeAddresses();
     this.#nodeIndex += 1;
     const host = nodes[this.#nodeIndex % Math.max(1, nodes.length)];
-    const port = find(`${namespace}/${name}`)?.spec?.ports?.[0]?.nodePort;
+    const port = find(`${namespace}/${appName}`)?.spec?.ports?.[0]?.nodePort;
     return host === undefined || port === undefined ? undefined : { host, port, path: '/healthz' };
   }
 }
 
-const labels = { app: name };
+const labels = { app: appName };
 
 function namespaceObject(namespace: string): KubeObject {
   return { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
@@ -217,12 +217,12 @@ function deployment(namespace: string): Deployment {
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: { name, namespace },
+    metadata: { name: appName, namespace },
     spec: {
       replicas: 2,
       selector: { matchLabels: labels },
       template: {
-        metadata: { name, labels },
+        metadata: { name: appName, labels },
         spec: {
           terminationGracePeriodSeconds: 2,
           tolerations: shortTolerations,
@@ -252,7 +252,7 @@ function service(namespace: string): Service {
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { name, namespace },
+    metadata: { name: appName, namespace },
     spec: { type: 'NodePort', selector: labels, ports: [{ name: 'http', port: 80, targetPort: 8080 }] },
   };
 }

@@ -58,7 +58,7 @@ export function volumeController(disks: Disks): CloudController {
 /** Creates the CSIDriver and the StorageClass if they are missing. Changes by users are kept. */
 async function ensureStorageClass(
   { client }: CloudContext,
-  { driver, className }: Disks,
+  { driver, storageClassName }: Disks,
   call: CallContext,
 ): Promise<undefined> {
   const create = async <T extends KubeObject>(kind: KindInfo, object: T) => {
@@ -80,7 +80,7 @@ async function ensureStorageClass(
   await create<StorageClass>(storageClassKind, {
     apiVersion,
     kind: 'StorageClass',
-    metadata: { name: className },
+    metadata: { name: storageClassName },
     provisioner: driver,
     allowVolumeExpansion: true,
   });

@@ -19,8 +19,8 @@ export function certificatesOf(
     for (const { hosts = [], secretName = '' } of spec?.tls ?? []) {
       const certificate = read(secretOf(`${metadata.namespace}/${secretName}`));
       if (certificate === undefined) continue;
-      const names = hosts.length > 0 ? hosts : (spec?.rules ?? []).map(({ host = '' }) => host);
-      for (const name of names.length > 0 ? names : [''])
+      const hostNames = hosts.length > 0 ? hosts : (spec?.rules ?? []).map(({ host = '' }) => host);
+      for (const name of hostNames.length > 0 ? hostNames : [''])
         if (!certificates.has(name.toLowerCase())) certificates.set(name.toLowerCase(), certificate);
     }
   return certificates;

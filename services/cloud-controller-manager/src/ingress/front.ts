@@ -125,8 +125,8 @@ export class IngressFront {
 
   /** Returns the names in `spec.tls` for which there is no TLS Secret. */
   missingSecrets({ metadata, spec }: Ingress): string[] {
-    const names = (spec?.tls ?? []).flatMap(({ secretName }) => secretName || []);
-    return names.filter((name) => this.#secrets.get(`${metadata.namespace}/${name}`) === undefined);
+    const secretNames = (spec?.tls ?? []).flatMap(({ secretName }) => secretName || []);
+    return secretNames.filter((name) => this.#secrets.get(`${metadata.namespace}/${name}`) === undefined);
   }
 
   stop(): void {

@@ -16,18 +16,18 @@ export interface CheckedNodes {
 export class NodeChecks {
   readonly #checks: HealthChecks;
   readonly #nodes: Pick<Informer<Node>, 'get'>;
-  readonly #names: CheckedNodes['names'];
+  readonly #nodeNames: CheckedNodes['names'];
 
   constructor(world: World, nodes: Pick<Informer<Node>, 'get'>, { names, openProbe }: CheckedNodes) {
     this.#checks = new HealthChecks(world, openProbe);
     this.#nodes = nodes;
-    this.#names = names;
+    this.#nodeNames = names;
   }
 
   /** Updates the list of checked nodes, and calls the callback once their health is known. */
   whenKnown(callback: () => void): void {
     this.#checks.follow(
-      currentOf(this.#names).flatMap((name) => {
+      currentOf(this.#nodeNames).flatMap((name) => {
         const { addresses, daemonEndpoints } = this.#nodes.get(name)?.status ?? {};
         const host = addresses?.find(({ type }) => type === 'InternalIP')?.address;
         const port = daemonEndpoints?.kubeletEndpoint?.Port ?? 0;

@@ -11,19 +11,19 @@ const scheme = 'kubelab://';
  * unknown, and none counts as deleted.
  */
 export class MachineInstances implements Instances {
-  readonly #names: MayChange<readonly string[]>;
+  readonly #nodeNames: MayChange<readonly string[]>;
 
-  constructor(names: MayChange<readonly string[]>) {
-    this.#names = names;
+  constructor(nodeNames: MayChange<readonly string[]>) {
+    this.#nodeNames = nodeNames;
   }
 
   onChange(listener: () => void): () => void {
-    return onChange(this.#names, listener);
+    return onChange(this.#nodeNames, listener);
   }
 
   metadata({ metadata: { name } }: Node): Promise<InstanceMetadata | undefined> {
     const instanceMetadata = { providerId: `${scheme}${name}`, instanceType: 'kubelab' };
-    return Promise.resolve(currentOf(this.#names).includes(name) ? instanceMetadata : undefined);
+    return Promise.resolve(currentOf(this.#nodeNames).includes(name) ? instanceMetadata : undefined);
   }
 
   /**
@@ -31,8 +31,8 @@ export class MachineInstances implements Instances {
    * existing.
    */
   exists({ metadata: { name }, spec }: Node): Promise<boolean> {
-    const names = currentOf(this.#names);
-    const isGone = spec?.providerID === `${scheme}${name}` && names.length > 0 && !names.includes(name);
+    const nodeNames = currentOf(this.#nodeNames);
+    const isGone = spec?.providerID === `${scheme}${name}` && nodeNames.length > 0 && !nodeNames.includes(name);
     return Promise.resolve(!isGone);
   }
 }

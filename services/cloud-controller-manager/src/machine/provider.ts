@@ -29,7 +29,7 @@ export function machineProvider({ loadBalancers, nodes, disks }: MachineOptions)
 function machineDisks(options: DiskOptions): Disks {
   return {
     driver: diskDriver,
-    className: 'disk',
+    storageClassName: 'disk',
     connect: async (cluster) => (await import('./disks/connect.js')).connectDisks(options, cluster),
   };
 }

@@ -152,10 +152,10 @@ function Health() {
     if (all.length === 0) return { tone: 'plain', words: 'Connecting' };
     const unready = all.filter(({ ready }) => !ready);
     if (unready.length === 0) return { tone: 'good', words: `${all.length} components ready` };
-    const names = unready.map(({ name }) => name);
+    const unreadyNames = unready.map(({ name }) => name);
     return {
       tone: 'bad',
-      words: names.length > 2 ? `${names.length} components not ready` : `${names.join(', ')} not ready`,
+      words: unreadyNames.length > 2 ? `${unreadyNames.length} components not ready` : `${unreadyNames.join(', ')} not ready`,
     };
   });
   return (

@@ -28,12 +28,12 @@ export async function loadAssets(world: World, site: string): Promise<ReadonlyMa
   const assets = new Map<string, Asset>();
   if (!(await world.disk.exists(`${site}/index.html`))) return assets;
   for (const folder of ['', 'assets/']) {
-    const names = await world.disk.list(`${site}/${folder}`);
-    for (const name of names) {
+    const fileNames = await world.disk.list(`${site}/${folder}`);
+    for (const name of fileNames) {
       const type = types[name.split('.').at(-1) ?? ''];
       if (type === undefined) continue;
       const read = async (suffix: string) =>
-        names.includes(`${name}${suffix}`)
+        fileNames.includes(`${name}${suffix}`)
           ? world.disk.readFile(`${site}/${folder}${name}${suffix}`)
           : undefined;
       const [identity, br, gzip] = [await read(''), await read('.br'), await read('.gz')];

@@ -47,15 +47,15 @@ export class RaftReports {
   async poll(states: readonly ComponentState[]): Promise<void> {
     const configured = states.filter(({ component }) => component === 'etcd-raft');
     // Only the status polls decide whether a member responds. Two sources would make its state flicker.
-    const names = configured.filter(isResponding).map(({ name }) => name);
-    await this.#query(names);
+    const respondingNames = configured.filter(isResponding).map(({ name }) => name);
+    await this.#query(respondingNames);
     // Also check the connection, which closes as soon as a member is killed. The outage is then reported
     // before the new leader is.
     const disconnected = configured
       .map(({ name }) => name)
-      .filter((name) => !names.includes(name) || this.#calls.client(name)?.connected === false);
+      .filter((name) => !respondingNames.includes(name) || this.#calls.client(name)?.connected === false);
     for (const name of this.#latest.keys())
-      if (disconnected.includes(name) || !names.includes(name)) this.#latest.delete(name);
+      if (disconnected.includes(name) || !respondingNames.includes(name)) this.#latest.delete(name);
     await this.#query(this.#outdatedLeaders());
     this.#skippedRounds = this.#outdatedLeaders().length === 0 ? 0 : this.#skippedRounds + 1;
     if (this.#skippedRounds > 0 && this.#skippedRounds <= skippedRoundsMax) return;

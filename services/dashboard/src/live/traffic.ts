@@ -34,13 +34,13 @@ export class Traffic {
     for (const [slot, { messages, bytes }] of this.#counts)
       flow.push(Math.floor(slot / kindsMax), slot % kindsMax, messages, bytes);
     this.#counts = new Map();
-    const frame = { ...this.names(this.#sentCounts), flow };
+    const frame = { ...this.nameTables(this.#sentCounts), flow };
     this.#sentCounts = { edges: this.#edges.length, kinds: this.#kinds.length };
     return frame;
   }
 
   /** Returns the edge and kind names, starting at the numbers in `from`. */
-  names(from = { edges: 0, kinds: 0 }): Pick<TrafficFrame, 'edges' | 'kinds'> {
+  nameTables(from = { edges: 0, kinds: 0 }): Pick<TrafficFrame, 'edges' | 'kinds'> {
     return {
       edges: { first: from.edges, names: this.#edges.slice(from.edges) },
       kinds: { first: from.kinds, names: this.#kinds.slice(from.kinds) },

@@ -172,7 +172,7 @@ export class Viewers {
     for (const viewer of this.#viewers) {
       const viewerText = viewer.knowsNames
         ? text
-        : JSON.stringify({ traffic: { ...frame, ...traffic.names() } });
+        : JSON.stringify({ traffic: { ...frame, ...traffic.nameTables() } });
       viewer.knowsNames = viewer.send(viewerText);
     }
   }

@@ -121,7 +121,7 @@ function tunnel(
   { server, transport }: { readonly server: Address; readonly transport: Transport },
   handlers: TunnelHandlers,
 ): void {
-  const name = server.host.includes(':') ? `[${server.host}]` : server.host;
+  const hostText = server.host.includes(':') ? `[${server.host}]` : server.host;
   let head: Buffer = Buffer.alloc(0);
   const read = (data: Buffer) => {
     head = Buffer.concat([head, data]);
@@ -133,7 +133,7 @@ function tunnel(
     }
     const [status = ''] = head.toString('latin1', 0, end).split('\r\n');
     if (!/^HTTP\/1\.[01] 2\d\d/.test(status)) {
-      handlers.failed(new Error(`the egress socket refused ${name}: ${status}`));
+      handlers.failed(new Error(`the egress socket refused ${hostText}: ${status}`));
       return;
     }
     socket.off('data', read);
@@ -143,5 +143,5 @@ function tunnel(
   };
   socket.on('data', read);
   const protocol = transport === 'udp' ? 'Kubelab-Protocol: UDP\r\n' : '';
-  socket.write(`CONNECT ${name}:${server.port} HTTP/1.1\r\nHost: ${name}:${server.port}\r\n${protocol}\r\n`);
+  socket.write(`CONNECT ${hostText}:${server.port} HTTP/1.1\r\nHost: ${hostText}:${server.port}\r\n${protocol}\r\n`);
 }

@@ -124,7 +124,7 @@ function answerTargets(
   const weight = Math.max(1, Math.floor(100 / targets.length));
   const services = new Map<string, ResourceRecord>();
   const hosts = new Map<string, ResourceRecord>();
-  for (const { name: labels, address, port } of targets) {
+  for (const { labels: labels, address, port } of targets) {
     if (port === undefined) continue;
     const target = isIP(address) === 0 ? address : `${labels.join('.')}.svc.${zone}`;
     const data = { priority: 0, weight, port, target };

@@ -7,7 +7,7 @@ export interface Target {
    * The labels of the target's own name below `svc`: `['web', 'default']`, or with
    * the endpoint's host name first.
    */
-  readonly name: readonly string[];
+  readonly labels: readonly string[];
   /** An IP address, or a domain name from an ExternalName Service or an FQDN EndpointSlice. */
   readonly address: string;
   readonly port: number | undefined;
@@ -30,7 +30,7 @@ export function findTargets(objects: ClusterObjects, labels: readonly string[]):
   if (name === undefined) return { targets: [] };
   const service = objects.service(namespace, name);
   if (service === undefined || more.length > 0) return 'noName';
-  if (service.spec?.type === 'ExternalName') return first === undefined ? externalName(service) : 'noName';
+  if (service.spec?.type === 'ExternalName') return first === undefined ? lookUpExternalName(service) : 'noName';
   const host = second === undefined ? first : undefined;
   const port =
     second === undefined ? undefined : { name: stripUnderscore(second), protocol: stripUnderscore(first) };
@@ -63,29 +63,29 @@ function isRequested(port: { name?: string; protocol?: string }, requested: Port
   );
 }
 
-function externalName({ spec }: Service): LookupResult {
-  const address = domainName(spec?.externalName ?? '');
-  return address === undefined ? 'noName' : { targets: [{ name: [], address, port: 0 }] };
+function lookUpExternalName({ spec }: Service): LookupResult {
+  const address = normalizeDomain(spec?.externalName ?? '');
+  return address === undefined ? 'noName' : { targets: [{ labels: [], address, port: 0 }] };
 }
 
 /**
  * Normalizes a domain name. Returns undefined for an IP address or an invalid DNS name, which get no records,
  * as in CoreDNS.
  */
-function domainName(text: string): string | undefined {
+function normalizeDomain(text: string): string | undefined {
   const name = text.toLowerCase().replace(/\.$/, '');
-  const isName = name.split('.').every((label) => label !== '' && label.length <= labelLengthMax);
-  return isName && isIP(name) === 0 ? name : undefined;
+  const hasValidLabels = name.split('.').every((label) => label !== '' && label.length <= labelLengthMax);
+  return hasValidLabels && isIP(name) === 0 ? name : undefined;
 }
 
 function clusterIpTargets(
   service: Service,
   requested: PortName | undefined,
-  name: readonly string[],
+  labels: readonly string[],
 ): Target[] {
   return (service.spec?.ports ?? [])
     .filter((port) => isRequested(port, requested))
-    .flatMap(({ port }) => clusterIpsOf(service).map((address) => ({ name, address, port })));
+    .flatMap(({ port }) => clusterIpsOf(service).map((address) => ({ labels, address, port })));
 }
 
 function sliceTargets(
@@ -102,11 +102,11 @@ function sliceTargets(
   if (ports.length === 0 && requested.port === undefined) numbers.push(undefined);
   return endpoints.filter(isReady).flatMap((endpoint) =>
     endpoint.addresses.flatMap((text) => {
-      const address = canonical(text) ?? domainName(text);
+      const address = canonical(text) ?? normalizeDomain(text);
       if (address === undefined) return [];
       const host = hostOf(endpoint, address);
       if (requested.host !== undefined && requested.host !== host) return [];
-      return numbers.map((port) => ({ name: [host, ...service], address, port }));
+      return numbers.map((port) => ({ labels: [host, ...service], address, port }));
     }),
   );
 }

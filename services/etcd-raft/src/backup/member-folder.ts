@@ -15,7 +15,7 @@ const isStaged = (name: string) => name.startsWith('staged-');
  * The files and directories that a restore deletes. member.json comes first, so that a crash cannot leave the
  * member's id on disk without its WAL.
  */
-const dataNames = ['member.json', 'wal', 'snapshots', 'state'];
+const dataEntries = ['member.json', 'wal', 'snapshots', 'state'];
 
 export const isFenced = ({ disk }: World, directory: string): Promise<boolean> =>
   disk.exists(`${directory}/${fenceName}`);
@@ -69,7 +69,7 @@ export class MemberFolder implements RestorableMember {
     const { disk } = this.#world;
     const { name, directory, log } = this.#options;
     await this.#requireFence(id);
-    for (const part of dataNames) await disk.remove(this.#path(part));
+    for (const part of dataEntries) await disk.remove(this.#path(part));
     if (Object.hasOwn(members, name))
       await restoreSnapshot(this.#world, {
         name,

@@ -36,7 +36,7 @@ export const metaKeys = {
  * The keys of the `auth` bucket. The value of `enabled` is one byte, and that of `revision` is a big-endian
  * u64.
  */
-export const authNames = { enabled: 'authEnabled', revision: 'authRevision' } as const;
+export const authKeys = { enabled: 'authEnabled', revision: 'authRevision' } as const;
 
 /** The oldest version of etcd that understands all this data. Older versions refuse to start with it. */
 export const clusterVersion = '3.4.0';

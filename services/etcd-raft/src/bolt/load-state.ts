@@ -7,7 +7,7 @@ import { MvccStore } from '../mvcc/mvcc-store.js';
 import type { Version } from '../mvcc/version.js';
 import { isValidRange } from '../state/permissions.js';
 import { StoreState } from '../state/state-machine.js';
-import { alarmMember, authNames, bucketNames, lease, metaKeys, role, user } from './etcd-buckets.js';
+import { alarmMember, authKeys, bucketNames, lease, metaKeys, role, user } from './etcd-buckets.js';
 import { BoltError } from './format.js';
 import { readRevisionKey, readVersion } from './key-value.js';
 import { type BoltReader, openBolt } from './reader.js';
@@ -197,9 +197,9 @@ function loadAuth(
       throwIfRefused(auth.apply({ type: 'userGrantRole', user: name, role: granted }), `user ${name}`);
     if (!supportedHash.test(password)) foreign.push(name);
   }
-  const revision = read.auth.get(authNames.revision);
+  const revision = read.auth.get(authKeys.revision);
   auth.begin({
-    enabled: read.auth.get(authNames.enabled)?.[0] === 1,
+    enabled: read.auth.get(authKeys.enabled)?.[0] === 1,
     revision: revision?.byteLength === 8 ? Number(revision.readBigUInt64BE()) : auth.revision,
     tokenKey: read.tokenKey,
   });

@@ -5,7 +5,7 @@ import { rootName } from '../state/auth.js';
 import type { StoreState } from '../state/state-machine.js';
 import {
   alarmMember,
-  authNames,
+  authKeys,
   bucketNames,
   clusterVersion,
   lease,
@@ -91,8 +91,8 @@ function bucketsOf(state: StoreState, view: StoreView): readonly BoltBucket[] {
       state.alarms.list().map((alarm) => [alarmMember.encode(alarm), noBytes]),
     ),
     bucketOf(bucketNames.auth, [
-      [authNames.enabled, Buffer.of(auth.enabled ? 1 : 0)],
-      [authNames.revision, uint64(BigInt(auth.revision))],
+      [authKeys.enabled, Buffer.of(auth.enabled ? 1 : 0)],
+      [authKeys.revision, uint64(BigInt(auth.revision))],
     ]),
     bucketOf(bucketNames.users, userEntries(state)),
     bucketOf(bucketNames.roles, roles(state)),

@@ -95,13 +95,13 @@ function headPages({ root, pages }: BoltPlan): Buffer {
 
 /** The entries of the root bucket, which lists all other buckets. */
 function rootBucketPiece(buckets: readonly PlannedBucket[]): EntryPiece {
-  const names = buckets.map(({ name }) => Buffer.from(name));
+  const bucketKeys = buckets.map(({ name }) => Buffer.from(name));
   return {
     length: buckets.length,
-    keyBytes: (at) => names[at]?.byteLength ?? 0,
+    keyBytes: (at) => bucketKeys[at]?.byteLength ?? 0,
     valueBytes: () => bucketBytes,
     write: (at, target, offset) => {
-      const name = names[at] ?? Buffer.alloc(0);
+      const name = bucketKeys[at] ?? Buffer.alloc(0);
       target.set(name, offset);
       writeUint64(target, offset + name.byteLength, buckets[at]?.root ?? 0);
       writeUint64(target, offset + name.byteLength + 8, 0);

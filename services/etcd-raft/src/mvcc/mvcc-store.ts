@@ -230,14 +230,14 @@ export class MvccStore {
     const { from, eventsMax, prevKv } = options;
     if (from < this.#compactRevision) return this.#compactedError();
     const events: StoreEvent[] = [];
-    const names = nameBounds(range);
+    const bounds = nameBounds(range);
     let through = this.#revision;
     this.#log.visit(from, (version) => {
       if (events.length >= eventsMax && (events.at(-1)?.kv.modRevision ?? 0) < version.main) {
         through = version.main - 1;
         return false;
       }
-      if (version.name >= names.low && (names.high === undefined || version.name < names.high))
+      if (version.name >= bounds.low && (bounds.high === undefined || version.name < bounds.high))
         events.push(this.#toEvent(version, prevKv));
       return true;
     });

@@ -59,7 +59,7 @@ export class SnapshotStore {
 
   /** Whether there are no snapshots at all, damaged ones included. */
   async isEmpty(): Promise<boolean> {
-    return (await this.#names()).length === 0;
+    return (await this.#listFileNames()).length === 0;
   }
 
   /** Writes a snapshot, which is durable when the promise resolves. Other work can run between two chunks. */
@@ -96,7 +96,7 @@ export class SnapshotStore {
   async load(
     consume: (chunks: AsyncIterable<Uint8Array>) => Promise<void>,
   ): Promise<SnapshotFile | undefined> {
-    for (const name of (await this.#names()).reverse()) {
+    for (const name of (await this.#listFileNames()).reverse()) {
       const path = `${this.#directory}/${name}`;
       const reader = await SnapshotReader.open(this.#disk, path);
       try {
@@ -167,8 +167,8 @@ export class SnapshotStore {
   async #publish(from: string, to: string): Promise<void> {
     await this.#disk.rename(from, to);
     await this.#disk.syncDirectory(this.#directory);
-    const names = await this.#names();
-    for (const name of names.slice(0, -retainedSnapshots))
+    const fileNames = await this.#listFileNames();
+    for (const name of fileNames.slice(0, -retainedSnapshots))
       await this.#disk.remove(`${this.#directory}/${name}`);
   }
 
@@ -176,7 +176,7 @@ export class SnapshotStore {
     return `${this.#directory}/${hexadecimal(index)}.snap`;
   }
 
-  async #names(): Promise<string[]> {
+  async #listFileNames(): Promise<string[]> {
     await this.#disk.makeDirectory(this.#directory);
     return (await this.#disk.list(this.#directory)).filter((name) => fileNamePattern.test(name));
   }

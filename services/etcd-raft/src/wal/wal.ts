@@ -118,14 +118,14 @@ export class Wal {
     log: Logger,
   ): Promise<{ wal: Wal; contents: WalContents }> {
     await disk.makeDirectory(directory);
-    const names = (await disk.list(directory)).filter((name) => fileNamePattern.test(name));
+    const fileNames = (await disk.list(directory)).filter((name) => fileNamePattern.test(name));
     const replay = new Replay();
     const segments: Segment[] = [];
     let position = 0;
     let size = 0;
-    for (const [fileIndex, name] of names.entries()) {
+    for (const [fileIndex, name] of fileNames.entries()) {
       const path = `${directory}/${name}`;
-      const isLast = fileIndex === names.length - 1;
+      const isLast = fileIndex === fileNames.length - 1;
       const bytes = await disk.readFile(path);
       position = readSegment(path, bytes, isLast, replay);
       segments.push({ sequence: Number.parseInt(name, 16), path, lastIndex: replay.lastIndex });

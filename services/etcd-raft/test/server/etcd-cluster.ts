@@ -114,8 +114,8 @@ export class EtcdCluster {
     return member;
   }
 
-  async startAll(names: readonly string[]): Promise<void> {
-    await Promise.all(names.map((name) => this.start(name, names)));
+  async startAll(memberNames: readonly string[]): Promise<void> {
+    await Promise.all(memberNames.map((name) => this.start(name, memberNames)));
     await this.until(() => this.leaderName() !== undefined);
   }
 

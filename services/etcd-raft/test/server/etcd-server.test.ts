@@ -297,11 +297,11 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
     const database = Buffer.concat(file);
     const saved = Buffer.concat([database, createHash('sha256').update(database).digest()]);
 
-    const names = ['x', 'y', 'z'];
-    const initialCluster = Object.fromEntries(names.map((host) => [host, { host, port: 2380 }]));
+    const newMemberNames = ['x', 'y', 'z'];
+    const initialCluster = Object.fromEntries(newMemberNames.map((host) => [host, { host, port: 2380 }]));
     const restored = new EtcdCluster(90);
     await restored.run(async () => {
-      for (const name of names) {
+      for (const name of newMemberNames) {
         const world = restored.simulation.world(name);
         const { log } = silentTelemetry(world, 'etcd-raft', name);
         await world.disk.writeFileAtomic('/saved', saved);
@@ -314,17 +314,17 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
         const cut = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };
         await t.rejects(restoreSnapshot(world, cut), /no whole snapshot/);
       }
-      await restored.startAll(names);
+      await restored.startAll(newMemberNames);
       const server = restored.follower();
       t.equal(await get(server, 'a'), '1');
       t.strictSame((await server.leaseTimeToLive({ id, keys: true }, caller())).keys.map(text), ['a']);
       t.strictSame((await server.auth.roleList(caller())).roles, ['reader']);
       const { members } = await server.memberList({ linearizable: true }, caller());
-      t.strictSame(members.map(({ name }) => name).sort(), names);
+      t.strictSame(members.map(({ name }) => name).sort(), newMemberNames);
       const after = await server.txn(txnOf(put('c', '3')), caller());
       t.equal(after.header.revision, header.revision + 1);
-      for (const name of names) restored.crash(name);
-      await restored.startAll(names);
+      for (const name of newMemberNames) restored.crash(name);
+      await restored.startAll(newMemberNames);
       t.equal(await get(restored.leader(), 'c'), '3');
     });
   });

@@ -10,13 +10,13 @@ import { MemberFolder } from '../../src/backup/member-folder.js';
 import { withHash } from '../../src/bolt/with-hash.js';
 import { bytes, caller, EtcdCluster, get, put, tlsOf, txnOf } from './etcd-cluster.js';
 
-const names = ['a', 'b', 'c'];
-const members = Object.fromEntries(names.map((host) => [host, { host, port: 2380 }]));
+const memberNames = ['a', 'b', 'c'];
+const members = Object.fromEntries(memberNames.map((host) => [host, { host, port: 2380 }]));
 
 const write = (cluster: EtcdCluster, key: string) => cluster.leader().txn(txnOf(put(key, 'yes')), caller());
 
 async function startWithData(cluster: EtcdCluster): Promise<void> {
-  await cluster.startAll(names);
+  await cluster.startAll(memberNames);
   await cluster.wait(1_000);
   await write(cluster, 'kept');
   await cluster.wait(200);
@@ -36,7 +36,7 @@ function folderOf(cluster: EtcdCluster, name: string): MemberFolder {
 }
 
 async function stageEverywhere(cluster: EtcdCluster, id: string): Promise<void> {
-  for (const name of names)
+  for (const name of memberNames)
     await folderOf(cluster, name).stage(id, withHash((await cluster.leader().snapshot(caller())).chunks));
 }
 
@@ -59,11 +59,11 @@ t.test('a member that has lost its log does not run under its old id', async (t)
     await startWithData(cluster);
     const lost = /a has lost its data.*kubelab replace a.*kubelab restore/;
     await loseDisk(cluster, 'a', '/data/wal');
-    await t.rejects(cluster.start('a', names), lost, 'only the log is gone');
+    await t.rejects(cluster.start('a', memberNames), lost, 'only the log is gone');
     await loseDisk(cluster, 'a');
-    await t.rejects(cluster.start('a', names), lost);
+    await t.rejects(cluster.start('a', memberNames), lost);
     await cluster.until(() => cluster.leaderName() !== undefined);
-    await t.rejects(cluster.start('a', names, { initialClusterState: 'existing' }), lost);
+    await t.rejects(cluster.start('a', memberNames, { initialClusterState: 'existing' }), lost);
   });
 });
 
@@ -74,11 +74,11 @@ t.test('two wiped members do not bootstrap a new cluster, whether the third is d
     cluster.crash('c');
     for (const name of ['a', 'b']) await loseDisk(cluster, name);
     const startBoth = (reason: RegExp) =>
-      Promise.all(['a', 'b'].map((name) => t.rejects(cluster.start(name, names), reason)));
+      Promise.all(['a', 'b'].map((name) => t.rejects(cluster.start(name, memberNames), reason)));
     await startBoth(/only founds a new store when all members have none. It waits for c$/);
     const refusals = startBoth(/c knows that the store has run/);
     await cluster.wait(3_000);
-    await cluster.start('c', names);
+    await cluster.start('c', memberNames);
     await refusals;
     const { kvs } = await cluster.of('c').range({ key: bytes('kept'), serializable: true }, caller());
     t.equal(kvs.length, 1, 'the survivor keeps its data');
@@ -88,10 +88,10 @@ t.test('two wiped members do not bootstrap a new cluster, whether the third is d
 t.test('an initial member that starts late still joins', async (t) => {
   const cluster = new EtcdCluster(3);
   await cluster.run(async () => {
-    await Promise.all(['a', 'b'].map((name) => cluster.start(name, names)));
+    await Promise.all(['a', 'b'].map((name) => cluster.start(name, memberNames)));
     await cluster.until(() => cluster.leaderName() !== undefined);
     await write(cluster, 'early');
-    await cluster.start('c', names);
+    await cluster.start('c', memberNames);
     await cluster.wait(1_000);
     t.equal(await get(cluster.of('c'), 'early'), 'yes');
   });
@@ -104,7 +104,7 @@ t.test('with --remote-restore a lost member stays reachable, but only for admini
     await loseDisk(cluster, 'a');
     const telemetry = silentTelemetry(cluster.simulation.world('a'), 'etcd-raft', 'a');
     const steps = t.capture(telemetry.tracer, 'step');
-    await t.rejects(cluster.start('a', names, { telemetry }), /a stands by as lost/);
+    await t.rejects(cluster.start('a', memberNames, { telemetry }), /a stands by as lost/);
     t.match(steps.args(), [
       [{ kind: 'component.failed', title: 'a lost its data', remedy: 'kubelab replace a' }],
     ]);
@@ -140,7 +140,7 @@ t.test('a fenced member does not start, and only the latest restore can install 
     await stageEverywhere(cluster, 'first');
     await folderOf(cluster, 'a').fence('first');
     cluster.crash('a');
-    await t.rejects(cluster.start('a', names), /a restore of a has not finished/);
+    await t.rejects(cluster.start('a', memberNames), /a restore of a has not finished/);
     await folderOf(cluster, 'a').fence('second');
     await t.rejects(folderOf(cluster, 'a').install('first', { members, revision: 9 }), /another restore/);
     t.ok(await cluster.simulation.world('a').disk.exists('/data/member.json'));
@@ -164,10 +164,10 @@ async function mistakesAfterRestore(revision: number): Promise<string[]> {
     await write(cluster, 'kept');
     const seen = (await write(cluster, 'lost')).header.revision;
     await cluster.wait(500);
-    for (const name of names) await folderOf(cluster, name).fence('x');
-    for (const name of names) cluster.crash(name);
-    for (const name of names) await folderOf(cluster, name).install('x', { members, revision });
-    await cluster.startAll(names);
+    for (const name of memberNames) await folderOf(cluster, name).fence('x');
+    for (const name of memberNames) cluster.crash(name);
+    for (const name of memberNames) await folderOf(cluster, name).install('x', { members, revision });
+    await cluster.startAll(memberNames);
     const [kept] = (await client.range({ key: bytes('kept') })).kvs;
     const next = (await write(cluster, 'new')).header.revision;
     const mistakes = {

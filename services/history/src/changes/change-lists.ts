@@ -102,8 +102,8 @@ async function* matchingChanges(
   search: Partial<ChangeSearch>,
   isWanted: (change: Change) => boolean = () => true,
 ): AsyncGenerator<Change> {
-  const names = ['group', 'resource', 'namespace', 'name', 'kind'] as const;
-  const [group, resource, namespace, name, kind] = names.map((field) => readString(fields, field));
+  const filterFields = ['group', 'resource', 'namespace', 'name', 'kind'] as const;
+  const [group, resource, namespace, name, kind] = filterFields.map((field) => readString(fields, field));
   const requested = { group, resource, namespace, name, kind };
   const excludedResources = readStrings(fields, 'without', excludedResourcesMax);
   const isVisible = await createAccessCheck(reader, requested);
@@ -116,7 +116,7 @@ async function* matchingChanges(
   const filter = { requiredTags, byPeople: fields.byPeople === true, ...readPeriod(fields) };
   for await (const { change } of log.search({ signal, ...filter, ...search })) {
     if (change.heartbeats !== undefined || !isWanted(change)) continue;
-    if (names.some((field) => (requested[field] ?? change[field]) !== change[field])) continue;
+    if (filterFields.some((field) => (requested[field] ?? change[field]) !== change[field])) continue;
     if (
       excludedResources.includes(change.group === '' ? change.resource : `${change.resource}.${change.group}`)
     )

@@ -68,8 +68,8 @@ export async function diagnosePolicies(
     return selecting.length > 0 && !allowsPort;
   };
   if (pods.every(isClosed)) {
-    const names = index.selecting(pod, 'ingress').map(({ key }) => key);
-    const text = `is blocked by NetworkPolicy ${names.join(', ')}, which allows no ingress traffic to its ports`;
+    const policyNames = index.selecting(pod, 'ingress').map(({ key }) => key);
+    const text = `is blocked by NetworkPolicy ${policyNames.join(', ')}, which allows no ingress traffic to its ports`;
     const changes = await blame(evidence, policySuspect(pod, 'Ingress'));
     // The Service may still be in use, because NetworkPolicies always allow traffic from a pod's node.
     const isServing = acceptsConnections(traffic, { nowMs, sinceMs: changes.at(-1)?.timeMs ?? 0 });
@@ -97,7 +97,7 @@ async function diagnoseDeniedClients(
   const ref = refOf(service);
   const { succeededMs } = traffic;
   const deniedMs = traffic.failures?.fromMs ?? 0;
-  const names = (target: Pod, direction: 'ingress' | 'egress') =>
+  const policyNamesOf = (target: Pod, direction: 'ingress' | 'egress') =>
     index.selecting(target, direction).map(({ key }) => key);
   const clients = (await evidence.failedConnections())
     .filter(
@@ -111,8 +111,8 @@ async function diagnoseDeniedClients(
       ports.some((port) => !allowed(index, { from: { pod: from }, to: { pod }, ...port })[direction].allowed),
     );
   const blocked = deniedBy('egress').slice(0, blockedMax);
-  const ingressPolicies = clients.length === 0 || deniedBy('ingress').length > 0 ? names(pod, 'ingress') : [];
-  const denyingPolicies = new Set([...ingressPolicies, ...blocked.flatMap((from) => names(from, 'egress'))]);
+  const ingressPolicies = clients.length === 0 || deniedBy('ingress').length > 0 ? policyNamesOf(pod, 'ingress') : [];
+  const denyingPolicies = new Set([...ingressPolicies, ...blocked.flatMap((from) => policyNamesOf(from, 'egress'))]);
   if (denyingPolicies.size === 0) return undefined;
   const sinceMs = succeededMs && Math.min(succeededMs, deniedMs) - cutOffMs;
   const suspects = [
@@ -157,8 +157,8 @@ async function namespaceLabelSuspects(
       ports.every((port) => !allowed(index, { from: { pod: from }, to: { pod }, ...port }).allowed),
     );
   };
-  const names = new Set([pod, ...distinctClients].map(({ metadata }) => metadata.namespace ?? ''));
-  return [...names].map((name) => ({
+  const namespaceNames = new Set([pod, ...distinctClients].map(({ metadata }) => metadata.namespace ?? ''));
+  return [...namespaceNames].map((name) => ({
     kind: 'Namespace',
     namespace: '',
     name,

@@ -16,25 +16,25 @@ export async function recordReconfigurations(
   openSubjects: readonly string[],
 ): Promise<(name: string, change: 'added' | 'removed') => Promise<void>> {
   const path = `${folder.path}/components`;
-  const names = new Set(sources.list().map(({ name }) => name));
+  const componentNames = new Set(sources.list().map(({ name }) => name));
   const earlier = (await disk.exists(path))
     ? Buffer.from(await disk.readFile(path))
         .toString()
         .split('\n')
         .filter(Boolean)
-    : [...names];
+    : [...componentNames];
   const failed = openSubjects.flatMap((subject) => /^component\/(.+)$/.exec(subject)?.[1] ?? []);
   for (const name of new Set([...earlier, ...failed]))
-    if (!names.has(name)) await record(name, removal(name));
-  for (const name of names)
+    if (!componentNames.has(name)) await record(name, removal(name));
+  for (const name of componentNames)
     if (!earlier.includes(name)) await record(name, { ...addition(name), inferred: true });
   const serialize = createSerialQueue();
-  const save = () => serialize(() => folder.attempt(() => disk.writeFileAtomic(path, [...names].join('\n'))));
+  const save = () => serialize(() => folder.attempt(() => disk.writeFileAtomic(path, [...componentNames].join('\n'))));
   await save();
   return async (name, change) => {
-    if (names.has(name) === (change === 'added')) return;
-    if (change === 'added') names.add(name);
-    else names.delete(name);
+    if (componentNames.has(name) === (change === 'added')) return;
+    if (change === 'added') componentNames.add(name);
+    else componentNames.delete(name);
     await record(name, change === 'added' ? addition(name) : removal(name));
     await save();
   };

@@ -161,13 +161,13 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
 
   async #load(): Promise<void> {
     const { disk, clock } = this.#world;
-    const names = await disk.list(this.#directory);
-    if (names.includes('cursors')) {
+    const fileNames = await disk.list(this.#directory);
+    if (fileNames.includes('cursors')) {
       const [saved] = decodeBlocks(await disk.readFile(`${this.#directory}/cursors`));
       const cursors: Cursor[] = saved === undefined ? [] : JSON.parse(saved.body.toString());
       for (const cursor of cursors) this.#cursors.set(cursor.source, cursor);
     }
-    for (const name of names) {
+    for (const name of fileNames) {
       const [, number, fromMs, toMs] = /^(\d{10})(?:-(\d+)-(\d+)\.segment|\.open)$/.exec(name) ?? [];
       if (number === undefined) continue;
       this.#nextNumber = Number(number) + 1;

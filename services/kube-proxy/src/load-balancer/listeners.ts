@@ -14,10 +14,10 @@ export interface TargetNode {
  * Returns the nodes to which the load balancer may forward connections. Node conditions are ignored, because
  * the balancer has its own health checks.
  */
-export function targetNodes(nodes: readonly Node[], names: readonly string[]): TargetNode[] {
+export function targetNodes(nodes: readonly Node[], nodeNames: readonly string[]): TargetNode[] {
   return nodes.flatMap(({ metadata: { name, labels }, status }) => {
     const host = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
-    const isTarget = names.includes(name) && labels?.[excludedLabel] === undefined;
+    const isTarget = nodeNames.includes(name) && labels?.[excludedLabel] === undefined;
     return isTarget && host !== undefined ? [{ name, host }] : [];
   });
 }

@@ -225,7 +225,7 @@ function serviceChain(parts: TableParts, listener: DesiredListener): string | un
   if (internalRules.length === 0)
     return backends.length === 0 ? undefined : choiceChain(parts, listener, backends);
   const externalRules = backends.length === 0 ? [] : [`goto ${choiceChain(parts, listener, backends)}`];
-  return addChain(parts, 'external', nameOf(listener), [...internalRules, ...externalRules]);
+  return addChain(parts, 'external', chainSuffixOf(listener), [...internalRules, ...externalRules]);
 }
 
 function choiceChain(parts: TableParts, listener: DesiredListener, backends: readonly Backend[]): string {
@@ -234,7 +234,7 @@ function choiceChain(parts: TableParts, listener: DesiredListener, backends: rea
     affinity === undefined ? [] : [`${parts.family.ip} saddr @${affinity} goto ${chain}`],
   );
   const choices = endpoints.map(({ chain }, index) => `${index} : goto ${chain}`);
-  return addChain(parts, 'service', nameOf(listener), [
+  return addChain(parts, 'service', chainSuffixOf(listener), [
     ...affinityRules,
     `numgen random mod ${endpoints.length} vmap { ${choices.join(', ')} }`,
   ]);
@@ -249,7 +249,7 @@ function endpointChain(
   const { host, port } = backend;
   const { ip, type, version } = parts.family;
   // Replace the colons of IPv6 addresses, which chain names must not contain.
-  const name = `${nameOf(listener)}__${host.replaceAll(':', '.')}/${port}`;
+  const name = `${chainSuffixOf(listener)}__${host.replaceAll(':', '.')}/${port}`;
   const affinity = affinityMs === undefined ? undefined : `affinity-${hashOf(`${affinityMs} ${name}`)}`;
   if (affinity !== undefined && affinityMs !== undefined)
     parts.sets.set(affinity, {
@@ -285,7 +285,7 @@ function firewallChain(parts: TableParts, listener: DesiredListener): string | u
   if (sourceRanges === undefined) return undefined;
   const node = parseIp(parts.input.nodeIp);
   const allowsNode = node !== undefined && sourceRanges.some((range) => containsIp(range, node));
-  return addChain(parts, 'firewall', nameOf(listener), [
+  return addChain(parts, 'firewall', chainSuffixOf(listener), [
     ...sourceRanges.flatMap((range) => sourceMatch(range, parts.family)).map((from) => `${from} return`),
     ...(allowsNode ? ['fib saddr type local return'] : []),
     'drop',
@@ -301,7 +301,7 @@ function addChain({ chains }: TableParts, kind: string, name: string, rules: rea
 const protocolOf = ({ protocol = 'TCP' }: DesiredListener) => protocol.toLowerCase();
 
 /** `default/echo/tcp/http`. The result contains only characters that are valid in chain names. */
-function nameOf(listener: DesiredListener): string {
+function chainSuffixOf(listener: DesiredListener): string {
   const [service = '', port = ''] = listener.service.split(':');
   return `${service}/${protocolOf(listener)}/${port}`;
 }

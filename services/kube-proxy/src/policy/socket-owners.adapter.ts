@@ -103,9 +103,9 @@ export class SocketOwners {
   *#holderOf(socket: string): Search {
     const recent = yield* holderAmong(this.#recentPids, socket);
     if (recent !== undefined) return recent;
-    const names = yield ['folder', '/proc'];
+    const procEntries = yield ['folder', '/proc'];
     // The newest processes come first, because a command that was just started is the most likely client.
-    const pids = names.filter((name) => /^\d+$/.test(name)).sort((a, b) => Number(b) - Number(a));
+    const pids = procEntries.filter((name) => /^\d+$/.test(name)).sort((a, b) => Number(b) - Number(a));
     return yield* holderAmong(pids, socket);
   }
 }

@@ -73,13 +73,13 @@ export class Freezer {
 
   async thaw(isReleased: (holder: string) => boolean): Promise<void> {
     const world = this.#world;
-    const names = (await namesIn(world, this.#folder)).filter((name) => name.endsWith('.json'));
-    const released = names.filter((name) => isReleased(name.replace(/\.json$/, '')));
+    const entryNames = (await namesIn(world, this.#folder)).filter((name) => name.endsWith('.json'));
+    const released = entryNames.filter((name) => isReleased(name.replace(/\.json$/, '')));
     const read = async (files: readonly string[]) => {
       const records = files.map((name) => readRecord<FrozenFile>(world, `${this.#folder}/${name}`));
       return (await Promise.all(records)).flatMap((record) => record?.processes ?? []);
     };
-    const stillFrozen = new Set((await read(names.filter((name) => !released.includes(name)))).map(keyOf));
+    const stillFrozen = new Set((await read(entryNames.filter((name) => !released.includes(name)))).map(keyOf));
     // Children resume first, so that no parent finds a stopped child.
     for (const process of (await read(released)).reverse()) {
       if (!stillFrozen.has(keyOf(process))) await world.processes.signal(process, 'SIGCONT');
@@ -91,8 +91,8 @@ export class Freezer {
     const all = await namesIn(this.#world, this.#pods);
     const ids: string[] = [];
     for (const uid of all.filter((name) => podUids?.includes(name) ?? true)) {
-      const names = await namesIn(this.#world, `${this.#pods}/${uid}/containers`);
-      ids.push(...names.map((name) => `${uid}_${name}`));
+      const entryNames = await namesIn(this.#world, `${this.#pods}/${uid}/containers`);
+      ids.push(...entryNames.map((name) => `${uid}_${name}`));
     }
     return ids;
   }

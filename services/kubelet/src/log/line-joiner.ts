@@ -102,9 +102,9 @@ export class LineJoiner {
       end = text.indexOf('\n', start);
       if (end < 0) end = bytes;
       entryHead.lastIndex = start;
-      const [head = '', entryTime = time, name, tag] = entryHead.exec(text) ?? [];
+      const [head = '', entryTime = time, streamSuffix, tag] = entryHead.exec(text) ?? [];
       if (entryTime !== time) [time, timeMs] = [entryTime, Date.parse(entryTime) || timeMs];
-      const stream = name === 'err' ? 'e' : 'o';
+      const stream = streamSuffix === 'err' ? 'e' : 'o';
       const place = { part, offset: offset + start };
       if (isBefore(place, this.#resumed[stream])) continue;
       const line = this.#unfinished.get(stream) ?? { place, timeMs, text: '' };

@@ -25,8 +25,8 @@ export async function unlessAbsent<T>(work: Promise<T>): Promise<T | undefined> 
 
 /** Lists a log's files `0`, `1`, ... in order. The log rotates to the next number when a file is full. */
 export async function partsOf({ disk }: Disk, logPath: string): Promise<number[]> {
-  const names = (await unlessAbsent(disk.list(logPath))) ?? [];
-  return names.map(Number).sort((a, b) => a - b);
+  const fileNames = (await unlessAbsent(disk.list(logPath))) ?? [];
+  return fileNames.map(Number).sort((a, b) => a - b);
 }
 
 export async function readRemovedParts({ disk }: Disk, logPath: string): Promise<RemovedParts> {

@@ -35,9 +35,9 @@ function mappedIdCount(uidMap: string): number {
   return counts.reduce((sum, count) => sum + count, 0);
 }
 
-function readMap(name = 'uid_map'): string {
+function readMap(fileName = 'uid_map'): string {
   try {
-    return readFileSync(`/proc/self/${name}`, 'utf8');
+    return readFileSync(`/proc/self/${fileName}`, 'utf8');
   } catch {
     return ''; // Not Linux.
   }

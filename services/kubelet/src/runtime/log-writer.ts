@@ -114,14 +114,14 @@ export async function waitForLogDrain({ disk, clock, timers }: World, directory:
 }
 
 /** Creates a named pipe that only its owner can use. */
-export async function makePipe(world: World, name: string): Promise<void> {
+export async function makePipe(world: World, pipePath: string): Promise<void> {
   const { exitCode, stderr } = await world.processes.run({
     command: 'mkfifo',
-    args: ['-m', '600', name],
+    args: ['-m', '600', pipePath],
     env: { PATH: searchPath },
     workingDirectory: '/',
     timeoutMs: toolTimeoutMs,
     outputBytesMax: 1_000,
   });
-  if (exitCode !== 0) throw new RuntimeError(`no pipe ${name}: ${new TextDecoder().decode(stderr)}`);
+  if (exitCode !== 0) throw new RuntimeError(`no pipe ${pipePath}: ${new TextDecoder().decode(stderr)}`);
 }

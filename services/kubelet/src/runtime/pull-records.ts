@@ -28,11 +28,11 @@ async function recordsOf({ disk }: World, image: Image): Promise<string[]> {
 }
 
 export async function recordPull(world: World, image: Image, auth: AuthConfig | undefined): Promise<void> {
-  const name = auth === undefined ? anonymous : credentialsHash(auth);
+  const recordName = auth === undefined ? anonymous : credentialsHash(auth);
   const known = await recordsOf(world, image);
-  if (known.includes(name) || known.length >= recordsMax) return;
+  if (known.includes(recordName) || known.length >= recordsMax) return;
   // Each record is an empty folder, because creating a folder is safe when several nodes do it concurrently.
-  await world.disk.makeDirectory(`${folderOf(image)}/${name}`);
+  await world.disk.makeDirectory(`${folderOf(image)}/${recordName}`);
 }
 
 /** Adds `pulledWith`, unless the image is public or no pod has pulled it. */

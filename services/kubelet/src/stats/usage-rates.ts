@@ -38,7 +38,7 @@ export interface RatesInput {
   /** The first measurements of the containers that have started since `before`. */
   readonly firstLooks: readonly InitialSample[];
   /** The pods with a sandbox. */
-  readonly names: readonly PodIdentity[];
+  readonly podIdentities: readonly PodIdentity[];
   /** The pods that are bound to the node, as the API has them. */
   readonly pods: readonly Pod[];
   readonly allocatable: Readonly<Record<string, string>>;
@@ -69,9 +69,9 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
   const restarts = restartsOf(before, now);
   const finished = new Set(input.pods.filter(isFinished).map(({ metadata }) => metadata.uid));
   const podsByUid = new Map(
-    [...firstLooks.map(({ pod }) => pod), ...input.names].map((pod) => [pod.uid, pod]),
+    [...firstLooks.map(({ pod }) => pod), ...input.podIdentities].map((pod) => [pod.uid, pod]),
   );
-  const pods = [...podsByUid.values()].flatMap(({ uid, ...names }): Measurement[] => {
+  const pods = [...podsByUid.values()].flatMap(({ uid, ...podIdentity }): Measurement[] => {
     const running = now.snapshot.pods.find((pod) => pod.uid === uid)?.containers ?? [];
     const shortLived = firstLooks.filter(
       ({ id, pod }) => pod.uid === uid && !running.some((use) => use.id === id),
@@ -102,7 +102,7 @@ export function ratesOf(input: RatesInput): { readonly pods: Measurement[]; read
       pods: used.length > 0 ? 1 : 0,
       ...trafficOf(earlierInterfaces, interfacesOf(now), seconds),
     };
-    return [{ values, ...names }];
+    return [{ values, ...podIdentity }];
   });
   const kubeletCpu = cores(
     now.snapshot.kubelet.cpuNanoSeconds - (before?.snapshot.kubelet.cpuNanoSeconds ?? 0),

@@ -29,7 +29,7 @@ export class UsageSampler {
    * The pods' names by uid. They are kept here because a deleted pod leaves the API before its containers
    * exit.
    */
-  #names = new Map<string, PodIdentity>();
+  #identities = new Map<string, PodIdentity>();
 
   constructor(dependencies: SamplerDependencies) {
     this.#dependencies = dependencies;
@@ -48,9 +48,9 @@ export class UsageSampler {
   async #measureStarted(ids: readonly string[]): Promise<void> {
     const { runtime } = this.#dependencies;
     const stats = await runtime.ListContainerStats({ ids });
-    const names = this.#namesOf(await runtime.ListPodSandbox());
+    const podIdentities = this.#identitiesOf(await runtime.ListPodSandbox());
     for (const { id, podSandboxId, cpuNanoSeconds, memoryBytes } of stats) {
-      const pod = names.get(podSandboxId);
+      const pod = podIdentities.get(podSandboxId);
       if (pod !== undefined) this.#initialSamples.push({ id, pod, cpuNanoSeconds, memoryBytes });
     }
   }
@@ -66,13 +66,13 @@ export class UsageSampler {
       networks: await this.#podNetworks(),
       containers: await runtime.ListContainers(),
     };
-    this.#names = this.#namesOf(snapshot.pods);
-    const names = [...this.#names.values()];
+    this.#identities = this.#identitiesOf(snapshot.pods);
+    const podIdentities = [...this.#identities.values()];
     const rates = ratesOf({
       before: this.#previousCounters,
       now,
       firstLooks,
-      names,
+      podIdentities,
       pods: pods(),
       allocatable,
     });
@@ -85,12 +85,12 @@ export class UsageSampler {
     );
   }
 
-  #namesOf(sandboxes: readonly Omit<PodIdentity, 'workload'>[]): Map<string, PodIdentity> {
+  #identitiesOf(sandboxes: readonly Omit<PodIdentity, 'workload'>[]): Map<string, PodIdentity> {
     const pods = new Map(this.#dependencies.pods().map((pod) => [pod.metadata.uid, pod]));
     return new Map(
       sandboxes.map(({ uid, namespace, name }) => {
         const pod = pods.get(uid);
-        const workload = pod === undefined ? (this.#names.get(uid)?.workload ?? '') : workloadOf(pod);
+        const workload = pod === undefined ? (this.#identities.get(uid)?.workload ?? '') : workloadOf(pod);
         return [uid, { uid, namespace, name, workload }];
       }),
     );

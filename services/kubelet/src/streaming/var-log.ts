@@ -18,8 +18,8 @@ export function varLogReader(world: World, list: () => Promise<ReadonlyMap<strin
     const pathsInFolder = [...podLogFolders.map((name) => `${name}/`), ...files.keys()].filter((known) =>
       known.startsWith(folder),
     );
-    const names = pathsInFolder.flatMap((known) => /^[^/]+\/?/.exec(known.slice(folder.length))?.[0] ?? []);
-    return pathsInFolder.length === 0 ? undefined : [...new Set(names)].sort();
+    const childNames = pathsInFolder.flatMap((known) => /^[^/]+\/?/.exec(known.slice(folder.length))?.[0] ?? []);
+    return pathsInFolder.length === 0 ? undefined : [...new Set(childNames)].sort();
   };
 }
 

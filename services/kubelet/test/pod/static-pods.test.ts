@@ -16,7 +16,7 @@ spec:
   containers: [{ name: main, image: ${image} }]
 `;
 const key = 'default/web-node-1';
-const name = 'web-node-1';
+const mirrorPodName = 'web-node-1';
 
 /** Creates a `StaticPods` source that reads /manifests on a simulated disk, with an in-memory apiserver. */
 async function setUp() {
@@ -75,14 +75,14 @@ t.test(
     });
     api.refuse = undefined;
     await advance(10_000);
-    t.match(api.pod(name)?.metadata, {
+    t.match(api.pod(mirrorPodName)?.metadata, {
       annotations: {
         'kubernetes.io/config.mirror': pod?.metadata.uid,
         'kubernetes.io/config.source': 'file',
       },
       ownerReferences: [{ kind: 'Node', name: 'node-1', uid: 'node-uid', controller: true }],
     });
-    const mirrorUid = api.pod(name)?.metadata.uid ?? '';
+    const mirrorUid = api.pod(mirrorPodName)?.metadata.uid ?? '';
     t.not(mirrorUid, pod?.metadata.uid);
     t.equal(
       statics.runtimeUid(mirrorUid),
@@ -101,15 +101,15 @@ t.test('a deleted mirror pod is recreated without restarting the static pod', as
   await write('web.yaml', manifest('one'));
   statics.start();
   await advance(5_000);
-  api.changePod(name, (mirror) => ({ ...mirror, status: { phase: 'Running' } }));
+  api.changePod(mirrorPodName, (mirror) => ({ ...mirror, status: { phase: 'Running' } }));
   await advance(100);
   t.equal(statics.get(key)?.status?.phase, 'Running');
-  api.deletePod(name, 0);
+  api.deletePod(mirrorPodName, 0);
   await advance(100);
   t.equal(statics.get(key)?.metadata.deletionTimestamp, undefined);
   await advance(5_000);
-  t.ok(api.pod(name));
-  t.equal(api.pod(name)?.metadata.deletionTimestamp, undefined);
+  t.ok(api.pod(mirrorPodName));
+  t.equal(api.pod(mirrorPodName)?.metadata.deletionTimestamp, undefined);
   t.strictSame(changes, [key], 'the static pod has not changed');
   statics.stop();
   pods.stop();
@@ -126,7 +126,7 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
   await advance(5_000);
   const second = statics.get(key);
   t.not(second?.metadata.uid, first);
-  t.equal(api.pod(name)?.spec?.containers[0]?.image, 'two');
+  t.equal(api.pod(mirrorPodName)?.spec?.containers[0]?.image, 'two');
   await write('web.yaml', 'kind: [broken');
   await advance(5_000);
   t.equal(statics.get(key), undefined, 'an invalid file defines no pod');
@@ -137,7 +137,7 @@ t.test('editing a manifest replaces the pod, and removing it deletes the mirror 
   await advance(2_000);
   t.equal(statics.get(key), undefined);
   await advance(3_000);
-  t.equal(api.pod(name), undefined);
+  t.equal(api.pod(mirrorPodName), undefined);
   t.equal(changes.length, 5);
   statics.stop();
   pods.stop();
@@ -166,7 +166,7 @@ t.test(
       changes,
       ['absent/refused', 'default/web', 'default/plain', 'default/upper'].map((pod) => `${pod}-node-1`),
     );
-    t.equal(api.pod(name)?.spec?.containers[0]?.image, 'new');
+    t.equal(api.pod(mirrorPodName)?.spec?.containers[0]?.image, 'new');
     t.ok(api.pod('upper-node-1'));
     t.equal(warnings.length, 5, warnings.join('\n'));
     t.match(warnings, [

@@ -10,9 +10,9 @@ const second = 1_000;
 const timestampAt = (seconds: number) => `2026-01-02T03:04:${String(seconds).padStart(2, '0')}Z`;
 const msAt = (seconds: number) => Date.parse(timestampAt(seconds));
 
-function pod(spec: { policy?: string; init?: readonly Container[]; names?: readonly string[] } = {}): Pod {
-  const { policy = 'Always', init = [], names = ['c'] } = spec;
-  const containers = names.map((name) => ({ name, image: 'busybox' }));
+function pod(spec: { policy?: string; init?: readonly Container[]; containerNames?: readonly string[] } = {}): Pod {
+  const { policy = 'Always', init = [], containerNames = ['c'] } = spec;
+  const containers = containerNames.map((name) => ({ name, image: 'busybox' }));
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -211,7 +211,7 @@ t.test('the status of exited containers depends on the restart policy', async (t
 });
 
 t.test('a pod is Running but not ready after one of its two containers exits', async (t) => {
-  const both = pod({ policy: 'Never', names: ['a', 'b'] });
+  const both = pod({ policy: 'Never', containerNames: ['a', 'b'] });
   const result = status(both, {
     a: { runs: [run('a', 0, 1)] },
     b: { ...startedAndReady, runs: [run('b', 0)] },

@@ -112,7 +112,7 @@ function importImages(directory: string, socket: string): void {
   for (const name of [...Object.keys(images), 'app']) {
     const layout = join(directory, 'images', name);
     execFileSync('tar', ['-cf', `${layout}.tar`, '-C', layout, '.']);
-    const names = ['--base-name', `docker.io/library/${name}`];
-    execFileSync('ctr', ['-a', socket, '-n', 'k8s.io', 'images', 'import', ...names, `${layout}.tar`]);
+    const baseNameArgs = ['--base-name', `docker.io/library/${name}`];
+    execFileSync('ctr', ['-a', socket, '-n', 'k8s.io', 'images', 'import', ...baseNameArgs, `${layout}.tar`]);
   }
 }

@@ -71,7 +71,7 @@ let containerd: Promise<Containerd> | undefined;
 
 /** The fixture of the runtime test suite: a kubelet with one container runtime and an in-memory apiserver. */
 export class Node {
-  readonly name: RuntimeUnderTest;
+  readonly runtimeName: RuntimeUnderTest;
   readonly directory: string;
   readonly api: PodApi;
   kubelet: TestKubelet;
@@ -80,15 +80,15 @@ export class Node {
 
   readonly #octet: number;
 
-  private constructor(fields: Pick<Node, 'name' | 'directory' | 'api' | 'kubelet'>, octet: number) {
-    this.name = fields.name;
+  private constructor(fields: Pick<Node, 'runtimeName' | 'directory' | 'api' | 'kubelet'>, octet: number) {
+    this.runtimeName = fields.runtimeName;
     this.directory = fields.directory;
     this.api = fields.api;
     this.kubelet = fields.kubelet;
     this.#octet = octet;
   }
 
-  static async start(name: RuntimeUnderTest, ociRuntime?: OciRuntimeName): Promise<Node> {
+  static async start(runtimeName: RuntimeUnderTest, ociRuntime?: OciRuntimeName): Promise<Node> {
     const directory = freshDirectory();
     const api = new PodApi();
     for (const [image, entrypoint] of [
@@ -99,15 +99,15 @@ export class Node {
       await world.disk.makeDirectory(`${directory}/images/${image}`);
       await world.disk.writeFileAtomic(`${directory}/images/${image}/image.json`, text);
     }
-    if (name !== 'process') writeAppImage(`${directory}/images/app`);
+    if (runtimeName !== 'process') writeAppImage(`${directory}/images/app`);
     const octet = 1 + world.random.int(250);
-    const open = (nodeDirectory: string) => openers[name](nodeDirectory, octet, ociRuntime);
+    const open = (nodeDirectory: string) => openers[runtimeName](nodeDirectory, octet, ociRuntime);
     const kubelet = await startKubeletOn(open, directory, api, restartBackoffMs);
-    return new Node({ name, directory, api, kubelet }, octet);
+    return new Node({ runtimeName, directory, api, kubelet }, octet);
   }
 
   get nodeIp(): string {
-    return networkOf(this.name, this.#octet).nodeIp;
+    return networkOf(this.runtimeName, this.#octet).nodeIp;
   }
 
   /** The reason why limits are not enforced on this machine, although the runtime supports them. */
@@ -137,13 +137,13 @@ export class Node {
   /** Restarts the kubelet as if its process had exited. */
   async restart(ociRuntime = this.ociRuntime): Promise<void> {
     await this.kubelet.stop();
-    const open = (nodeDirectory: string) => openers[this.name](nodeDirectory, this.#octet, ociRuntime);
+    const open = (nodeDirectory: string) => openers[this.runtimeName](nodeDirectory, this.#octet, ociRuntime);
     this.kubelet = await startKubeletOn(open, this.directory, this.api, restartBackoffMs);
   }
 
   async end(): Promise<void> {
-    if (this.name === 'process') return this.kubelet.destroy();
-    if (this.name === 'cri') {
+    if (this.runtimeName === 'process') return this.kubelet.destroy();
+    if (this.runtimeName === 'cri') {
       return this.kubelet.destroy().finally(async () => (await containerd)?.stop());
     }
     await this.kubelet.stop();

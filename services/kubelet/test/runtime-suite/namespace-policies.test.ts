@@ -52,7 +52,7 @@ const namespaces: readonly Namespace[] = ['x', 'y', 'z'].map((name) => ({
   kind: 'Namespace',
   metadata: { name, labels: { ns: name } },
 }));
-const names = namespaces.flatMap(({ metadata }) => ['a', 'b', 'c'].map((pod) => `${metadata.name}/${pod}`));
+const podKeys = namespaces.flatMap(({ metadata }) => ['a', 'b', 'c'].map((pod) => `${metadata.name}/${pod}`));
 
 const nodeOf = (podIndex: number) => {
   const node = nodes[podIndex % nodes.length];
@@ -74,7 +74,7 @@ const podOf = (key: string, podIndex: number): Pod => {
     status: { podIP: hostIP.replace(/1$/, String(10 + podIndex)), hostIP },
   };
 };
-const pods = names.map(podOf);
+const pods = podKeys.map(podOf);
 const addressOf = ({ status }: Pod) => status?.podIP ?? '';
 
 const selectPod = (pod: string) => ({ podSelector: { matchLabels: { pod } } });
@@ -219,7 +219,7 @@ t.test('nftables rules enforce NetworkPolicies between pods', async (t) => {
             ).map(([protocol, port]) => {
               const isOpen = allowed(index, { from: { pod: from }, to: { pod: to }, protocol, port }).allowed;
               const waitMs = isOpen ? allowedTimeoutMs : blockedTimeoutMs;
-              const name = `${names[podIndex]} -> ${to.metadata.namespace}/${to.metadata.name}:${port}/${protocol}`;
+              const name = `${podKeys[podIndex]} -> ${to.metadata.namespace}/${to.metadata.name}:${port}/${protocol}`;
               return { address: addressOf(to), port, protocol, waitMs, isOpen, name };
             }),
           );

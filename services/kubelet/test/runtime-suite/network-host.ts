@@ -18,17 +18,17 @@ export interface ProbeRequest {
 
 export const servedPort = 8080;
 const repeatMs = 200;
-const [name = ''] = process.argv.slice(2);
+const [hostName = ''] = process.argv.slice(2);
 
 if (process.send !== undefined) {
   const server = createServer((socket) => {
     socket.on('error', () => socket.destroy());
-    socket.write(`${name} ${socket.remoteAddress?.replace('::ffff:', '')}`);
+    socket.write(`${hostName} ${socket.remoteAddress?.replace('::ffff:', '')}`);
     socket.pipe(socket);
   });
   const udpServer = createSocket('udp6');
   udpServer.on('message', (_data, { address, port }) =>
-    udpServer.send(`${name} ${address.replace('::ffff:', '')}`, port, address),
+    udpServer.send(`${hostName} ${address.replace('::ffff:', '')}`, port, address),
   );
   process.on('message', async (query: ProbeRequest) => {
     process.send?.(await (query.protocol === 'TCP' ? probeTcp : probeUdp)(query));

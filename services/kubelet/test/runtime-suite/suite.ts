@@ -85,9 +85,9 @@ export async function runSuiteWith(t: Test, ociRuntime: OciRuntimeName): Promise
 }
 
 async function verify(behaviour: Behaviour, node: Node): Promise<void> {
-  const refusal = behaviour.refused?.[node.name];
+  const refusal = behaviour.refused?.[node.runtimeName];
   const { sinceContainerd } = behaviour;
-  const isSupported = node.name === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);
+  const isSupported = node.runtimeName === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);
   if (refusal === undefined || isSupported) return behaviour.run(node);
   const name = `refused-${behaviours.indexOf(behaviour)}`;
   const pod = behaviour.refusedPod?.(node, name);

@@ -16,10 +16,10 @@ t.test('a truncated usage record is rewritten', async (t) => {
   const folder = `${directory}/store/unpacked/1`;
   for (const name of ['rootfs', 'users']) mkdirSync(`${folder}/${name}`, { recursive: true });
   await unpacked.use(`${folder}/rootfs`, directory);
-  const [name = ''] = await world.disk.list(`${folder}/users`);
-  writeFileSync(`${folder}/users/${name}`, '');
+  const [recordName = ''] = await world.disk.list(`${folder}/users`);
+  writeFileSync(`${folder}/users/${recordName}`, '');
   await unpacked.use(`${folder}/rootfs`, directory);
-  t.equal(readFileSync(`${folder}/users/${name}`, 'utf8'), directory);
+  t.equal(readFileSync(`${folder}/users/${recordName}`, 'utf8'), directory);
 });
 
 t.test('garbage collection keeps an image that a container on another node uses', async (t) => {

@@ -38,11 +38,11 @@ function sandbox(directory: string, config: DnsConfig | undefined): PodSandbox {
 }
 
 t.test('only pods that use the DNS servers of the cluster get KUBELAB_DNS', async (t) => {
-  const names = new PodDnsSetup(world, servers);
-  const { KUBELAB_DNS = '{}' } = names.variables(sandbox('/x', dnsConfig));
+  const dnsSetup = new PodDnsSetup(world, servers);
+  const { KUBELAB_DNS = '{}' } = dnsSetup.variables(sandbox('/x', dnsConfig));
   t.match(JSON.parse(KUBELAB_DNS), { servers: ['10.96.0.10', '127.0.0.1:10053'], options: ['ndots:5'] });
-  t.strictSame(names.variables(sandbox('/x', { ...dnsConfig, servers: ['192.0.2.1'] })), {});
-  t.strictSame(names.variables(sandbox('/x', undefined)), {});
+  t.strictSame(dnsSetup.variables(sandbox('/x', { ...dnsConfig, servers: ['192.0.2.1'] })), {});
+  t.strictSame(dnsSetup.variables(sandbox('/x', undefined)), {});
 });
 
 t.test('/etc/hosts says whether it has the pod’s names or those of the node', async (t) => {
@@ -55,15 +55,15 @@ t.test('/etc/hosts says whether it has the pod’s names or those of the node', 
 });
 
 t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be mounted', async (t) => {
-  const names = new PodDnsSetup(world, { service: [], endpoints: [] });
-  t.strictSame(await names.command(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
+  const dnsSetup = new PodDnsSetup(world, { service: [], endpoints: [] });
+  t.strictSame(await dnsSetup.command(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
 });
 
 t.test('every program uses the resolv.conf of the pod, if mount namespaces are allowed', async (t) => {
-  const names = new PodDnsSetup(world, servers);
+  const dnsSetup = new PodDnsSetup(world, servers);
   const pod = sandbox(t.testdir({}), dnsConfig);
-  await names.prepare(pod);
-  const [program = '', ...args] = await names.command(pod, ['cat', '/etc/resolv.conf']);
+  await dnsSetup.prepare(pod);
+  const [program = '', ...args] = await dnsSetup.command(pod, ['cat', '/etc/resolv.conf']);
   const bind = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
   const isAllowed = await run('unshare', ['--mount', '--propagation', 'slave', 'sh', '-c', bind]).then(
     () => true,

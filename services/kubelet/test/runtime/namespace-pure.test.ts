@@ -52,12 +52,12 @@ t.test('the securityContext of a container overrides that of the pod', async (t)
 });
 
 t.test('references select a manifest of an OCI layout', async (t) => {
-  const name = 'org.opencontainers.image.ref.name';
+  const refNameAnnotation = 'org.opencontainers.image.ref.name';
   const manifest = (digest: string, ref?: string, architecture = 'amd64') => ({
     digest,
     size: 1,
     platform: { os: 'linux', architecture },
-    ...(ref === undefined ? {} : { annotations: { [name]: ref } }),
+    ...(ref === undefined ? {} : { annotations: { [refNameAnnotation]: ref } }),
   });
   const digestOf = (manifests: ReturnType<typeof manifest>[], reference: string) =>
     chooseManifest({ manifests }, reference, 'amd64')?.digest;

@@ -260,12 +260,12 @@ t.test('newer fields are only sent to a runtime that knows them', async (t) => {
 });
 
 t.test('names of sysctls are sent with dots', async (t) => {
-  const names = [
+  const sysctlNames = [
     'kernel/shm_rmid_forced',
     'net/ipv4/conf/eth0.7/rp_filter',
     'net.ipv4.conf.eth0/8.rp_filter',
   ];
-  const spec = { containers: [], securityContext: { sysctls: names.map((name) => ({ name, value: '1' })) } };
+  const spec = { containers: [], securityContext: { sysctls: sysctlNames.map((name) => ({ name, value: '1' })) } };
   const linux = linuxSandbox({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
   const sent = toSandboxConfig({ ...pod, linux }, { node: '', logDirectory: '', attempt: 0 }).linux?.sysctls;
   t.strictSame(

@@ -51,9 +51,9 @@ let handlers: readonly string[] = [];
 let recursiveHandlers: readonly string[] = [];
 
 /** Creates a fake apiserver with one RuntimeClass per name. Each handler is named after its class. */
-function apiWith(...names: readonly string[]): PodApi {
+function apiWith(...classNames: readonly string[]): PodApi {
   const api = new PodApi();
-  for (const name of names)
+  for (const name of classNames)
     api.put('runtimeclasses', {
       apiVersion: 'node.k8s.io/v1',
       kind: 'RuntimeClass',
@@ -122,26 +122,26 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
   });
   t.strictSame(handlers, ['', 'namespace', 'runc', 'process']);
   t.strictSame(recursiveHandlers, ['', 'namespace', 'runc']);
-  const names = ['default', 'namespace', 'process'];
-  for (const name of names) {
+  const podNames = ['default', 'namespace', 'process'];
+  for (const name of podNames) {
     const spec = name === 'default' ? {} : { runtimeClassName: name };
     const container = { readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } };
     api.putPod(shellPod(name, `exec '${process.execPath}' -e '${server}'`, spec, container));
   }
-  for (const name of names) await eventually(`${name} is ready`, () => main(api.pod(name))?.ready);
+  for (const name of podNames) await eventually(`${name} is ready`, () => main(api.pod(name))?.ready);
 
   await checkPodAccess(t, kubelet.runtime);
-  t.equal(new Set(names.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each pod has a distinct IP');
+  t.equal(new Set(podNames.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each pod has a distinct IP');
 
   await kubelet.stop();
   kubelet = await startKubeletOn(open('namespace'), directory, api);
   await checkPodAccess(t, kubelet.runtime);
   api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
   await eventually('a later pod runs', isRunning(api, 'later'));
-  const addresses = [...names, 'later'].map((name) => api.pod(name)?.status?.podIP);
+  const addresses = [...podNames, 'later'].map((name) => api.pod(name)?.status?.podIP);
   t.equal(new Set(addresses).size, 4, 'a new pod reuses no IP of either runtime');
   t.strictSame(
-    names.map((name) => main(api.pod(name))?.restartCount),
+    podNames.map((name) => main(api.pod(name))?.restartCount),
     [0, 0, 0],
     'a restarted kubelet keeps the pods of both runtimes',
   );

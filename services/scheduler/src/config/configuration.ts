@@ -75,8 +75,8 @@ export function parseConfiguration(text: string): Configuration {
   const percentage = parsePercentage(root);
   const given = root.field('profiles').list();
   const profiles = given.map((reader) => parseProfile(reader, percentage));
-  const names = profiles.map(({ schedulerName }) => schedulerName);
-  if (new Set(names).size !== names.length) root.field('profiles').fail('schedulerName must be unique');
+  const schedulerNames = profiles.map(({ schedulerName }) => schedulerName);
+  if (new Set(schedulerNames).size !== schedulerNames.length) root.field('profiles').fail('schedulerName must be unique');
   const defaults = defaultConfiguration.profiles.map((profile) => ({
     ...profile,
     percentageOfNodesToScore: percentage,
@@ -155,9 +155,9 @@ export function createProfile(configuration: ProfileConfiguration, handle: Handl
       : multiPointNames.filter((name) => !disabled.includes(name));
     // Plugins that are both inherited from multiPoint and enabled explicitly run first.
     const overriding = explicit.filter((name) => inherited.includes(name));
-    const names = new Set([...overriding, ...inherited, ...explicit]);
+    const orderedNames = new Set([...overriding, ...inherited, ...explicit]);
     const pointPlugins: Plugin[] = [];
-    for (const name of names) {
+    for (const name of orderedNames) {
       const plugin = instances.get(name);
       if (plugin !== undefined && implementsPoint(plugin, point)) pointPlugins.push(plugin);
       else if (explicit.includes(name))

@@ -64,8 +64,8 @@ function poolOf(id: string, slices: readonly ResourceSlice[], rules: readonly De
   const current = slices.filter((slice) => generationOf(slice) === latest).map(({ spec }) => spec);
   const devices = current.flatMap((slice) =>
     (slice.devices ?? []).map((device) => {
-      const names = { driver: slice.driver, pool: slice.pool.name, device: device.name };
-      const ruleTaints = rules.filter((rule) => taintsDevice(rule, names)).map(({ spec }) => spec.taint);
+      const deviceIdentity = { driver: slice.driver, pool: slice.pool.name, device: device.name };
+      const ruleTaints = rules.filter((rule) => taintsDevice(rule, deviceIdentity)).map(({ spec }) => spec.taint);
       return { id: `${id}/${device.name}`, device, slice, taints: [...(device.taints ?? []), ...ruleTaints] };
     }),
   );

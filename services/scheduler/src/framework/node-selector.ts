@@ -7,14 +7,14 @@ import type { Pod } from '@kubelab/api';
 export function requiredNodeNames(pod: Pod): ReadonlySet<string> | undefined {
   const required = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (required === undefined || required.nodeSelectorTerms.length === 0) return undefined;
-  const names = new Set<string>();
+  const nodeNames = new Set<string>();
   for (const term of required.nodeSelectorTerms) {
     const byName = (term.matchFields ?? []).filter(
       ({ key, operator }) => key === 'metadata.name' && operator === 'In',
     );
     const [first, ...rest] = byName.map(({ values }) => values ?? []);
     if (first === undefined) return undefined;
-    for (const name of first) if (rest.every((values) => values.includes(name))) names.add(name);
+    for (const name of first) if (rest.every((values) => values.includes(name))) nodeNames.add(name);
   }
-  return names;
+  return nodeNames;
 }

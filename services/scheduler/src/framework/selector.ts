@@ -49,8 +49,8 @@ export function selectorWithKeys(
 ): Selector {
   const requirements = requirementsOf(selector);
   if (requirements === undefined) return matchNothing;
-  const extra = (names: readonly string[] | undefined, operator: 'In' | 'NotIn') =>
-    (names ?? []).flatMap((key): Requirement[] => {
+  const extra = (labelKeys: readonly string[] | undefined, operator: 'In' | 'NotIn') =>
+    (labelKeys ?? []).flatMap((key): Requirement[] => {
       const value = getField(labels, key);
       return value === undefined ? [] : [{ key, operator, values: [value] }];
     });

@@ -2,8 +2,8 @@ import { mayRestartAll, restartAllFeature } from '@kubelab/api';
 import type { NodeFilter, Plugin } from '../framework/contract.js';
 import { unresolvable } from '../framework/status.js';
 
-const name = 'NodeDeclaredFeatures';
-const missingFeature = unresolvable(name, "node(s) didn't match Pod's required features");
+const pluginName = 'NodeDeclaredFeatures';
+const missingFeature = unresolvable(pluginName, "node(s) didn't match Pod's required features");
 const filter: NodeFilter = {
   filter: ({ node }) =>
     node.status?.declaredFeatures?.includes(restartAllFeature) ? undefined : missingFeature,
@@ -15,7 +15,7 @@ const filter: NodeFilter = {
  */
 export function declaredFeatures(): Plugin {
   return {
-    name,
+    name: pluginName,
     preFilter: ({ pod }) => (mayRestartAll(pod) ? { filter } : undefined),
     hints: [{ on: ['Node/Add', 'Node/UpdateDeclaredFeatures'] }],
   };

@@ -113,21 +113,21 @@ function findCandidates(
 ): { candidates: Candidate[]; refusals: RejectedNode[] } {
   const candidates: Candidate[] = [];
   const refusals: RejectedNode[] = [];
-  const names: string[] = [];
+  const nodeNames: string[] = [];
   for (const { node: name, status } of failed.refusals) {
-    if (status.code === 'unschedulable') names.push(name);
+    if (status.code === 'unschedulable') nodeNames.push(name);
   }
-  if (names.length === 0) return { candidates, refusals };
+  if (nodeNames.length === 0) return { candidates, refusals };
   const { minCandidateNodesPercentage = 10, minCandidateNodesAbsolute = 100 } = args;
-  const share = Math.floor((names.length * minCandidateNodesPercentage) / 100);
-  const wanted = Math.min(names.length, Math.max(share, minCandidateNodesAbsolute));
-  const offset = handle.random.int(names.length);
+  const share = Math.floor((nodeNames.length * minCandidateNodesPercentage) / 100);
+  const wanted = Math.min(nodeNames.length, Math.max(share, minCandidateNodesAbsolute));
+  const offset = handle.random.int(nodeNames.length);
   const budgets = compileBudgets(handle.listers.disruptionBudgets.list());
   let withoutViolations = 0;
-  for (let index = 0; index < names.length; index += 1) {
+  for (let index = 0; index < nodeNames.length; index += 1) {
     // Continue until there is a candidate that violates no disruption budget.
     if (candidates.length >= wanted && withoutViolations > 0) break;
-    const node = failed.snapshot.node(names[(offset + index) % names.length] ?? '');
+    const node = failed.snapshot.node(nodeNames[(offset + index) % nodeNames.length] ?? '');
     if (node === undefined) continue;
     const victims = selectVictims(failed, node, budgets);
     if ('code' in victims) {

@@ -23,16 +23,16 @@ export function imageLocality(): Plugin {
     preScore: ({ pod }, _nodes, snapshot) => {
       const nodeCount = snapshot.nodes.length;
       const { initContainers = [], containers = [], volumes = [] } = pod.spec ?? {};
-      const names = [
+      const imageNames = [
         ...[...initContainers, ...containers].map(({ image = '' }) => image),
         ...volumes.flatMap(({ image }) => image?.reference ?? []),
       ];
-      const images = names
+      const images = imageNames
         .map(withTag)
         .map((image) => ({ image, spread: snapshot.imageNodes(image) / nodeCount }))
         .filter(({ spread }) => spread > 0);
       if (images.length === 0) return undefined;
-      const thresholdMax = thresholdMaxPerImage * names.length;
+      const thresholdMax = thresholdMaxPerImage * imageNames.length;
       return {
         score: (node) => {
           let sum = 0;

@@ -158,8 +158,8 @@ function checkPodCount(node: NodeInfo): Status | undefined {
 }
 
 function freesRequestedResource({ requests }: PodInfo, before: PodInfo, after: PodInfo): boolean {
-  const names = ['cpu', 'memory', 'ephemeral-storage', ...(requests.scalars?.keys() ?? [])];
-  return names.some(
+  const resourceNames = ['cpu', 'memory', 'ephemeral-storage', ...(requests.scalars?.keys() ?? [])];
+  return resourceNames.some(
     (resource) =>
       amountOf(requests, resource) > 0 &&
       amountOf(after.requests, resource) < amountOf(before.requests, resource),

@@ -33,11 +33,11 @@ export function volumeZone({ listers }: Pick<Handle, 'listers'>): Plugin {
       if (claims.length === 0) return undefined;
       const pvcs = claimsOf(pod, listers);
       if (typeof pvcs === 'string') return { refused: unresolvable(name, pvcs) };
-      const names = pvcs.filter(isBound).map(({ spec }) => spec?.volumeName ?? '');
-      const missing = names.find((volume) => listers.volumes.get(volume) === undefined);
+      const volumeNames = pvcs.filter(isBound).map(({ spec }) => spec?.volumeName ?? '');
+      const missing = volumeNames.find((volume) => listers.volumes.get(volume) === undefined);
       if (missing !== undefined)
         return { refused: unresolvable(name, `persistentvolume "${missing}" not found`) };
-      const zones = names
+      const zones = volumeNames
         .map((volume) => listers.volumes.get(volume))
         .flatMap((volume) => (volume === undefined ? [] : zonesOf(volume)));
       if (zones.length === 0) return undefined;

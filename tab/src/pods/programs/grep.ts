@@ -69,10 +69,10 @@ export const grep: Program = async (task, args) => {
     optionSpec,
   );
   const pattern = patternOf(options);
-  const names = filesOf(task, options);
+  const fileNames = filesOf(task, options);
   const stopsAtFirstMatch = options.has('q') || options.has('l');
   const matchesMax = stopsAtFirstMatch ? 1 : options.number('m', Number.POSITIVE_INFINITY);
-  const showsNames = (names.length > 1 || options.has('H') || options.has('r')) && !options.has('h');
+  const showsNames = (fileNames.length > 1 || options.has('H') || options.has('r')) && !options.has('h');
   const search = async (name: string, label: readonly string[]) => {
     const print = stopsAtFirstMatch || options.has('c') ? () => 0 : createPrinter(task, options, label);
     let matches = 0;
@@ -85,7 +85,7 @@ export const grep: Program = async (task, args) => {
     return matches;
   };
   let code = 1;
-  for (const name of names) {
+  for (const name of fileNames) {
     const label = showsNames ? [name] : [];
     const matches = await search(name, label);
     if (options.has('c')) printLines(task, [[...label, matches].join(':')]);

@@ -59,9 +59,9 @@ export async function jq(task: Task, args: readonly string[]): Promise<number> {
     if (/^--arg(json)?$/.test(rest[0] ?? '')) flags.push(...rest.splice(0, 3));
     else others.push(...rest.splice(0, 1));
   const options = new Options(others, jqOptions);
-  const [filter = '.', ...names] = options.words;
+  const [filter = '.', ...fileNames] = options.words;
   flags.push(...passedSwitches.filter((name) => options.has(name)).map((name) => `-${name}`));
-  const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(inputOf(task, names));
+  const input = options.has('n') && !filter.includes('input') ? '' : await readAllText(inputOf(task, fileNames));
   const { lines, exitCode } = await evaluate(task, filter, { input, flags });
   // Raw output (-r) is implemented here, because the library would trim whitespace from unquoted strings.
   const isRaw = options.has('r') || options.has('j');
@@ -78,10 +78,10 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
   );
   const { files } = task.system;
   const [first = '.'] = options.words;
-  const [filter = '.', ...names] =
+  const [filter = '.', ...fileNames] =
     files.read(pathOf(task, first)) === undefined ? options.words : ['.', ...options.words];
-  if (options.has('i') && names.length !== 1) throw new ProgramError('-i takes exactly one file');
-  const documents = (await readAllText(inputOf(task, names)))
+  if (options.has('i') && fileNames.length !== 1) throw new ProgramError('-i takes exactly one file');
+  const documents = (await readAllText(inputOf(task, fileNames)))
     .split(/^---\s*$/m)
     .filter((text) => text.trim() !== '');
   const isJson = options.text('o')?.includes('j') === true;
@@ -93,7 +93,7 @@ export async function yq(task: Task, args: readonly string[]): Promise<number> {
       : `${at > 0 && line.startsWith('{') ? '---\n' : ''}${yamlOutput(parseExact(line))}`;
   const text = (isJson ? lines : lines.map(asYaml)).map((piece) => `${piece}\n`).join('');
   if (!options.has('i')) task.stdout(text);
-  else if (exitCode === 0) files.write(pathOf(task, names[0] ?? ''), text);
+  else if (exitCode === 0) files.write(pathOf(task, fileNames[0] ?? ''), text);
   return exitCode;
 }
 

@@ -8,7 +8,7 @@ import { containerOf, pathOf, printLines, programNamed } from '../system/task.js
 import { tableLines } from './filters.js';
 
 const userOf = ({ system }: Task) => system.user ?? { uid: 0, gid: 0, groups: [] };
-const nameOf = (id: number) => (id === 0 ? 'root' : String(id));
+const accountNameOf = (id: number) => (id === 0 ? 'root' : String(id));
 /** Packages that count as installed although no program has the package's name. */
 const toolPackages =
   /^((bind9?-)?(dnsutils|tools|utils)|procps|net-tools|iproute2|iputils(-ping)?|netcat.*|gawk|coreutils)$/;
@@ -20,7 +20,7 @@ const id: Program = (task, args) => {
   const [, chosen] = Object.entries({ u: [uid], g: [gid], G: all }).find(([name]) => options.has(name)) ?? [];
   const fullOutput = `uid=${uid} gid=${gid} groups=${all}`.replace(/\b0\b/g, '0(root)');
   return printLines(task, [
-    chosen?.map((number) => (options.has('n') ? nameOf(number) : number)).join(' ') ?? fullOutput,
+    chosen?.map((number) => (options.has('n') ? accountNameOf(number) : number)).join(' ') ?? fullOutput,
   ]);
 };
 
@@ -35,7 +35,7 @@ const uname: Program = (task, args) => {
 const ps: Program = (task) => {
   const rows = [...task.system.tasks].map(({ title = 'sh' }, at) => [
     `${at + 1}`,
-    nameOf(userOf(task).uid),
+    accountNameOf(userOf(task).uid),
     title,
   ]);
   return printLines(task, tableLines([['PID', 'USER', 'COMMAND'], ...rows]));

@@ -29,10 +29,10 @@ export function translateBracket(scanner: Scanner, syntax: BracketSyntax): strin
 function translateMember(scanner: Scanner, { takeEscape }: BracketSyntax): string {
   const takeCodePoint = () => (takeEscape(scanner) ?? scanner.next())?.codePointAt(0) ?? 0;
   const rangeDash = /-(?=[^\]])/y;
-  const name = scanner.take(/\[[:.=](\w*[:.=]\])?/y);
-  if (name !== undefined) {
-    if (characterClass.test(name) && !scanner.sees(rangeDash)) return name;
-    throw new UnsupportedError(`${name} in a bracket expression`);
+  const className = scanner.take(/\[[:.=](\w*[:.=]\])?/y);
+  if (className !== undefined) {
+    if (characterClass.test(className) && !scanner.sees(rangeDash)) return className;
+    throw new UnsupportedError(`${className} in a bracket expression`);
   }
   const first = takeCodePoint();
   if (!scanner.accept(rangeDash)) return hexEscape(first);

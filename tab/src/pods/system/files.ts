@@ -12,11 +12,11 @@ export type TextDisk = Map<string, string>;
 
 /** `/a//b/../c` -> `a/c` */
 export function diskPath(path: string): string {
-  const names: string[] = [];
+  const segments: string[] = [];
   for (const name of path.split('/'))
-    if (name === '..') names.pop();
-    else if (name !== '' && name !== '.') names.push(name);
-  return names.join('/');
+    if (name === '..') segments.pop();
+    else if (name !== '' && name !== '.') segments.push(name);
+  return segments.join('/');
 }
 
 const isWithin = (path: string, folder: string) => folder === '' || `${path}/`.startsWith(`${folder}/`);

@@ -30,10 +30,10 @@ const withStrictSetting = (components: readonly Component[]): Component[] =>
  */
 export function requireStrict(components: readonly Component[], restartCommand: string): string | undefined {
   const others = withStrictSetting(components).filter(({ strict }) => !strict);
-  const names = (list: readonly Component[]) => list.map(({ name }) => name).join(', ');
+  const joinNames = (list: readonly Component[]) => list.map(({ name }) => name).join(', ');
   const lenient = others.filter(({ state }) => state === 'running');
-  if (lenient.length === 0) return others.length === 0 ? undefined : `no response from ${names(others)}`;
-  const which = components.some(({ strict }) => strict) ? ` (not strict: ${names(lenient)})` : '';
+  if (lenient.length === 0) return others.length === 0 ? undefined : `no response from ${joinNames(others)}`;
+  const which = components.some(({ strict }) => strict) ? ` (not strict: ${joinNames(lenient)})` : '';
   throw new UsageError(`a strict test needs a strict cluster${which}. Run: ${restartCommand}`);
 }
 

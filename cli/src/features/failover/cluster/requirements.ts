@@ -104,10 +104,10 @@ async function requirePrograms({ world, uid }: Host, nftUsers: readonly string[]
   if (uid !== 0 && !(await has('slirp4netns')) && !(await has('pasta'))) packages.push('slirp4netns');
   const installed = await Promise.all(installers.map(({ program }) => has(program)));
   const installer = installers[installed.indexOf(true)];
-  const names = [...new Set(packages.map((name) => installer?.packages[name] ?? name))].join(' ');
+  const packageList = [...new Set(packages.map((name) => installer?.packages[name] ?? name))].join(' ');
   const advice = installer
-    ? `Run: ${uid === 0 ? '' : 'sudo '}${installer.command} ${names}`
-    : `Install your system's equivalent of these Debian packages: ${names}`;
+    ? `Run: ${uid === 0 ? '' : 'sudo '}${installer.command} ${packageList}`
+    : `Install your system's equivalent of these Debian packages: ${packageList}`;
   throw new UsageError(`missing programs: ${missing.join(', ')}. ${advice}`);
 }
 

@@ -50,7 +50,7 @@ export function planStorage(
   const claims = objects.flatMap(pvcRequestsOf);
   const chosen = new Map(Object.entries(storage?.classes ?? {}));
   if (storage?.default !== undefined) chosen.set(defaultName, storage.default);
-  const names = new Set([
+  const classNames = new Set([
     ...claims.map(({ className }) => className ?? defaultName),
     ...defined.map(({ metadata }) => metadata.name),
     // An operator may create PVCs.
@@ -58,7 +58,7 @@ export function planStorage(
   ]);
   const missing: string[] = [];
   const shared: string[] = [];
-  for (const name of names) {
+  for (const name of classNames) {
     if (name === '' || chosen.has(name) || hasStaticVolume(name, all)) continue;
     const isNamed = ({ metadata }: KubeObject) => metadata.name === name;
     const definition = defined.find(isNamed);

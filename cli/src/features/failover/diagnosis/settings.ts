@@ -6,7 +6,7 @@ import type { BudgetRecord, Evidence, WorkloadRecord } from '../evidence/contrac
 import type { Row } from './row.js';
 import { podsOf, servicesOf } from './timeline.js';
 
-const storeNames =
+const dataStorePattern =
   /redis|valkey|memcache|postgres|mysql|maria|mongo|etcd|zookeeper|kafka|nats|rabbit|elastic|opensearch|cassandra|minio|consul|vault|clickhouse|(db|mq|sql)\b|\b(data(base)?|store|storage|cache|queue|broker|kv|sessions?)\b/;
 const storePorts = [1433, 1883, 2181, 2379, 3306, 4222, 5432, 5672, 6379, 9042, 9092, 9200, 11_211, 27_017];
 const httpPorts = [80, 443, 3000, 5000, 8000, 8080, 8443];
@@ -44,8 +44,8 @@ export function statefulReason(row: Row, workload: WorkloadRecord): string | und
   if (kind === 'StatefulSet') return 'it is a StatefulSet';
   const mount = mounts.find(({ type, path }) => type !== 'emptyDir' || !scratchPaths.test(path));
   if (mount !== undefined) return `it has a writable volume at ${mount.path}`;
-  const names = [name, ...spec.containers.map(({ image = '' }) => image)];
-  if (names.some((text) => storeNames.test(text)) || storePorts.includes(serverOf(row, workload).port ?? 0))
+  const nameAndImages = [name, ...spec.containers.map(({ image = '' }) => image)];
+  if (nameAndImages.some((text) => dataStorePattern.test(text)) || storePorts.includes(serverOf(row, workload).port ?? 0))
     return 'its name, image or port is that of a data store';
   if (!servesRequests(row, workload)) return 'it is not known to be an HTTP or gRPC server';
   const keys = podsOf(row, workload).map(({ key }) => key);

@@ -23,7 +23,7 @@ export class EvidenceArchive {
    */
   async record<T>(
     session: Session,
-    name: string,
+    folderName: string,
     work: () => Promise<T>,
     hasFailed: (result: T) => boolean = () => false,
   ): Promise<T> {
@@ -38,14 +38,14 @@ export class EvidenceArchive {
       throw error;
     } finally {
       await recorder.stop();
-      if (shouldSave) await this.#save(session, name, recorder);
+      if (shouldSave) await this.#save(session, folderName, recorder);
     }
   }
 
-  async #save(session: Session, name: string, recorder: Recorder): Promise<void> {
+  async #save(session: Session, folderName: string, recorder: Recorder): Promise<void> {
     try {
       await session.host.world.timers.sleep(historyDelayMs, session.signal);
-      this.entries.set(name, await collectEvidence(session, recorder));
+      this.entries.set(folderName, await collectEvidence(session, recorder));
     } catch (error) {
       // After Ctrl-C, the finished test case is still reported, without its evidence.
       if (!session.signal.aborted) throw error;

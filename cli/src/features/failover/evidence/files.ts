@@ -38,17 +38,17 @@ function placementLines({ pods, nodes, why, gaps }: Evidence): string[] {
 }
 
 function eventLines({ pods, endpoints, nodes, events }: Evidence): readonly string[] {
-  const names = new Map(pods.map(({ uid, key }) => [uid, key.split('/')[1]]));
+  const podNamesByUid = new Map(pods.map(({ uid, key }) => [uid, key.split('/')[1]]));
   const entries = [
     ...events.map(
       (event): Entry => [event.timeMs, event.object, `${event.type} ${event.reason}: ${event.message}`],
     ),
     ...pods.flatMap(({ uid, changes, removedMs }): Entry[] => [
-      ...changes.map((change): Entry => [change.timeMs, `Pod/${names.get(uid)}`, stateText(change)]),
-      ...(removedMs === undefined ? [] : [[removedMs, `Pod/${names.get(uid)}`, 'deleted'] as const]),
+      ...changes.map((change): Entry => [change.timeMs, `Pod/${podNamesByUid.get(uid)}`, stateText(change)]),
+      ...(removedMs === undefined ? [] : [[removedMs, `Pod/${podNamesByUid.get(uid)}`, 'deleted'] as const]),
     ]),
     ...endpoints.map(({ timeMs, service, ready }): Entry => {
-      const list = ready.map((uid) => names.get(uid) ?? uid).join(', ');
+      const list = ready.map((uid) => podNamesByUid.get(uid) ?? uid).join(', ');
       return [timeMs, `Service/${service.split('/')[1]}`, `ready pods: ${list || 'none'}`];
     }),
     ...nodes.map(({ timeMs, node, isReady, isCordoned }): Entry => {

@@ -42,7 +42,7 @@ export async function readClient(
   const port = url.port || (url.protocol === 'https:' ? '443' : '80');
   const route = kind === 'http' ? routeFor(objects, url) : undefined;
   const usesIngress =
-    clientFormat.read(map, 'ingress') ?? (route !== undefined && !namesService(objects, url));
+    clientFormat.read(map, 'ingress') ?? (route !== undefined && !isServiceHost(objects, url));
   const backend =
     route && `${[route.service, route.ingress.metadata.namespace].filter(Boolean).join('.')}:${route.port}`;
   return {
@@ -55,7 +55,7 @@ export async function readClient(
   };
 }
 
-function namesService(objects: readonly KubeObject[], { hostname }: URL): boolean {
+function isServiceHost(objects: readonly KubeObject[], { hostname }: URL): boolean {
   return ofKind(objects, 'Service').some(({ metadata: { name, namespace = 'default' } }) =>
     `${name}.${namespace}.svc.cluster.local.`.startsWith(`${hostname}.`),
   );

@@ -38,8 +38,8 @@ export class ImagePreparation {
       use: (work) => withLocalImages(host, dataDirectory, work),
     });
     await local.load();
-    const names = await this.#neededImages(local);
-    if (names.length > 0) await this.#startUnpacker(names);
+    const imageNames = await this.#neededImages(local);
+    if (imageNames.length > 0) await this.#startUnpacker(imageNames);
   }
 
   async stop(): Promise<void> {
@@ -57,26 +57,26 @@ export class ImagePreparation {
       (object) => (isWorkload(object) || object.kind === 'Job') && valueAt(object, 'spec', 'replicas') !== 0,
     );
     const containers = [...awaited.map(podTemplateOf), test.client?.template ?? {}].flatMap(containersOf);
-    const names: string[] = [];
+    const imageNames: string[] = [];
     for (const { image = '', imagePullPolicy } of containers) {
       const name = imageName(image);
-      if (name === undefined || names.includes(name)) continue;
-      if (stored.includes(name)) names.unshift(name);
+      if (name === undefined || imageNames.includes(name)) continue;
+      if (stored.includes(name)) imageNames.unshift(name);
       else if (imagePullPolicy !== 'Never' && !(await host.world.disk.exists(local.builtInFolder(name))))
-        names.push(name);
+        imageNames.push(name);
     }
-    return names;
+    return imageNames;
   }
 
   /** If the unpacker fails, a kubelet repeats the work with the pod's pull secrets, and reports any error. */
-  async #startUnpacker(names: readonly string[]): Promise<void> {
+  async #startUnpacker(imageNames: readonly string[]): Promise<void> {
     const { host, dataDirectory } = this.#session;
     const store = imageStorePath(dataDirectory);
     await host.world.disk.makeDirectory(store, { private: true });
     try {
       this.#unpacker = await spawnInNamespaces({
         ids: host.uid === 0 ? undefined : await availableIds(),
-        command: [host.node, prepareImagesProgram(), store, `${host.root}/images`, ...names],
+        command: [host.node, prepareImagesProgram(), store, `${host.root}/images`, ...imageNames],
         env: host.childEnv,
         workingDirectory: host.root,
         outputPath: `${store}/prepare.log`,

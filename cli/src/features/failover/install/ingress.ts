@@ -50,11 +50,11 @@ export function routeFor(
 
 /** Returns an IngressClass of the built-in controller for each class that is used but not defined. */
 export function substituteClasses(objects: readonly KubeObject[]): KubeObject[] {
-  const names = ofKind(objects, 'Ingress').flatMap(
+  const classNames = ofKind(objects, 'Ingress').flatMap(
     ({ metadata, spec }) =>
       spec?.ingressClassName || metadata.annotations?.['kubernetes.io/ingress.class'] || [],
   );
-  return [...new Set(names)]
+  return [...new Set(classNames)]
     .filter((name) => !ofKind(objects, 'IngressClass').some(({ metadata }) => metadata.name === name))
     .map((name) => ({
       apiVersion: 'networking.k8s.io/v1',

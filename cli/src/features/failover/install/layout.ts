@@ -17,9 +17,9 @@ export interface ManifestSource {
 export async function detectSource(disk: Disk, path: string): Promise<ManifestSource> {
   if (path === '-') return { type: 'input', path };
   const entries = await entriesOf(disk, path);
-  const [names, folder] = entries === undefined ? [[basename(path)], dirname(path)] : [entries, path];
-  if (names.includes('Chart.yaml')) return { type: 'chart', path: folder };
-  if (names.some((name) => kustomizationFile.test(name))) return { type: 'kustomization', path: folder };
+  const [fileNames, folder] = entries === undefined ? [[basename(path)], dirname(path)] : [entries, path];
+  if (fileNames.includes('Chart.yaml')) return { type: 'chart', path: folder };
+  if (fileNames.some((name) => kustomizationFile.test(name))) return { type: 'kustomization', path: folder };
   if (entries !== undefined) return { type: 'folder', path };
   return { type: path.endsWith('.tgz') ? 'chart' : 'file', path };
 }

@@ -54,11 +54,11 @@ export class LocalImages {
     const loaded = await this.withProgress(`loading ${path}`, () =>
       this.#store.use(async (images) => images.load(await openImageFile(path), name)),
     );
-    const names = loaded.map(familiarName);
-    this.#session.progress(`loaded image ${names.join(', ')}`);
+    const loadedNames = loaded.map(familiarName);
+    this.#session.progress(`loaded image ${loadedNames.join(', ')}`);
     // Podman saves shop:dev as localhost/shop:dev.
-    const short = [...wanted].find((image) => names.join() === `localhost/${image}`);
-    return short === undefined ? names : [...names, ...(await this.#loadArchive(path, short, wanted))];
+    const short = [...wanted].find((image) => loadedNames.join() === `localhost/${image}`);
+    return short === undefined ? loadedNames : [...loadedNames, ...(await this.#loadArchive(path, short, wanted))];
   }
 
   /** Returns false if neither Docker nor Podman provides the image. */

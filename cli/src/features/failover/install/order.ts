@@ -20,8 +20,8 @@ export type Phases = Readonly<Record<'first' | 'preInstall' | 'main' | 'postInst
  */
 export function phasesOf(objects: readonly KubeObject[], namespace: string): Phases {
   const isInFirstPhase = ({ kind }: KubeObject): boolean => firstKinds.includes(kind);
-  const names = new Set([namespace, ...objects.map(({ metadata }) => metadata.namespace || namespace)]);
-  const namespaces = [...names]
+  const usedNamespaces = new Set([namespace, ...objects.map(({ metadata }) => metadata.namespace || namespace)]);
+  const namespaces = [...usedNamespaces]
     .filter((name) => !objects.some(({ kind, metadata }) => kind === 'Namespace' && metadata.name === name))
     .map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }));
   const others = objects.filter((object) => !isInFirstPhase(object)).sort((a, b) => rankOf(a) - rankOf(b));

@@ -56,10 +56,10 @@ export async function findSources(disk: Disk, path: string): Promise<Sources> {
 async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
   const foundSources: ManifestSource[] = [];
   const visit = async (path: string, depth: number): Promise<void> => {
-    const names = await entriesOf(disk, path).catch(ifInaccessible);
-    if (names === undefined) return;
-    const isReport = names.includes('report.json') && names.includes('junit.xml');
-    const isKubelab = names.includes('kubelab.cmd');
+    const entryNames = await entriesOf(disk, path).catch(ifInaccessible);
+    if (entryNames === undefined) return;
+    const isReport = entryNames.includes('report.json') && entryNames.includes('junit.xml');
+    const isKubelab = entryNames.includes('kubelab.cmd');
     if (depth > 0 && (isKubelab || ignoredFolder.test(basename(path)))) return;
     const layout = await detectSource(disk, path);
     if (foundSources.push(layout) > foldersMax || depth > depthMax)
@@ -68,7 +68,7 @@ async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
         'there are too many subfolders; pass the folder of the manifests to --app',
       );
     if (layout.type !== 'folder') return;
-    for (const name of names) {
+    for (const name of entryNames) {
       if (!(isReport && reportFolders.includes(name))) await visit(join(path, name), depth + 1);
     }
   };
@@ -91,8 +91,8 @@ async function includedBy(disk: Disk, folder: string): Promise<string[]> {
   const { kind, resources, bases } = propertiesOf(
     parseUserFile(file, await readUserBytes(disk, file), parseFirstDocument),
   );
-  const names = [...listOf(resources), ...listOf(bases), ...(kind === 'Component' ? ['.'] : [])];
-  return names.map((name) => join(folder, String(name), '.'));
+  const relativePaths = [...listOf(resources), ...listOf(bases), ...(kind === 'Component' ? ['.'] : [])];
+  return relativePaths.map((name) => join(folder, String(name), '.'));
 }
 
 /**

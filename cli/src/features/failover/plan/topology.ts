@@ -75,7 +75,7 @@ function mentionedHosts(workload: KubeObject, objects: readonly KubeObject[]): S
     ]),
   ];
   // Extract possible host names. A word after a single slash is a path segment, so it is skipped.
-  const names = texts.join(' ').match(/(?<![\w.-]|[^/]\/)[\w.-]+/g) ?? [];
+  const hostNames = texts.join(' ').match(/(?<![\w.-]|[^/]\/)[\w.-]+/g) ?? [];
   // db-0.db.shop names a pod behind the Service db.
-  return new Set(names.flatMap((name) => name.split('.', /^[^.]+-\d+\./.test(name) ? 2 : 1)));
+  return new Set(hostNames.flatMap((name) => name.split('.', /^[^.]+-\d+\./.test(name) ? 2 : 1)));
 }

@@ -35,9 +35,9 @@ function escapeMarkdown(text: string): string {
   return text.replace(/[\s\p{Cc}]+/gu, ' ').replace(/[\\`*_[\]<|~&#$@]|:(?=\/\/)/g, '\\$&');
 }
 
-function table([names, ...rows]: readonly (readonly string[])[]): string {
-  if (names === undefined) return '';
-  return [names, names.map(() => '---'), ...rows]
+function table([columnNames, ...rows]: readonly (readonly string[])[]): string {
+  if (columnNames === undefined) return '';
+  return [columnNames, columnNames.map(() => '---'), ...rows]
     .map((cells) => `| ${cells.map(escapeMarkdown).join(' | ')} |`)
     .join('\n');
 }

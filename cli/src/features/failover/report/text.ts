@@ -36,9 +36,9 @@ export function reportLines(
   return sections.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]);
 }
 
-function tableLines(terminal: Terminal, [names, ...cells]: readonly (readonly string[])[]): string[] {
-  if (names === undefined) return [];
-  const [head = '', ...rows] = columns([names.map((name) => name.toUpperCase()), ...cells]);
+function tableLines(terminal: Terminal, [columnNames, ...cells]: readonly (readonly string[])[]): string[] {
+  if (columnNames === undefined) return [];
+  const [head = '', ...rows] = columns([columnNames.map((name) => name.toUpperCase()), ...cells]);
   return [
     styled(terminal, 'bold', head),
     ...rows.map((row) => (/(FAILED|UNDECIDED)$/.test(row) ? styled(terminal, 'red', row) : row)),

@@ -55,8 +55,8 @@ export async function workloadPods(session: Session, name: ObjectName, target?: 
 
 /** The pods of the workloads under test, and of all other workloads in the manifests. */
 export async function applicationPods(session: Session): Promise<Pod[]> {
-  const names = awaitedObjects(session).filter(({ kind }) => kind.kind !== 'Job');
-  return (await Promise.all(names.map((name) => workloadPods(session, name)))).flat();
+  const workloadNames = awaitedObjects(session).filter(({ kind }) => kind.kind !== 'Job');
+  return (await Promise.all(workloadNames.map((name) => workloadPods(session, name)))).flat();
 }
 
 function awaitedObjects({ test }: Session): ObjectName[] {

@@ -9,7 +9,7 @@ const decisions = ['Approved', 'Denied'];
 const finalTypes = [...decisions, 'Failed'];
 
 export const certificateValidator: Validator<CertificateSigningRequest> = {
-  name: pathSegment,
+  nameFormat: pathSegment,
   strictFinalizers: true,
   check(request) {
     const spec = request.at('spec');

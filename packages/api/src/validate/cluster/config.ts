@@ -36,8 +36,8 @@ export const secretValidator: Validator<Secret> = {
   },
 };
 
-function checkImmutableFields<T>(object: Cursor<T>, old: T, names: readonly (keyof T & string)[]): void {
-  for (const name of names)
+function checkImmutableFields<T>(object: Cursor<T>, old: T, fieldNames: readonly (keyof T & string)[]): void {
+  for (const name of fieldNames)
     if (!deepEqual(object.fields[name], old[name])) object.at(name).forbidden(immutableText);
 }
 

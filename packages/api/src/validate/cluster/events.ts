@@ -18,7 +18,7 @@ const immutableFields = [
 ] as const;
 
 export const coreEventValidator: Validator<Event> = {
-  name: pathSegment,
+  nameFormat: pathSegment,
   check: (event) => checkEvent(event, 'reportingComponent'),
 };
 

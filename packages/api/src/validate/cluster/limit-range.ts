@@ -31,14 +31,14 @@ export const limitRangeValidator: Validator<LimitRange> = {
 
 function checkItem(item: Cursor<LimitRangeItem>): void {
   const { type, min, max } = item.fields;
-  const names = lists.flatMap((list) => item.at(list).entries()).map(([name]) => name);
-  for (const name of names)
+  const resourceNames = lists.flatMap((list) => item.at(list).entries()).map(([name]) => name);
+  for (const name of resourceNames)
     name.format(type === 'Pod' || type === 'Container' ? containerResource : resourceName);
   if (type === 'PersistentVolumeClaim' && (min?.storage ?? max?.storage) === undefined)
     item
       .reportedAt(item, '.limits')
       .required('either minimum or maximum storage value is required, but neither was provided');
-  for (const name of new Set(names.map(({ text }) => text))) checkOrder(item, name);
+  for (const name of new Set(resourceNames.map(({ text }) => text))) checkOrder(item, name);
 }
 
 function checkOrder(item: Cursor<LimitRangeItem>, name: string): void {

@@ -4,7 +4,7 @@ import { dnsLabel, qualifiedName } from '../formats.js';
 import { qualifiedFinalizer } from '../metadata.js';
 
 export const namespaceValidator: Validator<Namespace> = {
-  name: dnsLabel,
+  nameFormat: dnsLabel,
   strictFinalizers: true,
   check(namespace) {
     const finalizers = namespace.at('spec').at('finalizers');

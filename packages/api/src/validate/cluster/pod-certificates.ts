@@ -37,7 +37,7 @@ function bundleName(signer = ''): Format {
 
 export const trustBundleValidator: Validator<ClusterTrustBundle> = {
   strictFinalizers: true,
-  nameOf: (bundle) => bundleName(bundle.fields.spec?.signerName),
+  nameFormatOf: (bundle) => bundleName(bundle.fields.spec?.signerName),
   check(bundle, old) {
     const spec = bundle.at('spec');
     spec.given('signerName')?.check(checkSigner);

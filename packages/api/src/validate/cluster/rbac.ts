@@ -7,7 +7,7 @@ const group = 'rbac.authorization.k8s.io';
 
 /** Validates both ClusterRoles and Roles. A Role has the same fields, except for aggregationRule. */
 export const roleValidator: Validator<ClusterRole> = {
-  name: pathSegment,
+  nameFormat: pathSegment,
   strictFinalizers: true,
   check(role) {
     for (const rule of role.each('rules')) {
@@ -33,7 +33,7 @@ export const roleValidator: Validator<ClusterRole> = {
 };
 
 export const roleBindingValidator: Validator<RoleBinding> = {
-  name: pathSegment,
+  nameFormat: pathSegment,
   strictFinalizers: true,
   check(binding, old) {
     const isNamespaced = binding.fields.kind === 'RoleBinding';

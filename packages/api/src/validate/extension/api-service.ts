@@ -3,7 +3,7 @@ import type { Validator } from '../contract.js';
 import { dns1035Label, dnsSubdomain, pathSegment } from '../formats.js';
 
 export const apiServiceValidator: Validator<APIService> = {
-  name: pathSegment,
+  nameFormat: pathSegment,
   check(apiService) {
     const spec = apiService.at('spec');
     const { group = '', version = '', caBundle, insecureSkipTLSVerify } = spec.fields;

@@ -7,10 +7,10 @@ import { checkSelector } from '../selectors.js';
 /* Validates the rules and match conditions with which webhooks and admission policies select requests. */
 
 export function checkRule(rule: Cursor<NamedRuleWithOperations>): void {
-  const names = new Set();
+  const seenNames = new Set();
   for (const name of rule.each('resourceNames')) {
     name.format(pathSegment);
-    name.unique(names);
+    name.unique(seenNames);
   }
   rule.need('operations');
   checkWildcard(rule.at('operations'), 'operations');
@@ -53,11 +53,11 @@ export function needExpression(expression: Cursor<string>, detail = ''): void {
 
 export function checkMatchConditions(conditions: Cursor<MatchCondition[]>): void {
   conditions.maxItems(64);
-  const names = new Set();
+  const seenNames = new Set();
   for (const condition of conditions.items()) {
     needExpression(condition.at('expression'));
     const name = condition.need('name');
     name?.format(qualifiedName);
-    name?.unique(names);
+    name?.unique(seenNames);
   }
 }

@@ -12,11 +12,11 @@ import { checkMatchConditions, checkRule } from './matching.js';
  */
 export const webhooksValidator: Validator<MutatingWebhookConfiguration> = {
   check(configuration) {
-    const names = new Set();
+    const seenNames = new Set();
     for (const webhook of configuration.each('webhooks')) {
       checkWebhook(webhook);
       webhook.need('admissionReviewVersions', 'must specify one of v1, v1beta1')?.check(checkReviewVersions);
-      if (webhook.fields.name) webhook.at('name').unique(names);
+      if (webhook.fields.name) webhook.at('name').unique(seenNames);
     }
   },
 };

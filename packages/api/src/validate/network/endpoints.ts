@@ -49,10 +49,10 @@ export const sliceValidator: Validator<EndpointSlice> = {
     const isChanged = old === undefined || !deepEqual(endpoints.value, old.endpoints);
     if (isChanged && endpoints.maxItems(sliceEndpointsMax))
       for (const endpoint of endpoints.items()) checkEndpoint(endpoint, type.text);
-    const names = new Set();
+    const seenNames = new Set();
     for (const port of ports.maxItems(slicePortsMax) ? ports.items() : []) {
       if (port.fields.name) port.at('name').format(dnsLabel);
-      port.at('name').unique(names);
+      port.at('name').unique(seenNames);
       port.at('protocol').oneOf(protocols);
       port.given('appProtocol')?.format(qualifiedName);
     }
@@ -92,9 +92,9 @@ function checkFullDomain(name: Cursor<string>): void {
 
 function checkHints(hints: Cursor<ForZone[]>, format: Format): void {
   if (!hints.maxItems(hintsMax)) return;
-  const names = new Set();
+  const seenNames = new Set();
   for (const hint of hints.items()) {
-    hint.at('name').unique(names);
+    hint.at('name').unique(seenNames);
     hint.at('name').format(format);
   }
 }

@@ -72,9 +72,9 @@ function checkBackend(backend: Cursor<IngressBackend>): void {
   else if (service === undefined) backend.invalid('resource or service backend is required', '');
   else {
     service.need('name')?.format(serviceName(service));
-    const [name, number] = [service.at('port').given('name'), service.at('port').given('number')];
-    const port = name ?? number;
-    if (name && number) backend.invalid('cannot set both port name & port number', '');
+    const [portName, number] = [service.at('port').given('name'), service.at('port').given('number')];
+    const port = portName ?? number;
+    if (portName && number) backend.invalid('cannot set both port name & port number', '');
     else if (port === undefined) backend.required('port name or number is required');
     else checkPort(port);
   }

@@ -4,7 +4,7 @@ import { dnsSubdomain, pathSegment } from '../formats.js';
 import { isDualStack, legacyCidr, strictCidr, strictIp } from './addresses.js';
 
 export const ipAddressValidator: Validator<IPAddress> = {
-  name: strictIp,
+  nameFormat: strictIp,
   strictFinalizers: true,
   check(address, old) {
     const parent = address.at('spec').need('parentRef');

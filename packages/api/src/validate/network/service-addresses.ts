@@ -61,8 +61,8 @@ export function checkFamilies(spec: Cursor<ServiceSpec>): void {
 
 /** Whether two Service specs have the same cluster IPs, IP families and IP family policy. */
 export function hasSameFamilies(spec: ServiceSpec, other: ServiceSpec): boolean {
-  const names = ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const;
-  return names.every((name) => deepEqual(spec[name], other[name]));
+  const fieldNames = ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const;
+  return fieldNames.every((name) => deepEqual(spec[name], other[name]));
 }
 
 /**

@@ -16,7 +16,7 @@ const hasHealthCheck = ({ type, externalTrafficPolicy }: ServiceSpec) =>
   type === 'LoadBalancer' && externalTrafficPolicy === 'Local';
 
 export const serviceValidator: Validator<Service> = {
-  nameOf: serviceName,
+  nameFormatOf: serviceName,
   strictFinalizers: true,
   check(service, old) {
     const [spec, annotations] = [service.at('spec'), service.at('metadata').at('annotations')];
@@ -86,11 +86,11 @@ function checkType(spec: Cursor<ServiceSpec>): void {
 }
 
 function checkServicePorts(ports: Cursor<ServicePort[]>): void {
-  const names = new Set();
+  const seenNames = new Set();
   for (const port of ports.items()) {
     const name = ports.length > 1 ? port.need('name') : port.given('name');
     name?.format(dnsLabel);
-    name?.unique(names);
+    name?.unique(seenNames);
     checkPort(port.at('port'));
     port.need('protocol')?.oneOf(protocols);
     checkPort(port.at('targetPort'));

@@ -35,7 +35,7 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
     !(/^(0|[1-9]\d*|-\d+)$/.test(cost.text) && Number(cost.text) === (Number(cost.text) | 0))
   )
     cost.invalid('must be a 32bit integer');
-  let names: ReadonlySet<string | undefined> | undefined;
+  let containerNames: ReadonlySet<string | undefined> | undefined;
   for (const [{ text: key }, value] of annotations.entries()) {
     if (key === podSeccompKey || key.startsWith(seccompPrefix)) {
       const [field, profile] = [value.reportedAt(annotations, `.${key}`), seccompProfileOf(value.text)];
@@ -43,8 +43,8 @@ export function checkPodAnnotations(metadata: Cursor<ObjectMeta>, spec: Cursor<P
       else field.holding(profile.localhostProfile).format(descendingPath);
     } else if (key.startsWith(appArmorPrefix)) {
       const name = key.slice(appArmorPrefix.length);
-      names ??= new Set(allContainers(spec).map(({ fields }) => fields.name));
-      if (!names.has(name)) value.invalid('container not found', name);
+      containerNames ??= new Set(allContainers(spec).map(({ fields }) => fields.name));
+      if (!containerNames.has(name)) value.invalid('container not found', name);
       if (value.text !== '' && annotatedProfile(value.text) === undefined)
         value.invalid(`invalid AppArmor profile name: ${JSON.stringify(value.text)}`);
     }

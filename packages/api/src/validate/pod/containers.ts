@@ -43,17 +43,17 @@ export function allContainers(spec: Cursor<PodSpec>): Cursor<Container>[] {
 export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
   const { terminationGracePeriodSeconds: graceSeconds, resourceClaims } = spec.fields;
   const pod = { spec: spec.fields, volumes, claims: new Set(resourceClaims?.map(({ name }) => name)) };
-  const names = new Set<string>();
+  const seenNames = new Set<string>();
   const containers = spec.need('containers')?.items() ?? [];
   for (const container of containers) {
     checkContainer(container, pod);
-    container.at('name').unique(names);
+    container.at('name').unique(seenNames);
     checkHandlers(container, graceSeconds);
   }
   checkHostPorts(containers);
   for (const container of spec.each('initContainers')) {
     checkContainer(container, pod);
-    container.at('name').unique(names);
+    container.at('name').unique(seenNames);
     // Init containers run one after the other, so they may use the same ports.
     checkHostPorts([container.reportedAt(spec, '.initContainers[0]')]);
     if (container.fields.restartPolicy === 'Always') checkHandlers(container, graceSeconds);
@@ -62,7 +62,7 @@ export function checkContainers(spec: Cursor<PodSpec>, volumes: Volumes): void {
         container.given(name)?.forbidden('may not be set for init containers without restartPolicy=Always');
   }
   if (spec.fields.ephemeralContainers !== undefined)
-    checkEphemeral(spec.at('ephemeralContainers'), pod, names);
+    checkEphemeral(spec.at('ephemeralContainers'), pod, seenNames);
 }
 
 function checkEphemeral(
@@ -71,11 +71,11 @@ function checkEphemeral(
   targets: ReadonlySet<string>,
 ): void {
   const text = 'cannot be set for an Ephemeral Container';
-  const names = new Set(targets);
+  const seenNames = new Set(targets);
   for (const container of list.items()) {
     checkContainer(container, pod);
     container.at('image').format(trimmedImage);
-    container.at('name').unique(names);
+    container.at('name').unique(seenNames);
     const target = container.given('targetContainerName');
     if (target !== undefined && !targets.has(target.text)) target.notFound();
     for (const name of forbiddenInEphemeral)
@@ -110,10 +110,10 @@ function checkContainer(container: Cursor<Container>, pod: PodContext): void {
 }
 
 function checkContainerPorts(ports: Cursor<ContainerPort[]>): void {
-  const names = new Set();
+  const seenNames = new Set();
   for (const port of ports.items()) {
     const [name, number] = [port.given('name'), port.at('containerPort')];
-    if (name?.format(portName)) name.unique(names);
+    if (name?.format(portName)) name.unique(seenNames);
     if (number.number === 0) number.required();
     else checkPort(number);
     port.given('hostPort')?.check(checkPort);
@@ -131,7 +131,7 @@ function checkHostPorts(containers: readonly Cursor<Container>[]): void {
 }
 
 export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: ReadonlySet<string>): void {
-  const [uses, names] = [new Set<string>(), new Set<string>()];
+  const [uses, seenNames] = [new Set<string>(), new Set<string>()];
   for (const claim of claims.items()) {
     const { name = '', request } = claim.fields;
     if (name === '') {
@@ -139,7 +139,7 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: Read
       continue;
     }
     // A container may refer to a whole claim or to individual requests of it, but not to both.
-    const isRepeated = repeats(names, name);
+    const isRepeated = repeats(seenNames, name);
     if (uses.has(name) || (isRepeated && request === undefined)) claim.duplicate(name);
     else {
       claim.given('request')?.format(dnsLabel);

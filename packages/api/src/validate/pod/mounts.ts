@@ -48,12 +48,12 @@ export function checkBlockDevices(container: Cursor<Container>, volumes: Volumes
   if (volumeDevices === undefined) return;
   const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [name, mountPath]));
   const mountPaths = new Set(mounts.values());
-  const [names, paths] = [new Set<string>(), new Set<string>()];
+  const [seenNames, paths] = [new Set<string>(), new Set<string>()];
   for (const device of container.each('volumeDevices')) {
     const [name, path] = [device.at('name'), device.at('devicePath')];
     const volume = volumes.get(name.text);
     if (name.text === '') name.required();
-    else if (repeats(names, name.text)) name.invalid('must be unique');
+    else if (repeats(seenNames, name.text)) name.invalid('must be unique');
     if (volume === undefined) name.notFound();
     else if ((volume.persistentVolumeClaim ?? volume.ephemeral) === undefined)
       name.invalid('can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode');

@@ -39,18 +39,18 @@ export const podValidator: Validator<Pod> = {
     checkAnnotationChanges(pod.at('metadata').at('annotations'), old.metadata.annotations);
     checkPodStatus(pod.at('status'), old);
   },
-  subresource(pod, old, name) {
+  subresource(pod, old, subresource) {
     const spec = pod.at('spec');
-    if (name !== 'resize' && name !== 'ephemeralcontainers') {
+    if (subresource !== 'resize' && subresource !== 'ephemeralcontainers') {
       spec.given('nodeName')?.format(dnsSubdomain);
       return;
     }
     // validate() also checks the old pod against itself, and ignores the errors that it finds there. This
     // check is skipped in that run, so that its error is never ignored.
-    const reason = pod.value === old ? undefined : unsupportedReason(pod.holding(old), name);
+    const reason = pod.value === old ? undefined : unsupportedReason(pod.holding(old), subresource);
     if (reason !== undefined) return void spec.reportedAt('[]').forbidden(reason);
     checkActualPodSpec(pod);
-    if (name === 'resize') checkResize(spec, old);
+    if (subresource === 'resize') checkResize(spec, old);
     else checkEphemeralChanges(spec.at('ephemeralContainers'), old);
   },
 };

@@ -10,7 +10,7 @@ import { descendingPath } from '../formats.js';
 import { checkWindowsOptions } from './windows.js';
 
 const sysctlForm = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$';
-const sysctlName = new RegExp(sysctlForm);
+const sysctlRegex = new RegExp(sysctlForm);
 const ipcSysctls = /^(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs[./]mqueue[./])/;
 const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 
@@ -41,7 +41,7 @@ function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Parti
   for (const sysctl of sysctls.items()) {
     const name = sysctl.need('name');
     if (name === undefined) continue;
-    if (name.text.length <= 253 && sysctlName.test(name.text)) name.unique(seen);
+    if (name.text.length <= 253 && sysctlRegex.test(name.text)) name.unique(seen);
     else name.invalid(`must have at most 253 characters and match regex ${sysctlForm}`);
     if (hostNetwork && /^net[./]/.test(name.text))
       name.invalid("may not be specified when 'hostNetwork' is true");

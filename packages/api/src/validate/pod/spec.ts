@@ -70,9 +70,9 @@ export function checkPodSpec(spec: Cursor<PodSpec>, podName?: string): void {
 }
 
 function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
-  const names = new Set();
+  const seenNames = new Set();
   for (const claim of claims.items()) {
-    if (claim.need('name')?.unique(names)) claim.at('name').format(dnsLabel);
+    if (claim.need('name')?.unique(seenNames)) claim.at('name').format(dnsLabel);
     const [claimName, template] = [
       claim.given('resourceClaimName'),
       claim.given('resourceClaimTemplateName'),
@@ -148,11 +148,11 @@ function checkDns(spec: Cursor<PodSpec>): void {
 }
 
 function checkGates(gates: Cursor<PodSchedulingGate[]>): void {
-  const names = new Set();
+  const seenNames = new Set();
   for (const gate of gates.items()) {
     const name = gate.at('name').reportedAt(gate);
     name.format(qualifiedName);
-    name.unique(names);
+    name.unique(seenNames);
   }
 }
 

@@ -47,8 +47,8 @@ export const attributesClassValidator: Validator<VolumeAttributesClass> = {
   },
 };
 
-function forbidChanges<T>(object: Cursor<T>, old: T, names: readonly (keyof T & string)[]): void {
-  for (const name of names)
+function forbidChanges<T>(object: Cursor<T>, old: T, fieldNames: readonly (keyof T & string)[]): void {
+  for (const name of fieldNames)
     if (!deepEqual(object.fields[name], old[name]))
       object.at(name).forbidden(`updates to ${name} are forbidden.`);
 }
@@ -109,13 +109,13 @@ export const driverValidator: Validator<CSIDriver> = {
 export const csiNodeValidator: Validator<CSINode> = {
   strictFinalizers: true,
   check(node, old) {
-    const [drivers, names] = [node.at('spec').at('drivers'), new Set()];
+    const [drivers, seenNames] = [node.at('spec').at('drivers'), new Set()];
     for (const driver of drivers.items()) {
       checkDriverName(driver.at('name'));
       if ((driver.need('nodeID')?.text ?? '').length > 256)
         driver.at('nodeID').invalid('must be 256 characters or less');
       driver.at('allocatable').nonNegative('count');
-      driver.at('name').unique(names);
+      driver.at('name').unique(seenNames);
       const keys = new Set();
       for (const key of driver.each('topologyKeys').map((item) => item.reportedAt(driver))) {
         if (key.text === '') key.required();

@@ -38,10 +38,10 @@ export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => 
 
 /** Returns a function that reports each of the named fields that is missing. */
 export function requireFields<T>(
-  ...names: readonly NoInfer<keyof T & string>[]
+  ...fieldNames: readonly NoInfer<keyof T & string>[]
 ): (source: Cursor<T>) => void {
   return (source) => {
-    for (const name of names) source.need(name);
+    for (const name of fieldNames) source.need(name);
   };
 }
 

@@ -112,9 +112,9 @@ export const volumeValidator: Validator<PersistentVolume> = {
 };
 
 function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
-  const names = Object.keys(sourceChecks);
+  const sourceNames = Object.keys(sourceChecks);
   // Kubernetes accepts a flexVolume together with a source that it checks earlier.
-  const hasEarlierSource = names.slice(0, names.indexOf('flexVolume')).some((name) => name in spec.fields);
+  const hasEarlierSource = sourceNames.slice(0, sourceNames.indexOf('flexVolume')).some((name) => name in spec.fields);
   const { flexVolume: _flexVolume, ...others } = spec.fields;
 
   checkSource(hasEarlierSource ? spec.holding(others) : spec);

@@ -48,27 +48,27 @@ function checkMetric(metric: Cursor<MetricSpec>): void {
   metric.need('type', 'must specify a metric source type');
   const type = metric.at('type');
   type.oneOf();
-  const present = sourceNames.filter((name) => metric.fields[name] !== undefined);
+  const present = sourceNames.filter((sourceName) => metric.fields[sourceName] !== undefined);
   const [first] = present;
   if (first === 'resource' || first === 'containerResource') checkResourceMetric(metric, first);
   else if (first !== undefined) checkCustomMetric(metric, first);
   // Kubernetes reports an unknown type twice.
   const expected = type.oneOf()
-    ? sourceNames.find((name) => name.toLowerCase() === type.text.toLowerCase())
+    ? sourceNames.find((sourceName) => sourceName.toLowerCase() === type.text.toLowerCase())
     : undefined;
   if (expected !== undefined) metric.need(expected, 'must populate information for the given metric source');
   if (present.length > 1)
-    for (const name of present)
-      if (name !== expected) metric.at(name).forbidden('must populate the given metric source only');
+    for (const sourceName of present)
+      if (sourceName !== expected) metric.at(sourceName).forbidden('must populate the given metric source only');
 }
 
-function checkResourceMetric(metric: Cursor<MetricSpec>, name: 'resource' | 'containerResource'): void {
-  const resource = metric.at(name).need('name', 'must specify a resource name');
-  if (name === 'containerResource') {
+function checkResourceMetric(metric: Cursor<MetricSpec>, sourceName: 'resource' | 'containerResource'): void {
+  const resource = metric.at(sourceName).need('name', 'must specify a resource name');
+  if (sourceName === 'containerResource') {
     resource?.format(containerResource);
-    metric.at(name).need('container', 'must specify a container')?.format(dnsLabel);
+    metric.at(sourceName).need('container', 'must specify a container')?.format(dnsLabel);
   }
-  const target = metric.at(name).at('target');
+  const target = metric.at(sourceName).at('target');
   checkTarget(target);
   if (target.fields.averageValue === undefined)
     target.need('averageUtilization', 'must set either a target raw value or a target utilization');
@@ -82,13 +82,13 @@ const targetTexts = {
   pods: 'must specify a positive target averageValue',
 };
 
-function checkCustomMetric(metric: Cursor<MetricSpec>, name: keyof typeof targetTexts): void {
-  if (name === 'object') checkReference(metric.at(name).at('describedObject'));
-  metric.at(name).at('metric').need('name', 'must specify a metric name')?.format(pathSegment);
-  const target = metric.at(name).at('target');
+function checkCustomMetric(metric: Cursor<MetricSpec>, sourceName: keyof typeof targetTexts): void {
+  if (sourceName === 'object') checkReference(metric.at(sourceName).at('describedObject'));
+  metric.at(sourceName).at('metric').need('name', 'must specify a metric name')?.format(pathSegment);
+  const target = metric.at(sourceName).at('target');
   checkTarget(target);
-  if (name === 'pods' || target.fields.value === undefined) target.need('averageValue', targetTexts[name]);
-  if (name === 'external' && target.fields.averageValue !== undefined)
+  if (sourceName === 'pods' || target.fields.value === undefined) target.need('averageValue', targetTexts[sourceName]);
+  if (sourceName === 'external' && target.fields.averageValue !== undefined)
     target.given('value')?.forbidden('may not set both a target value for metric and a per-pod target');
 }
 

@@ -78,7 +78,7 @@ const immutableText =
   "'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
 
 export const statefulSetValidator: Validator<StatefulSet> = {
-  name: dnsLabel,
+  nameFormat: dnsLabel,
   strictFinalizers: true,
   check(set, old) {
     const spec = set.at('spec');
@@ -158,7 +158,7 @@ export const revisionValidator: Validator<ControllerRevision> = {
 };
 
 export const budgetValidator: Validator<PodDisruptionBudget> = {
-  name: pathSegment,
+  nameFormat: pathSegment,
   check(budget) {
     const spec = budget.at('spec');
     const amounts = [spec.given('minAvailable'), spec.given('maxUnavailable')].filter(

@@ -63,7 +63,7 @@ const requestNames: CelDeclarations = { object: types.dyn, oldObject: types.dyn,
 type PolicySpec = (ValidatingAdmissionPolicy | MutatingAdmissionPolicy)['spec'];
 
 /** The CEL variables that an expression of the policy may use, apart from `authorizer`. */
-function policyNames(spec: PolicySpec, variables?: readonly Variable[]): CelDeclarations {
+function policyDeclarations(spec: PolicySpec, variables?: readonly Variable[]): CelDeclarations {
   const fields = variables?.map(({ name }) => [name, types.dyn] as const);
   return {
     ...requestNames,
@@ -83,7 +83,7 @@ function variableErrors(spec: PolicySpec): FieldError[] {
       field: `spec.variables[${index}].expression`,
       text,
       wanted: 'dyn',
-      names: policyNames(spec, all.slice(0, index)),
+      declarations: policyDeclarations(spec, all.slice(0, index)),
     }),
   );
 }
@@ -96,11 +96,11 @@ function webhookErrors({ webhooks = [] }: WebhookConfiguration): FieldError[] {
 
 function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
   const { matchConditions = [], validations = [], variables = [], auditAnnotations = [] } = spec ?? {};
-  const names = policyNames(spec, variables);
+  const declarations = policyDeclarations(spec, variables);
   const errorsOf = (field: string, text: string, wanted: ResultType) =>
-    expressionErrors(policyExpressions, { field, text, wanted, names });
+    expressionErrors(policyExpressions, { field, text, wanted, declarations });
   return [
-    ...conditionErrors(policyExpressions, matchConditions, 'spec', policyNames(spec)),
+    ...conditionErrors(policyExpressions, matchConditions, 'spec', policyDeclarations(spec)),
     ...variableErrors(spec),
     ...validations.flatMap(({ expression, messageExpression }, index) => {
       const field = `spec.validations[${index}]`;
@@ -119,7 +119,7 @@ function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
 
 function mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): FieldError[] {
   const { matchConstraints, matchConditions = [], variables = [], mutations = [] } = spec ?? {};
-  const names = policyNames(spec, variables);
+  const names = policyDeclarations(spec, variables);
   return [
     ...operationErrors(matchConstraints, 'spec.matchConstraints'),
     ...conditionErrors(policyExpressions, matchConditions, 'spec', names),
@@ -152,7 +152,7 @@ const patchFields = {
   JSONPatch: { own: 'jsonPatch', other: 'applyConfiguration', wanted: 'list(JSONPatch)' },
 } as const;
 
-function mutationErrors(mutation: Mutation, parentField: string, names: CelDeclarations): FieldError[] {
+function mutationErrors(mutation: Mutation, parentField: string, declarations: CelDeclarations): FieldError[] {
   const { patchType } = mutation;
   // The schema allows no other types.
   const { own, other, wanted } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
@@ -167,7 +167,7 @@ function mutationErrors(mutation: Mutation, parentField: string, names: CelDecla
             field: `${field}.expression`,
             text: expression,
             wanted,
-            names,
+            declarations,
           });
   if (mutation[other] === undefined) return errors;
   const why = `must not be specified when patchType is ${patchType}`;
@@ -178,14 +178,14 @@ function conditionErrors(
   expressions: Expressions,
   conditions: readonly MatchCondition[],
   parentField: string,
-  names: CelDeclarations,
+  declarations: CelDeclarations,
 ): FieldError[] {
   return conditions.flatMap(({ expression }, index) =>
     expressionErrors(expressions, {
       field: `${parentField}.matchConditions[${index}].expression`,
       text: expression,
       wanted: 'bool',
-      names,
+      declarations,
     }),
   );
 }
@@ -194,16 +194,16 @@ interface ExpressionToCheck {
   readonly field: string;
   readonly text: string;
   readonly wanted: ResultType;
-  readonly names: CelDeclarations;
+  readonly declarations: CelDeclarations;
 }
 
 function expressionErrors(
   expressions: Expressions,
-  { field, text, wanted, names }: ExpressionToCheck,
+  { field, text, wanted, declarations }: ExpressionToCheck,
 ): FieldError[] {
   try {
     // A string result means that this is a messageExpression, which may not use the authorizer.
-    expressions.checkNew(text, wanted, wanted === 'string' ? names : { ...names, ...authorizerTypes });
+    expressions.checkNew(text, wanted, wanted === 'string' ? declarations : { ...declarations, ...authorizerTypes });
     return [];
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;

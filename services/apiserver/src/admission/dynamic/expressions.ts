@@ -88,8 +88,8 @@ export class Expressions {
   readonly #hasPatches: boolean;
   readonly #programs = new Map<string, CelProgram>();
 
-  constructor(names: readonly string[], { hasPatches = false }: Pick<EnvironmentOptions, 'hasPatches'> = {}) {
-    const variables = Object.fromEntries(names.map((name) => [name, types.dyn]));
+  constructor(variableNames: readonly string[], { hasPatches = false }: Pick<EnvironmentOptions, 'hasPatches'> = {}) {
+    const variables = Object.fromEntries(variableNames.map((name) => [name, types.dyn]));
     this.#environment = new CelEnvironment({ variables: { ...variables, ...authorizerTypes }, hasPatches });
     this.#hasPatches = hasPatches;
   }

@@ -78,8 +78,8 @@ function matchesRule(
     return (resource === '*' || resource === kind.resource) && (sub === '*' || sub === subresource);
   });
   if (!isResource) return false;
-  const names = 'resourceNames' in rule ? (rule.resourceNames ?? []) : [];
-  if (names.length > 0 && !names.includes(object.metadata.name)) return false;
+  const resourceNames = 'resourceNames' in rule ? (rule.resourceNames ?? []) : [];
+  if (resourceNames.length > 0 && !resourceNames.includes(object.metadata.name)) return false;
   const scope = rule.scope ?? '*';
   return scope === '*' || (scope === 'Namespaced') === kind.namespaced;
 }

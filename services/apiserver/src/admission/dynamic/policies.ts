@@ -94,9 +94,9 @@ class Policies {
         continue;
       }
       const named = `ValidatingAdmissionPolicy '${policy.metadata.name}' with binding '${binding.metadata.name}'`;
-      const names = { policy: policy.metadata.name, binding: binding.metadata.name };
+      const policyAndBinding = { policy: policy.metadata.name, binding: binding.metadata.name };
       const publish: PublishAnnotation = (name, value) => {
-        const key = `${names.policy}/${name}`;
+        const key = `${policyAndBinding.policy}/${name}`;
         annotations.set(key, (annotations.get(key) ?? new Set<string>()).add(value));
       };
       const startedMs = clock.monotonicMs();
@@ -105,14 +105,14 @@ class Policies {
       for (const { reason, message, expressionIndex = 0, isFault } of denials) {
         const validationActions = isFault ? ['Deny'] : (binding.spec?.validationActions ?? []);
         const labels = {
-          policy: names.policy,
-          policy_binding: names.binding,
+          policy: policyAndBinding.policy,
+          policy_binding: policyAndBinding.binding,
           error_type: errorType(message),
         };
         for (const action of validationActions)
           this.#observer.policy({ enforcement_action: action.toLowerCase(), ...labels }, seconds);
         if (validationActions.includes('Audit'))
-          failures.push({ message, ...names, expressionIndex, validationActions });
+          failures.push({ message, ...policyAndBinding, expressionIndex, validationActions });
         if (validationActions.includes('Warn'))
           attributes.scope.warn(`Validation failed for ${named}: ${message}`);
         // Only the first denial is reported, like in Kubernetes.

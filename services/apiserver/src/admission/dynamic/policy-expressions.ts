@@ -3,11 +3,11 @@ import { type Budget, budgetOf, EvaluationError, LazyMap, type Value } from '@ku
 import { asExpressionError, type CelVariables, ExpressionError, Expressions } from './expressions.js';
 
 /** The CEL variables that admission policy expressions may use. `params` is null without a paramKind. */
-const names = ['object', 'oldObject', 'request', 'params', 'namespaceObject', 'variables'];
+const variableNames = ['object', 'oldObject', 'request', 'params', 'namespaceObject', 'variables'];
 
-export const policyExpressions = new Expressions(names);
+export const policyExpressions = new Expressions(variableNames);
 /** The environment for mutation expressions, which also has the `Object` and `JSONPatch` types. */
-export const mutationExpressions = new Expressions(names, { hasPatches: true });
+export const mutationExpressions = new Expressions(variableNames, { hasPatches: true });
 
 /**
  * Kubernetes' cost limits. Each evaluation of a policy has one budget for its matchConditions, and one for

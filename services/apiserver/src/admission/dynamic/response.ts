@@ -71,7 +71,7 @@ function decodePatch(text: string): unknown[] | undefined {
  * would not indicate an error.
  */
 export function refusal(
-  name: string,
+  webhookName: string,
   { status, code = 0, message, reason, details }: Partial<Status> = {},
 ): ApiError {
   const why = message || reason;
@@ -80,7 +80,7 @@ export function refusal(
     apiVersion: 'v1',
     metadata: {},
     status: status && status !== 'Success' ? status : 'Failure',
-    message: `admission webhook "${name}" denied the request${why ? `: ${why}` : ' without explanation'}`,
+    message: `admission webhook "${webhookName}" denied the request${why ? `: ${why}` : ' without explanation'}`,
     ...(reason ? { reason } : {}),
     ...(details === undefined ? {} : { details }),
     // HTTP/2 does not allow status codes above 599.

@@ -265,10 +265,10 @@ function annotateMutation(
   { hook, configuration, auditKey }: MatchedWebhook,
   { mutated, patch }: { readonly mutated: boolean; readonly patch: unknown },
 ): void {
-  const names = { configuration, webhook: hook.name };
-  scope.annotate?.(`mutation.${auditKey}`, jsonText({ ...names, mutated }));
+  const webhookIdentity = { configuration, webhook: hook.name };
+  scope.annotate?.(`mutation.${auditKey}`, jsonText({ ...webhookIdentity, mutated }));
   if (patch !== undefined)
-    scope.annotate?.(`patch.${auditKey}`, jsonText({ ...names, patch, patchType: 'JSONPatch' }), 'Request');
+    scope.annotate?.(`patch.${auditKey}`, jsonText({ ...webhookIdentity, patch, patchType: 'JSONPatch' }), 'Request');
 }
 
 /**

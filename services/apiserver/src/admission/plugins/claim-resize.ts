@@ -21,9 +21,9 @@ export function persistentVolumeClaimResize({ storage }: PluginDependencies): Ad
       const refuse = (why: string) => statusErrors.forbidden(kind, metadata.name, why);
       if ((old as PersistentVolumeClaim).status?.phase !== 'Bound')
         throw refuse('Only bound persistent volume claims can be expanded');
-      const name =
+      const className =
         metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
-      const storageClass = name === '' ? undefined : await lookup.get<StorageClass>(storageClassKind, '', name);
+      const storageClass = className === '' ? undefined : await lookup.get<StorageClass>(storageClassKind, '', className);
       if (storageClass?.allowVolumeExpansion === true) return;
       throw refuse(
         'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize',

@@ -34,8 +34,8 @@ export function defaultStorageClass({ storage }: PluginDependencies): AdmissionP
       const { metadata, spec } = object as PersistentVolumeClaim;
       if (spec === undefined || spec.storageClassName !== undefined) return;
       if (metadata.annotations?.[betaClassAnnotation] !== undefined) return;
-      const name = defaultOf(await lookup.all(storageClassKind), markers);
-      if (name !== undefined) spec.storageClassName = name;
+      const className = defaultOf(await lookup.all(storageClassKind), markers);
+      if (className !== undefined) spec.storageClassName = className;
     },
   };
 }
@@ -52,10 +52,10 @@ export function defaultIngressClass({ storage }: PluginDependencies): AdmissionP
       const { metadata, spec } = object as Ingress;
       if (spec === undefined || spec.ingressClassName !== undefined) return;
       if (metadata.annotations?.[ingressAnnotation] !== undefined) return;
-      const name = defaultOf(await lookup.all(ingressClassKind), [
+      const className = defaultOf(await lookup.all(ingressClassKind), [
         'ingressclass.kubernetes.io/is-default-class',
       ]);
-      if (name !== undefined) spec.ingressClassName = name;
+      if (className !== undefined) spec.ingressClassName = className;
     },
   };
 }

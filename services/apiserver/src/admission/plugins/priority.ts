@@ -32,14 +32,14 @@ export function priority({ storage }: PluginDependencies): AdmissionPlugin {
         spec.preemptionPolicy ??= before?.preemptionPolicy;
         return;
       }
-      const name = spec.priorityClassName ?? '';
+      const className = spec.priorityClassName ?? '';
       const priorityClass =
-        name === '' ? await globalDefault() : await lookup.get<PriorityClass>(priorityClassKind, '', name);
-      if (name !== '' && priorityClass === undefined)
+        className === '' ? await globalDefault() : await lookup.get<PriorityClass>(priorityClassKind, '', className);
+      if (className !== '' && priorityClass === undefined)
         throw statusErrors.forbidden(
           kind,
           shownName(metadata),
-          `no PriorityClass with name ${name} was found`,
+          `no PriorityClass with name ${className} was found`,
         );
       if (priorityClass !== undefined) spec.priorityClassName = priorityClass.metadata.name;
       const value = priorityClass?.value ?? 0;

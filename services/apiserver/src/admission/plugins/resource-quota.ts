@@ -89,8 +89,8 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
  * controller updates the status with a delay.
  */
 function trackedResources({ spec, status }: ResourceQuota, kind: KindInfo): string[] {
-  const names = Object.keys({ ...spec?.hard, ...status?.hard });
-  return names.filter((name) => countedBy(name, kind));
+  const resourceNames = Object.keys({ ...spec?.hard, ...status?.hard });
+  return resourceNames.filter((name) => countedBy(name, kind));
 }
 
 /**
@@ -100,18 +100,18 @@ function trackedResources({ spec, status }: ResourceQuota, kind: KindInfo): stri
 function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resources | undefined {
   if (!matchesQuotaScopes(quota, kind, object)) return undefined;
   const { name } = object.metadata;
-  const names = trackedResources(quota, kind);
+  const resourceNames = trackedResources(quota, kind);
   const refuse = (why: string) => statusErrors.forbidden(kind, name, why);
   if (kind === podKind) {
-    const missing = missingResourcesMessage(names, object as Pod);
+    const missing = missingResourcesMessage(resourceNames, object as Pod);
     if (missing !== undefined) throw refuse(`failed quota: ${quota.metadata.name}: ${missing}`);
   }
   const { hard = {}, used = {} } = quota.status ?? {};
-  const charged = pick(quotaUsage(kind, object), names);
+  const charged = pick(quotaUsage(kind, object), resourceNames);
   const delta =
     old === undefined || !matchesQuotaScopes(quota, kind, old)
       ? charged
-      : subtractResources(charged, pick(quotaUsage(kind, old), names));
+      : subtractResources(charged, pick(quotaUsage(kind, old), resourceNames));
   // Only increases are charged. The quota controller subtracts the amounts that an update releases.
   const increase = positive(delta);
   if (Object.keys(increase).length === 0) return undefined;
@@ -135,8 +135,8 @@ function charge(quota: ResourceQuota, { kind, object, old }: Attributes): Resour
   return deepEqual(next, used) ? undefined : next;
 }
 
-function pick(list: Resources, names: readonly string[]): Resources {
-  return Object.fromEntries(Object.entries(list).filter(([name]) => names.includes(name)));
+function pick(list: Resources, resourceNames: readonly string[]): Resources {
+  return Object.fromEntries(Object.entries(list).filter(([name]) => resourceNames.includes(name)));
 }
 
 function positive(list: Resources): Resources {

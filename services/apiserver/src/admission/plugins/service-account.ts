@@ -95,9 +95,9 @@ const notAllowed = ({ metadata }: ServiceAccount, what = 'secret') =>
 
 /** Describes the secrets that the pod uses and the account does not list. */
 function* unlistedSecrets(spec: PodSpec, account: ServiceAccount): Iterable<string> {
-  const names = new Set(account.secrets?.map(({ name }) => name));
+  const allowedSecrets = new Set(account.secrets?.map(({ name }) => name));
   for (const { secret } of spec.volumes ?? [])
-    if (secret && !names.has(secret.secretName))
+    if (secret && !allowedSecrets.has(secret.secretName))
       yield `volume with secret.secretName="${secret.secretName ?? ''}" ${notAllowed(account)}`;
   yield* unlistedInEnvironment('init container', spec.initContainers, account);
   yield* unlistedInEnvironment('container', spec.containers, account);
@@ -112,7 +112,7 @@ function* unlistedInEnvironment(
   containers: readonly Container[] | undefined,
   account: ServiceAccount,
 ): Iterable<string> {
-  const names = new Set(account.secrets?.map(({ name }) => name));
+  const allowedSecrets = new Set(account.secrets?.map(({ name }) => name));
   for (const { name, env = [], envFrom = [] } of containers ?? []) {
     const uses = [
       ...env.map((variable) => ({
@@ -122,7 +122,7 @@ function* unlistedInEnvironment(
       ...envFrom.map(({ secretRef }) => ({ place: 'envFrom', secret: secretRef })),
     ];
     for (const { place, secret } of uses)
-      if (secret && !names.has(secret.name))
+      if (secret && !allowedSecrets.has(secret.name))
         yield `${what} ${name} with ${place} referencing secret.secretName="${secret.name ?? ''}" ${notAllowed(account)}`;
   }
 }

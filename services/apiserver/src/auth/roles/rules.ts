@@ -12,14 +12,14 @@ const shorthands: Readonly<Record<string, readonly string[]>> = {
  * like in Kubernetes' own roles.
  */
 export function parseRule(line: string): PolicyRule {
-  const [verbs = [], groupsOrPaths = [], resources, names] = line
+  const [verbs = [], groupsOrPaths = [], resources, resourceNames] = line
     .split('|')
     .map((part) => part.trim().split(/\s+/));
   const expandedVerbs = [...new Set(verbs.flatMap((verb) => shorthands[verb] ?? [verb]))].sort();
   if (resources === undefined) return { nonResourceURLs: [...groupsOrPaths].sort(), verbs: expandedVerbs };
   const apiGroups = groupsOrPaths.map((group) => (group === '-' ? '' : group)).sort();
   const rule = { apiGroups, resources: [...resources].sort(), verbs: expandedVerbs };
-  return names === undefined ? rule : { ...rule, resourceNames: [...names].sort() };
+  return resourceNames === undefined ? rule : { ...rule, resourceNames: [...resourceNames].sort() };
 }
 
 /** Maps a role name to its rules, in the notation of `parseRule`. */

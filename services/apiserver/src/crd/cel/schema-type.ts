@@ -43,21 +43,21 @@ export class SchemaTypes {
   readonly #known = new Map<Schema, SchemaType | undefined>();
 
   /** Returns undefined for schemas without a type. Like in Kubernetes, rules cannot use their values. */
-  of(schema: Schema, isResource: boolean, name: string): SchemaType | undefined {
+  of(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     if (this.#known.has(schema)) return this.#known.get(schema);
-    const type = this.#nullableOf(schema, isResource, name);
+    const type = this.#nullableOf(schema, isResource, typeName);
     this.#known.set(schema, type);
     return type;
   }
 
-  #nullableOf(schema: Schema, isResource: boolean, name: string): SchemaType | undefined {
+  #nullableOf(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     if (isIntOrString(schema)) return { type: { ...types.dyn, sizeMax: requestBytesMax - 2 }, bytesMin: 1 };
-    const baseType = this.#ofType(schema, isResource, name);
+    const baseType = this.#ofType(schema, isResource, typeName);
     if (baseType === undefined || schema.nullable !== true) return baseType;
     return { ...baseType, type: { ...baseType.type, isNullable: true } };
   }
 
-  #ofType(schema: Schema, isResource: boolean, name: string): SchemaType | undefined {
+  #ofType(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     switch (schema.type) {
       case 'boolean':
         return { type: types.bool, bytesMin: 4 };
@@ -69,7 +69,7 @@ export class SchemaTypes {
         return ofText(schema);
       case 'array': {
         const items = itemsOf(schema);
-        const item = items === undefined ? undefined : this.of(items, isEmbedded(items), itemName(name));
+        const item = items === undefined ? undefined : this.of(items, isEmbedded(items), itemName(typeName));
         if (item === undefined) return undefined;
         const sizeMax = schema.maxItems ?? Math.floor((requestBytesMax - 2) / (item.bytesMin + 1));
         const listKeys =
@@ -77,16 +77,16 @@ export class SchemaTypes {
         return { type: { ...listOf(item.type), sizeMax, listKeys }, bytesMin: 2 };
       }
       case 'object':
-        return this.#ofObject(schema, isResource, name);
+        return this.#ofObject(schema, isResource, typeName);
       default:
         return undefined;
     }
   }
 
-  #ofObject(schema: Schema, isResource: boolean, name: string): SchemaType | undefined {
+  #ofObject(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     const additional = additionalOf(schema);
     if (additional !== undefined) {
-      const value = this.of(additional, isEmbedded(additional), valueName(name));
+      const value = this.of(additional, isEmbedded(additional), valueName(typeName));
       if (value === undefined) return undefined;
       const sizeMax = schema.maxProperties ?? Math.floor((requestBytesMax - 2) / (value.bytesMin + 6));
       return { type: { ...mapOf(types.string, value.type), sizeMax }, bytesMin: 2 };
@@ -97,7 +97,7 @@ export class SchemaTypes {
     const fields = new Map<string, Field>();
     let bytesMin = 2;
     for (const [property, inner] of propertiesOf(isResource ? withResourceFields(schema) : schema)) {
-      const propertyType = this.of(inner, isEmbedded(inner), propertyName(name, property));
+      const propertyType = this.of(inner, isEmbedded(inner), propertyName(typeName, property));
       if (propertyType === undefined) continue;
       const { type } = propertyType;
       const escaped = escapeName(property);
@@ -107,7 +107,7 @@ export class SchemaTypes {
       if (required.includes(property) && inner.default === undefined)
         bytesMin += Buffer.byteLength(property) + propertyType.bytesMin + 4;
     }
-    return { type: structOf(name, fields), bytesMin };
+    return { type: structOf(typeName, fields), bytesMin };
   }
 }
 

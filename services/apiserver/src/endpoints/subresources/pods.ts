@@ -180,11 +180,11 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
  * container.
  */
 export function containerName(pod: Pod, wanted: string | undefined): string {
-  const names = (containers: readonly { readonly name: string }[] | undefined) =>
+  const namesOf = (containers: readonly { readonly name: string }[] | undefined) =>
     (containers ?? []).map((container) => container.name);
   const { containers, initContainers, ephemeralContainers } = pod.spec ?? {};
-  const main = names(containers);
-  const [init, ephemeral] = [names(initContainers), names(ephemeralContainers)];
+  const main = namesOf(containers);
+  const [init, ephemeral] = [namesOf(initContainers), namesOf(ephemeralContainers)];
   const { name } = pod.metadata;
   if (wanted !== undefined && wanted !== '') {
     if ([...main, ...init, ...ephemeral].includes(wanted)) return wanted;

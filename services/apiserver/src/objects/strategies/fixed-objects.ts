@@ -17,13 +17,13 @@ export const priorityClassStrategy: Strategy = {
 };
 
 /**
- * Rejects changes to the spec of the mandatory flow control objects in `names`. An unchanged spec is always
+ * Rejects changes to the spec of the mandatory flow control objects in `mandatoryNames`. An unchanged spec is always
  * accepted, because earlier kubelab releases allowed users to edit these objects.
  */
-export function fixedSpecStrategy(kind: KindInfo, names: readonly string[]): Strategy {
+export function fixedSpecStrategy(kind: KindInfo, mandatoryNames: readonly string[]): Strategy {
   return {
     validate: ({ metadata: { name }, spec }, old) => {
-      if (!names.includes(name) || deepEqual(spec, old?.spec)) return [];
+      if (!mandatoryNames.includes(name) || deepEqual(spec, old?.spec)) return [];
       const [, fixed] =
         flowControlObjects.find(
           ([fixedKind, { metadata }]) => fixedKind === kind && metadata.name === name,

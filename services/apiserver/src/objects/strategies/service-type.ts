@@ -51,7 +51,7 @@ function keepAllocated(spec: ServiceSpec, before: ServiceSpec): void {
 }
 
 interface TypeField {
-  readonly names: readonly (keyof ServiceSpec)[];
+  readonly fieldNames: readonly (keyof ServiceSpec)[];
   /** Whether a Service of this type has the fields. */
   readonly belongs: (spec: ServiceSpec) => boolean;
 }
@@ -59,16 +59,16 @@ interface TypeField {
 const isBalancer = ({ type }: ServiceSpec) => type === 'LoadBalancer';
 const typeFields: readonly TypeField[] = [
   {
-    names: ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'],
+    fieldNames: ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'],
     belongs: ({ type }) => type !== 'ExternalName',
   },
-  { names: ['allocateLoadBalancerNodePorts', 'loadBalancerClass'], belongs: isBalancer },
+  { fieldNames: ['allocateLoadBalancerNodePorts', 'loadBalancerClass'], belongs: isBalancer },
   {
-    names: ['healthCheckNodePort'],
+    fieldNames: ['healthCheckNodePort'],
     belongs: (spec) => isBalancer(spec) && spec.externalTrafficPolicy === 'Local',
   },
   {
-    names: ['externalTrafficPolicy'],
+    fieldNames: ['externalTrafficPolicy'],
     belongs: (spec) =>
       isBalancer(spec) ||
       spec.type === 'NodePort' ||
@@ -82,7 +82,7 @@ const typeFields: readonly TypeField[] = [
  */
 function dropInapplicableFields(spec: ServiceSpec, before: ServiceSpec): void {
   const inapplicable = typeFields.filter(({ belongs }) => belongs(before) && !belongs(spec));
-  for (const name of inapplicable.flatMap(({ names }) => names))
+  for (const name of inapplicable.flatMap(({ fieldNames }) => fieldNames))
     if (deepEqual(spec[name], before[name])) delete spec[name];
   const hasNodePorts = ({ type }: ServiceSpec) => type === 'NodePort' || type === 'LoadBalancer';
   if (!hasNodePorts(before) || hasNodePorts(spec)) return;

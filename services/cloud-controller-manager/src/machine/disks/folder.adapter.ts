@@ -118,8 +118,8 @@ export class DiskFolder {
     const { clock, timers } = this.#world;
     const { attachment, device } = diskPaths(this.#root, id);
     await rm(device(node), { force: true });
-    const names = (await listDirectory(attachment(node))).filter((name) => name.startsWith(diskGuardPrefix));
-    const guards = names.map((name) => `${attachment(node)}/${name}`);
+    const guardPipeNames = (await listDirectory(attachment(node))).filter((name) => name.startsWith(diskGuardPrefix));
+    const guards = guardPipeNames.map((name) => `${attachment(node)}/${name}`);
     const untilMs = clock.monotonicMs() + guardWaitMs;
     for (const guard of guards)
       while (await writeToPipe(guard, 'end\n')) {

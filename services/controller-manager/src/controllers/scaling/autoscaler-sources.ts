@@ -111,7 +111,7 @@ async function byCustomMetric(
       const what =
         target.averageValue === undefined
           ? `${describedObject.kind} metric ${metric.name}`
-          : externalName(metric);
+          : describeExternalMetric(metric);
       return { replicas, status, what };
     }
     if (external !== undefined) {
@@ -121,7 +121,7 @@ async function byCustomMetric(
       const total = metricValues.reduce((sum, { value }) => sum + value, 0);
       const { replicas, current } = byTotal(input, target, total);
       const status = { type: 'External', external: { metric, current } };
-      return { replicas, status, what: externalName(metric) };
+      return { replicas, status, what: describeExternalMetric(metric) };
     }
     return `unknown metric source type ${JSON.stringify(input.spec.type)}`;
   } catch (error) {
@@ -130,7 +130,7 @@ async function byCustomMetric(
   }
 }
 
-const externalName = ({ name, selector }: MetricIdentifier): string =>
+const describeExternalMetric = ({ name, selector }: MetricIdentifier): string =>
   `external metric ${name}(${goSelectorText(selector)})`;
 
 /** Describes a metric for an "unable to get" error, in Kubernetes' wording. */

@@ -210,8 +210,8 @@ class Reconciliation {
         return other !== undefined && pods.some(({ metadata }) => matchesAll(other, metadata.labels));
       });
     if (matchingAutoscalers.length < 2) return pods;
-    const names = matchingAutoscalers.map(keyOf).join(' ');
-    const message = `pods by selector ${scale.status?.selector} are controlled by multiple HPAs: [${names}]`;
+    const autoscalerNames = matchingAutoscalers.map(keyOf).join(' ');
+    const message = `pods by selector ${scale.status?.selector} are controlled by multiple HPAs: [${autoscalerNames}]`;
     this.#recordEvent('Warning', 'AmbiguousSelector', message);
     this.#setCondition('ScalingActive', 'False', 'AmbiguousSelector', message);
     return message;

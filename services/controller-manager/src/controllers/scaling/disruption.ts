@@ -124,12 +124,12 @@ function recordProblems(
 
 /** Returns the pods whose eviction was granted recently, but whose deletion has not begun. */
 function stillDisrupted(budget: Budget, pods: readonly Pod[], nowMs: number): Record<string, string> {
-  const names = new Set(
+  const livePodNames = new Set(
     pods.filter((pod) => pod.metadata.deletionTimestamp === undefined).map((pod) => pod.metadata.name),
   );
   return Object.fromEntries(
     Object.entries(budget.status?.disruptedPods ?? {}).filter(
-      ([name, grantedAt]) => names.has(name) && nowMs - Date.parse(grantedAt) < deletionTimeoutMs,
+      ([name, grantedAt]) => livePodNames.has(name) && nowMs - Date.parse(grantedAt) < deletionTimeoutMs,
     ),
   );
 }

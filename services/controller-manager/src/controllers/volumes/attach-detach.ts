@@ -196,15 +196,15 @@ class AttachDetach {
   ): Promise<void> {
     const { client, events } = this.#context;
     const { name, resourceVersion } = node.metadata;
-    const names = new Set(attached.map(({ metadata }) => metadata.name));
+    const unreportedNames = new Set(attached.map(({ metadata }) => metadata.name));
     const reported = node.status?.volumesAttached ?? [];
-    // Keeps non-CSI entries and those that are still attached. Afterwards, `names` holds only the attachments
+    // Keeps non-CSI entries and those that are still attached. Afterwards, `unreportedNames` holds only the attachments
     // that the Node does not list yet.
     const retained = reported.filter((volume) => {
       const attachment = attachmentOf(volume.name, name);
-      return attachment === undefined || names.delete(attachment);
+      return attachment === undefined || unreportedNames.delete(attachment);
     });
-    const added = [...names].flatMap((attachment) => wanted.get(attachment) ?? []);
+    const added = [...unreportedNames].flatMap((attachment) => wanted.get(attachment) ?? []);
     const next = [...retained, ...added.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
     if (deepEqual(next, reported)) return;
     const patch = {

@@ -97,21 +97,21 @@ async function reconcile(
   }
   const { all, update, collisionCount } = await syncRevisions(context, set, statefulSetKind, call);
   const current = all.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
-  const names = { currentRevision: current.metadata.name, updateRevision: update.metadata.name };
+  const revisionNames = { currentRevision: current.metadata.name, updateRevision: update.metadata.name };
   const layout = layOut(set, pods);
   const nowMs = context.world.clock.nowMs();
   let failure: unknown;
   try {
     await repair(context, set, layout, nowMs, call);
-    const steps = planStatefulSet(set, layout, { update: names.updateRevision }, nowMs);
+    const steps = planStatefulSet(set, layout, { update: revisionNames.updateRevision }, nowMs);
     await applySteps(dependencies, { key, set, pods, current, update }, steps, call);
   } catch (error) {
     expectations.forget(key);
     failure = error;
   }
-  await writeStatus(context, set, pods, { collisionCount, ...names }, call);
+  await writeStatus(context, set, pods, { collisionCount, ...revisionNames }, call);
   const live = new Set([
-    ...Object.values(names),
+    ...Object.values(revisionNames),
     ...pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]),
   ]);
   const unused = all.filter(({ metadata }) => !live.has(metadata.name));

@@ -117,7 +117,7 @@ export function Sources({ address, onChange }: Props) {
 function ComponentField({ address: { component = '' }, onChange }: Props) {
   const kinds = components.value.map(({ component: kind }) => kind);
   const instances = components.value.map(({ name }) => name);
-  const names = [...new Set([...kinds, ...instances, 'supervisor', component])].filter((name) => name !== '');
+  const optionNames = [...new Set([...kinds, ...instances, 'supervisor', component])].filter((name) => name !== '');
   return (
     <label class="o-inline">
       <span>Component</span>
@@ -127,7 +127,7 @@ function ComponentField({ address: { component = '' }, onChange }: Props) {
         onChange={(event) => onChange({ of: 'components', component: event.currentTarget.value })}
       >
         <option value="">All</option>
-        {names.sort().map((name) => (
+        {optionNames.sort().map((name) => (
           <option key={name} value={name}>
             {name}
           </option>

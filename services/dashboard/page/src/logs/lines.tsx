@@ -19,7 +19,7 @@ const contextMs = 10_000;
 
 const sourceOf = ({ component, namespace, pod }: LogLine): LogViewState =>
   component === undefined ? { namespace, pod } : { component };
-const nameOf = ({ component, namespace, pod }: LogLine) => component ?? `${namespace}/${pod}`;
+const sourceNameOf = ({ component, namespace, pod }: LogLine) => component ?? `${namespace}/${pod}`;
 
 /**
  * A virtualized list of log lines. The list stays scrolled to the newest line unless the user has scrolled
@@ -110,7 +110,7 @@ function Row(props: {
       <a
         class="l-source"
         href={logsLink(changed(address, sourceOf(line)))}
-        title={`Only lines of ${nameOf(line)}`}
+        title={`Only lines of ${sourceNameOf(line)}`}
       >
         {line.component ?? (address.pod === undefined ? line.pod : line.container)}
       </a>{' '}
@@ -143,7 +143,7 @@ function Details({ line, onClose }: { readonly line: LogLine; readonly onClose: 
   return (
     <section class="l-details card" aria-label="Details of the line">
       <header>
-        <strong>{nameOf(line)}</strong>
+        <strong>{sourceNameOf(line)}</strong>
         <span class="muted">{facts.filter((fact) => fact !== undefined).join(' · ')}</span>
         <button type="button" class="button button-small" onClick={onClose}>
           Close

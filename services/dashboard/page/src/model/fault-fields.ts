@@ -62,12 +62,12 @@ export function faultOf(kind: FaultKind, values: Values): FaultInput {
  * The form's examples name the instances of a default cluster. Replaces the name of each removed instance
  * with an existing instance of the same kind.
  */
-export function withPresentNames(text: string, names: readonly string[]): string {
+export function withPresentNames(text: string, instanceNames: readonly string[]): string {
   const used = new Set<string>(text.match(/[a-z-]+-\d+/g));
   return text.replace(/([a-z-]+-)\d+/g, (name, prefix: string) => {
-    const other = names.includes(name)
+    const other = instanceNames.includes(name)
       ? name
-      : names.find((known) => known.startsWith(prefix) && !used.has(known));
+      : instanceNames.find((known) => known.startsWith(prefix) && !used.has(known));
     used.add(other ?? name);
     return other ?? name;
   });

@@ -13,15 +13,15 @@ type Edge = readonly [string, string];
  * An update to a lookup table: `names[i]` gets the ID `first + i`. Updates may repeat and may arrive in any
  * order.
  */
-interface Names<Name> {
+interface NameTableUpdate<Name> {
   readonly first: number;
   readonly names: readonly Name[];
 }
 
 /** The server's counts of messages since the last frame. */
 export interface TrafficFrame {
-  readonly edges: Names<Edge>;
-  readonly kinds: Names<string>;
+  readonly edges: NameTableUpdate<Edge>;
+  readonly kinds: NameTableUpdate<string>;
   /** Groups of four numbers: edge ID, kind ID, message count, bytes. */
   readonly flow: readonly number[];
 }

@@ -33,14 +33,14 @@ export class OverloadDetector {
       this.#notice = undefined;
     }
     this.#delays = [...this.#delays, delay].slice(-delaysMax);
-    const names = [...new Set(this.#delays.map(({ start }) => start.name))];
-    if (new Set(names.map(sourceOf)).size < sourcesMin) return lines;
+    const delayedComponents = [...new Set(this.#delays.map(({ start }) => start.name))];
+    if (new Set(delayedComponents.map(sourceOf)).size < sourcesMin) return lines;
     const replaced = new Set([this.#notice, ...this.#delays.flatMap(({ start, end }) => [start, end])]);
     const longest = durationText(Math.max(...this.#delays.map(lengthOf)));
     this.#notice = {
       atMs: this.#notice?.atMs ?? delay.end.atMs,
       name: 'The machine may be overloaded:',
-      text: `${names.length} components responded up to ${longest} late`,
+      text: `${delayedComponents.length} components responded up to ${longest} late`,
       tone: 'warn',
       target: '#/usage?of=components',
     };

@@ -34,12 +34,12 @@ export class Playback {
   readonly #statuses: readonly Timed<readonly RecordedStatus[]>[];
   readonly #faults: readonly Timed<RecordedFault>[];
   /** The names of the recorded components. */
-  readonly #names: ReadonlySet<string>;
+  readonly #componentNames: ReadonlySet<string>;
 
   constructor(recording: Recording) {
     this.recording = recording;
     const { entries, header } = recording;
-    this.#names = new Set(header.components.map(({ name }) => name));
+    this.#componentNames = new Set(header.components.map(({ name }) => name));
     this.#messages = pickEntries(entries, (entry) => ('message' in entry ? entry.message : undefined)).filter(
       ({ value }) => this.#isCounted(value),
     );
@@ -55,7 +55,7 @@ export class Playback {
       if ('raft' in entry) for (const member of entry.raft) this.raft.add(atMs, member.name, member);
       if ('status' in entry)
         for (const { name, state } of entry.status)
-          if (!alive.has(state) && (this.raft.names.includes(name) || name.startsWith('etcd-raft-')))
+          if (!alive.has(state) && (this.raft.memberNames.includes(name) || name.startsWith('etcd-raft-')))
             this.raft.add(atMs, name, undefined);
     }
     this.lengthMs = Math.max(1, entries.at(-1)?.t ?? 1);
@@ -112,7 +112,7 @@ export class Playback {
 
   /** Returns the name in the diagram: every sender or receiver that is not a component is a client. */
   endOf(name: string): string {
-    return this.#names.has(name) ? name : 'client';
+    return this.#componentNames.has(name) ? name : 'client';
   }
 
   /**
@@ -120,7 +120,7 @@ export class Playback {
    * component.
    */
   #isCounted({ direction, from }: MessageRecord): boolean {
-    return direction === 'send' || !this.#names.has(from);
+    return direction === 'send' || !this.#componentNames.has(from);
   }
 }
 

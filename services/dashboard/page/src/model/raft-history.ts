@@ -86,7 +86,7 @@ export class RaftHistory {
   }
 
   /** The members' names, sorted. They include removed members. */
-  get names(): string[] {
+  get memberNames(): string[] {
     return [...this.#members.keys()].sort();
   }
 
@@ -106,7 +106,7 @@ export class RaftHistory {
 
   /** Returns the members that the cluster had at `atMs`, with their statuses. */
   membersAt(atMs: number): RaftMoment[] {
-    return this.names.flatMap((name) => {
+    return this.memberNames.flatMap((name) => {
       const samples = this.#members.get(name) ?? [];
       const sample = latest(samples, atMs);
       // A member whose first sample is as a learner joined later, so it is absent before that sample.
@@ -121,7 +121,7 @@ export class RaftHistory {
    */
   ballotsFor(candidate: RaftMemberStatus, atMs: number): Ballot[] {
     if (candidate.role !== 'candidate' && candidate.role !== 'leader') return [];
-    return (candidate.voters ?? this.names).toSorted().map((voter): Ballot => {
+    return (candidate.voters ?? this.memberNames).toSorted().map((voter): Ballot => {
       const samples = this.#members.get(voter) ?? [];
       // A vote cannot change within its term, so it stays known after the voter has gone down.
       const vote = samples.findLast((sample) => sample.atMs <= atMs && sample.status?.term === candidate.term)

@@ -20,8 +20,8 @@ export function unresolvedFailures(oldestFirst: readonly Connection[]): Connecti
   const reached = new Set<string>();
   const failures = oldestFirst.toReversed().filter((connection) => {
     const { service, hops } = connection;
-    const names = ['', ...hops.flatMap(({ attempts }) => attempts.map(({ name }) => name))];
-    const keys = names.map((name) => `${hops[0].clientPod} ${service} ${name}`);
+    const backendNames = ['', ...hops.flatMap(({ attempts }) => attempts.map(({ name }) => name))];
+    const keys = backendNames.map((name) => `${hops[0].clientPod} ${service} ${name}`);
     if (hasProblem(connection)) return !keys.every((key) => reached.has(key));
     for (const key of keys) reached.add(key);
     return false;

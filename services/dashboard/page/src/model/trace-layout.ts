@@ -130,7 +130,7 @@ export function objectOfPath(path: string): string {
 
 /** Returns a short name of the object of a span. */
 export function spanSubject({ attributes }: SpanRecord): string {
-  const names = [
+  const attributeNames = [
     'k8s.object',
     'k8s.pod.name',
     'kubelab.service',
@@ -138,6 +138,6 @@ export function spanSubject({ attributes }: SpanRecord): string {
     'url.path',
     'raft.role',
   ];
-  const attributeName = names.find((name) => attributes[name] !== undefined);
+  const attributeName = attributeNames.find((name) => attributes[name] !== undefined);
   return attributeName === undefined ? '' : objectOfPath(String(attributes[attributeName]));
 }

@@ -55,7 +55,7 @@ export function Spinner({ what }: { readonly what: string }) {
 
 /** Returns the names of the namespaces, or undefined if they cannot be listed. */
 function useNamespaces(): readonly string[] | undefined {
-  const [names, setNames] = useState<readonly string[] | undefined>([]);
+  const [namespaces, setNames] = useState<readonly string[] | undefined>([]);
   useEffect(() => {
     if (apiState.value === 'unreachable') return setNames(undefined);
     const unmounted = new AbortController();
@@ -69,7 +69,7 @@ function useNamespaces(): readonly string[] | undefined {
     );
     return () => unmounted.abort();
   }, [apiState.value]);
-  return names;
+  return namespaces;
 }
 
 /** A namespace dropdown. Falls back to a text field if namespaces cannot be listed. */
@@ -80,17 +80,17 @@ export function NamespaceField(props: {
   readonly onChange: (namespace: string) => void;
 }) {
   const { value, all, onChange } = props;
-  const names = useNamespaces();
+  const namespaces = useNamespaces();
   return (
     // biome-ignore lint/a11y/noLabelWithoutControl: the control is one of two
     <label class="o-inline">
       <span>Namespace</span>
-      {names === undefined ? (
+      {namespaces === undefined ? (
         <DraftInput placeholder={all ? 'All' : ''} value={value} onChange={onChange} />
       ) : (
         <select class="input" value={value} onChange={(event) => onChange(event.currentTarget.value)}>
           {all ? <option value="">All</option> : null}
-          {(value === '' || names.includes(value) ? names : [...names, value]).map((name) => (
+          {(value === '' || namespaces.includes(value) ? namespaces : [...namespaces, value]).map((name) => (
             <option key={name} value={name}>
               {name}
             </option>

@@ -38,7 +38,7 @@ export default function WhyView() {
 
 function PodPicker({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const [ns, setNs] = useState(namespace);
-  const [names, setNames] = useState<readonly string[]>([]);
+  const [podNames, setNames] = useState<readonly string[]>([]);
   useEffect(() => {
     const unmounted = new AbortController();
     list(`/api/v1/namespaces/${encodeURIComponent(ns)}/pods`, { limit: 2_000 }, unmounted.signal).then(
@@ -58,7 +58,7 @@ function PodPicker({ namespace, name }: { readonly namespace: string; readonly n
           onChange={(event) => setQuery({ pod: `${ns}/${event.currentTarget.value}` })}
         >
           <option value="">Choose</option>
-          {(names.includes(name) || name === '' ? names : [name, ...names]).map((option) => (
+          {(podNames.includes(name) || name === '' ? podNames : [name, ...podNames]).map((option) => (
             <option key={option} value={option}>
               {option}
             </option>
@@ -74,14 +74,14 @@ function Decisions({ pod }: { readonly pod: string }) {
   const [whatIf, setWhatIf] = useState<Decision | undefined>(undefined);
   const [error, setError] = useState('');
   const [attemptIndex, setAt] = useState(0);
-  const names = schedulerNames();
+  const schedulers = schedulerNames();
   const fail = (failure: unknown) => setError(messageOf(failure));
   useEffect(() => {
     setWhatIf(undefined);
     setAt(0);
     setError('');
-    readDecisions(names, pod).then(setDecisions, fail);
-  }, [pod, names.join()]);
+    readDecisions(schedulers, pod).then(setDecisions, fail);
+  }, [pod, schedulers.join()]);
   const queryNow = async () => {
     const [namespace = '', name = ''] = pod.split('/');
     const podList = await list(`/api/v1/namespaces/${namespace}/pods`, {
@@ -90,7 +90,7 @@ function Decisions({ pod }: { readonly pod: string }) {
     const [current] = podList.items;
     if (current === undefined) throw new Error(`the pod ${pod} no longer exists`);
     const spec = { ...propertiesOf(current.spec), nodeName: undefined };
-    const response = await callLeader(names, 'debug.whatIf', {
+    const response = await callLeader(schedulers, 'debug.whatIf', {
       pod: { ...current, spec, status: undefined },
     });
     if (isDecision(response)) setWhatIf(response);
@@ -145,17 +145,17 @@ function Decisions({ pod }: { readonly pod: string }) {
 
 /** Returns the running schedulers or, while these are unknown, the usual names. */
 function schedulerNames(): string[] {
-  const names = components.value.filter(({ component }) => component === 'scheduler').map(({ name }) => name);
-  return components.value.length === 0 ? ['scheduler-0', 'scheduler-1'] : names;
+  const schedulers = components.value.filter(({ component }) => component === 'scheduler').map(({ name }) => name);
+  return components.value.length === 0 ? ['scheduler-0', 'scheduler-1'] : schedulers;
 }
 
 /**
  * Loads a pod's decisions from the active scheduler. If the decision that placed the pod is not among them,
  * also queries the history service.
  */
-async function readDecisions(names: readonly string[], key: string): Promise<Decision[]> {
+async function readDecisions(schedulers: readonly string[], key: string): Promise<Decision[]> {
   const { decisions, pod }: { decisions?: unknown; pod?: { node: string; uid?: string } | null } =
-    await callLeader(names, 'debug.decisions', { pod: key });
+    await callLeader(schedulers, 'debug.decisions', { pod: key });
   const remembered = Array.isArray(decisions) ? decisions.filter(isDecision) : [];
   if (!pod?.node || pod.node === remembered[0]?.node) return remembered;
   try {
@@ -169,9 +169,9 @@ async function readDecisions(names: readonly string[], key: string): Promise<Dec
 }
 
 /** Tries each scheduler in turn, because only the leader can respond. */
-async function callLeader(names: readonly string[], method: string, head: object): Promise<object> {
+async function callLeader(schedulers: readonly string[], method: string, head: object): Promise<object> {
   let last = new Error("this cluster has no scheduler; 'kubelab add scheduler' adds one");
-  for (const name of names) {
+  for (const name of schedulers) {
     try {
       return await call<object>(name, method, head);
     } catch (error) {

@@ -109,8 +109,8 @@ function isInitialMembers(value: unknown): value is InitialMember[] {
   );
 }
 
-function hasStringFields(value: unknown, ...names: string[]): boolean {
-  return names.every((name) => hasField(value, name, (field) => typeof field === 'string'));
+function hasStringFields(value: unknown, ...fieldNames: string[]): boolean {
+  return fieldNames.every((name) => hasField(value, name, (field) => typeof field === 'string'));
 }
 
 function hasField(value: unknown, name: string, check: (field: unknown) => boolean): boolean {

@@ -54,10 +54,10 @@ export function measure(model: ClusterModel): Measurements {
       const health = backendHealthOf(service, [...disturbances, ...podRestartsOf(service, restarts, nowMs)]);
       const unprobed = unprobedPeriodsOf(service, failingProbes);
       const samples = [...service.connections, ...(service.observations ?? [])];
-      const names = [...new Set(samples.flatMap(({ port }) => port || []))];
+      const portNames = [...new Set(samples.flatMap(({ port }) => port || []))];
       // A sample without a port name may concern any port.
       const byPort = Multimap.of(samples, ({ port }) =>
-        port || names.length === 0 ? [port || undefined] : names,
+        port || portNames.length === 0 ? [port || undefined] : portNames,
       );
       const ports = (byPort.size === 0 ? [undefined] : [...byPort.keys()]).map((port) => {
         const observations: StateObservation[] = [

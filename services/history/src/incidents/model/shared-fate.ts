@@ -49,18 +49,18 @@ export function withMachineFailures(events: readonly Event[], components: readon
     (event) => is(event, 'command.given', 'component.stopping') || event.includesPods,
   );
   // A machine may have been removed after its failure.
-  const allNames = [...new Set([...components, ...failures.map(({ name }) => name)])];
+  const allComponents = [...new Set([...components, ...failures.map(({ name }) => name)])];
   const replacements = new Map<Event, Event[]>();
   for (const first of failures) {
     const machine = machineNameOf(first.name);
     if (machine === undefined || replacements.has(first)) continue;
-    const names = allNames.filter((name) => machineNameOf(name) === machine);
+    const machineComponents = allComponents.filter((name) => machineNameOf(name) === machine);
     const isNear = ({ timeMs }: Event) => Math.abs(timeMs - first.timeMs) < timingErrorMs;
     const hitsMachine = (event: Event) =>
-      isNear(event) && [event.name, ...event.targets].some((name) => names.includes(name));
+      isNear(event) && [event.name, ...event.targets].some((name) => machineComponents.includes(name));
     const parts = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
     const isCertain = parts.some((part) => part.machine !== undefined);
-    const haveAllFailed = names.length > 1 && names.every((name) => parts.some((part) => part.name === name));
+    const haveAllFailed = machineComponents.length > 1 && machineComponents.every((name) => parts.some((part) => part.name === name));
     const hasOtherCause =
       actions.some(hitsMachine) || failures.some((event) => isNear(event) && isOneOf(event.name, 'history'));
     if (!isCertain && (!haveAllFailed || hasOtherCause)) continue;

@@ -96,15 +96,15 @@ export function remediesOf(
 }
 
 function startAdvice(graph: IncidentGraph, down: readonly string[], isCompose: boolean): string[] {
-  const names = [...new Set(down.map((name) => (graph.has('machine.ended') && machineNameOf(name)) || name))];
+  const targetNames = [...new Set(down.map((name) => (graph.has('machine.ended') && machineNameOf(name)) || name))];
   const isWholeNode =
     graph.has('machine.ended', 'cluster.ended') ||
     graph.events('command.given').some(({ includesPods }) => includesPods);
-  const commands = names
-    .filter((name) => !(isWholeNode && isOneOf(name, 'kube-proxy')) || names.length === 1)
+  const commands = targetNames
+    .filter((name) => !(isWholeNode && isOneOf(name, 'kube-proxy')) || targetNames.length === 1)
     .map((name) => `kubelab start ${name}${isWholeNode && isOneOf(name, 'kubelet') ? ' --whole-node' : ''}`);
   const usesDocker = isCompose && !graph.has('command.given');
-  const advice = `To bring ${listText(names)} back, run: ${usesDocker ? `docker compose start ${names.join(' ')}` : commands.join('; ')}`;
+  const advice = `To bring ${listText(targetNames)} back, run: ${usesDocker ? `docker compose start ${targetNames.join(' ')}` : commands.join('; ')}`;
   // Docker cannot start a container whose machine has been recreated.
   const mayFail = usesDocker && down.some((name) => machineNameOf(name) !== undefined);
   return mayFail ? [advice, 'If that does not help, run: kubelab status'] : [advice];
@@ -134,9 +134,9 @@ export function notesOf(
   }
   const repair = manualRepair(assessment);
   if (repair !== undefined && repair.timeMs - startMs > lateReportMs && repair.timeMs <= (recoveredMs ?? 0)) {
-    const names = listText(repair.targets.length > 0 ? repair.targets : [repair.instance]);
+    const targetNames = listText(repair.targets.length > 0 ? repair.targets : [repair.instance]);
     notes.push(
-      `The recovery had to wait ${spanText(repair.timeMs - startMs)} for ${names} to be brought back.`,
+      `The recovery had to wait ${spanText(repair.timeMs - startMs)} for ${targetNames} to be brought back.`,
     );
   }
   notes.push(...splitVoteNotes(graph), ...lateRecoveryNotes(graph, recoveredMs));

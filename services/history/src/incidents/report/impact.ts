@@ -149,13 +149,13 @@ function hopCaveats({ graph, totalFailures, observed }: Assessment, { evidence }
       (isBypassed(observer) || !isDescribed(observer)),
   );
   return [...Multimap.of(hops, ({ reason }) => [reason])].map(([reason, spots]) => {
-    const names = listText([...new Set(spots.map(({ observer }) => observer))]);
+    const componentNames = listText([...new Set(spots.map(({ observer }) => observer))]);
     if (spots.every(({ observer }) => isBypassed(observer))) {
-      return `Without ${names}, the nftables rules were not updated, and the number of failed connections is unknown`;
+      return `Without ${componentNames}, the nftables rules were not updated, and the number of failed connections is unknown`;
     }
     const afterExit = graph.root.isPowerOff ? 'hung' : 'were cut';
     const outcome =
       reason === 'down' ? afterExit : `hung for up to ${durationText(mergeSpans(spots), nowMs)}`;
-    return `An unknown number of connections through ${names} ${outcome}`;
+    return `An unknown number of connections through ${componentNames} ${outcome}`;
   });
 }

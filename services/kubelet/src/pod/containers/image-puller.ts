@@ -248,10 +248,10 @@ async function startPull(
  * Returns the data of the pod's imagePullSecrets. Admission copies those of the service account to the pod.
  */
 async function pullSecrets({ pod, secret, event }: ImagePullerDependencies): Promise<PullSecretData[]> {
-  const names = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name]));
+  const secretNames = (pod.spec?.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name]));
   const secretContents: (PullSecretData | undefined)[] = [];
-  for (const name of names) secretContents.push(await secret(name));
-  const missing = names.filter((_, index) => secretContents[index] === undefined);
+  for (const name of secretNames) secretContents.push(await secret(name));
+  const missing = secretNames.filter((_, index) => secretContents[index] === undefined);
   if (missing.length > 0)
     event(
       'Warning',

@@ -7,7 +7,7 @@ import {
   type Versioned,
 } from '@kubelab/api';
 
-const requestedNames = (settings: Readonly<Record<string, boolean>>) =>
+const listRequestedSettings = (settings: Readonly<Record<string, boolean>>) =>
   Object.entries(settings).flatMap(([setting, isRequested]) => (isRequested ? [setting] : []));
 
 /**
@@ -15,7 +15,7 @@ const requestedNames = (settings: Readonly<Record<string, boolean>>) =>
  * rejected. Pure.
  */
 export function unsupportedSettings({ volumeDevices = [] }: Container): string[] {
-  return requestedNames({ 'block devices': volumeDevices.length > 0 });
+  return listRequestedSettings({ 'block devices': volumeDevices.length > 0 });
 }
 
 /** The reason of the Event that warns that a pod setting is ignored. */
@@ -40,7 +40,7 @@ export function unenforcedSettings(
   const { securityContext: containerContext, resources, env = [] } = container;
   const { user, role, type, level } = containerContext?.seLinuxOptions ?? podContext?.seLinuxOptions ?? {};
   const limits = { ...shared?.limits, ...resources?.limits };
-  const settings = requestedNames({
+  const settings = listRequestedSettings({
     // Ignore the empty `seLinuxOptions: {}` that many Helm charts have.
     'SELinux options': [user, role, type, level].some(Boolean),
     'huge pages': Object.entries(limits).some(
@@ -59,9 +59,9 @@ export function unenforcedSettings(
 }
 
 /** Completes "Container NAME runs without ...", with the remedy. Empty if no capability is missing. */
-export function describeMissingCapabilities(names: readonly string[]): string[] {
-  if (names.length === 0) return [];
-  const list = names.join(', ');
+export function describeMissingCapabilities(capabilityNames: readonly string[]): string[] {
+  if (capabilityNames.length === 0) return [];
+  const list = capabilityNames.join(', ');
   return [
     `${list}, which its node lacks. If the node runs in Docker, add "cap_add: [${list}]" to the node's service`,
   ];

@@ -51,12 +51,12 @@ export class StaticPodFolder {
 
   /** Returns the pods by their keys. Rejects with DiskError if the folder exists and cannot be listed. */
   async read(directory: string): Promise<Map<string, Pod>> {
-    const names = await manifestNames(this.#options.world, directory);
+    const fileNames = await manifestNames(this.#options.world, directory);
     const files = new Map<string, PodFile>();
     const pods = new Map<string, Pod>();
     const problems = new Set<string>();
-    if (names.length > filesMax) problems.add(`${directory}: only the first ${filesMax} files are read`);
-    for (const name of names.slice(0, filesMax)) {
+    if (fileNames.length > filesMax) problems.add(`${directory}: only the first ${filesMax} files are read`);
+    for (const name of fileNames.slice(0, filesMax)) {
       const file = await this.#readFile(directory, name);
       files.set(name, file);
       if (file.problem !== undefined) problems.add(file.problem);

@@ -15,8 +15,8 @@ const logLinesMax = 80;
  * Returns the host path of the file that is mounted at terminationMessagePath, or undefined for a runtime
  * without files.
  */
-export function terminationLogOf(sandbox: PodSandbox, name: string, attempt: number): string | undefined {
-  return sandbox.directory === '' ? undefined : `${sandbox.directory}/termination-log/${name}_${attempt}`;
+export function terminationLogOf(sandbox: PodSandbox, containerName: string, attempt: number): string | undefined {
+  return sandbox.directory === '' ? undefined : `${sandbox.directory}/termination-log/${containerName}_${attempt}`;
 }
 
 /**

@@ -60,12 +60,12 @@ async function makeParentPrivate(parent: string): Promise<boolean> {
   if ((mode & 0o077) === 0) return true;
   if (uid !== process.getuid?.() || (mode & 0o002) !== 0) return false;
   // The cloud provider keeps its disks next to these volumes.
-  const names = (await readdir(parent)).filter((name) => name !== 'disks');
-  if (!names.every((name) => name.startsWith('pvc-'))) return false;
+  const entryNames = (await readdir(parent)).filter((name) => name !== 'disks');
+  if (!entryNames.every((name) => name.startsWith('pvc-'))) return false;
   await chmod(parent, 0o700);
   // Migrate volumes that older kubelet versions created to mode 0777. Such volumes have the parent's former
   // mode; any other mode was set by a pod and is kept.
-  for (const name of names) {
+  for (const name of entryNames) {
     const volume = await lstat(join(parent, name)).catch(ignoreMissing);
     if (volume?.uid === uid && volume.mode === mode) await chmod(join(parent, name), 0o777);
   }

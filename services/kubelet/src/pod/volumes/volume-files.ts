@@ -66,9 +66,9 @@ export async function volumeFiles(
 
 /** `./a//b` -> `a/b`. Names that begin with `..` are reserved for the kubelet, as in `..data`. */
 function cleanPath(path: string, fail: SourceContext['fail']): string {
-  const names = path.split('/').filter((name) => name !== '' && name !== '.');
-  const clean = names.join('/');
-  if (clean === '' || path.startsWith('/') || clean.startsWith('..') || names.includes('..'))
+  const segments = path.split('/').filter((name) => name !== '' && name !== '.');
+  const clean = segments.join('/');
+  if (clean === '' || path.startsWith('/') || clean.startsWith('..') || segments.includes('..'))
     throw fail(`invalid path: "${path}"`);
   return clean;
 }

@@ -143,12 +143,12 @@ export class NamespaceRuntime implements ContainerRuntime {
    */
   static async open(options: NamespaceRuntimeOptions): Promise<NamespaceRuntime> {
     const { world, dataDirectory, podCidr, serviceCidr, clusterCidr, ipv6, cgroupRoot } = options;
-    const names = nodeNames(dataDirectory);
-    const network = { name: names.bridge, podCidr, serviceCidr, clusterCidr, ipv6Cidr: ipv6?.podCidr };
+    const resourceNames = nodeNames(dataDirectory);
+    const network = { name: resourceNames.bridge, podCidr, serviceCidr, clusterCidr, ipv6Cidr: ipv6?.podCidr };
     await world.disk.makeDirectory(`${dataDirectory}/pods`, { private: true });
     await writeRecord(world, `${dataDirectory}/${nodeFileName}`, {
       bridge: network,
-      cgroup: names.cgroup,
+      cgroup: resourceNames.cgroup,
       cgroupRoot,
     });
     const sleep = (ms: number) => world.timers.sleep(ms);
@@ -161,7 +161,7 @@ export class NamespaceRuntime implements ContainerRuntime {
         // `/opt/node/bin/node` needs `/opt/node`.
         alsoShared: [options.imageDirectory, options.nodePath.split('/').slice(0, -2).join('/') || '/usr'],
       }),
-      Cgroups.open({ name: names.cgroup, parent: cgroupRoot, sleep }),
+      Cgroups.open({ name: resourceNames.cgroup, parent: cgroupRoot, sleep }),
       copyTools(world, `${dataDirectory}/tools`),
       ownCapabilities(),
       refusesPivotRoot(world),

@@ -116,8 +116,8 @@ export function ociSpec(input: SpecInput): Spec {
  */
 export function capabilitiesOf(context: SecurityContext | undefined, available: readonly string[]): string[] {
   if (context?.privileged === true) return [...available];
-  const add = (context?.addCapabilities ?? []).map(capabilityName);
-  const drop = (context?.dropCapabilities ?? []).map(capabilityName);
+  const add = (context?.addCapabilities ?? []).map(normalizeCapability);
+  const drop = (context?.dropCapabilities ?? []).map(normalizeCapability);
   const start = drop.includes('CAP_ALL') ? [] : add.includes('CAP_ALL') ? available : defaultCapabilities;
   return available.filter((name) => (start.includes(name) || add.includes(name)) && !drop.includes(name));
 }
@@ -127,13 +127,13 @@ export function missingCapabilities(
   context: SecurityContext | undefined,
   available: readonly string[],
 ): string[] {
-  const added = (context?.addCapabilities ?? []).map(capabilityName);
+  const added = (context?.addCapabilities ?? []).map(normalizeCapability);
   return capabilitiesOf(context, capabilityNames)
     .filter((name) => added.includes(name) && !available.includes(name))
     .map((name) => name.replace('CAP_', ''));
 }
 
-const capabilityName = (given: string) => given.toUpperCase().replace(/^(CAP_)?/, 'CAP_');
+const normalizeCapability = (given: string) => given.toUpperCase().replace(/^(CAP_)?/, 'CAP_');
 
 /**
  * Whether the container needs a nested user namespace. With a single id, that is the only way to run as a

@@ -51,9 +51,9 @@ export async function waitUntilStarted(
 export async function killRecordedProcesses(
   world: World,
   directory: string,
-  names: readonly string[] = ['shim', monitorFiles.record],
+  recordNames: readonly string[] = ['shim', monitorFiles.record],
 ): Promise<void> {
-  for (const name of names) {
+  for (const name of recordNames) {
     const process = await recordedProcess(world, `${directory}/${name}`);
     if (process !== undefined) await killGroup(world, process);
   }

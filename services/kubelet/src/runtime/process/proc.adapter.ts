@@ -24,8 +24,8 @@ export interface ProcessRow {
  * long, so they are read synchronously, yielding to the event loop between batches.
  */
 export async function processTable(): Promise<ProcessRow[] | undefined> {
-  const names = await readdir('/proc').catch(() => undefined);
-  const pids = names?.filter((name) => /^\d+$/.test(name));
+  const entryNames = await readdir('/proc').catch(() => undefined);
+  const pids = entryNames?.filter((name) => /^\d+$/.test(name));
   if (pids === undefined || pids.length === 0) return undefined;
   const rows: ProcessRow[] = [];
   for (let batchStart = 0; batchStart < pids.length; batchStart += readsMax) {

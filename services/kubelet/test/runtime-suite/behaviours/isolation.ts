@@ -127,7 +127,7 @@ export const isolation: readonly Behaviour[] = [
       });
       await pod.ready();
       assert.equal(pod.pod?.status?.podIP, node.nodeIp);
-      if (node.name === 'namespace') assert.match(await pod.untilLogged('.'), /kl-[0-9a-f]{8}/);
+      if (node.runtimeName === 'namespace') assert.match(await pod.untilLogged('.'), /kl-[0-9a-f]{8}/);
     },
   },
   {
@@ -138,7 +138,7 @@ export const isolation: readonly Behaviour[] = [
         ...neverRestart,
         containers: [script('ls /sys/class/net; ip -4 -o addr show eth0')],
       });
-      const bits = node.name === 'cri' ? 24 : 32; // CNI's ptp plugin gives the address the prefix length of the pod CIDR.
+      const bits = node.runtimeName === 'cri' ? 24 : 32; // CNI's ptp plugin gives the address the prefix length of the pod CIDR.
       assert.equal(
         (await pod.output()).replace(/ +/g, ' ').split(' brd')[0]?.split(' scope')[0],
         `eth0\nlo\n2: eth0 inet ${pod.pod?.status?.podIP}/${bits}`,
@@ -341,7 +341,7 @@ export const isolation: readonly Behaviour[] = [
         containers: [script(text, capabilities(['NET_BIND_SERVICE'], ['ALL']))],
       });
       // Docker's 14 capabilities, of which the namespace runtime leaves out MKNOD.
-      const bits = node.name === 'cri' ? 'a80425fb' : 'a00425fb';
+      const bits = node.runtimeName === 'cri' ? 'a80425fb' : 'a00425fb';
       assert.match(await defaults.output(), new RegExp(`CapBnd:\\t00000000${bits}\\nNoNewPrivs:\\t0`));
       assert.match(await none.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
       assert.match(await withOneCapability.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
@@ -380,7 +380,7 @@ export const isolation: readonly Behaviour[] = [
         stats &&
           stats.cpuNanoSeconds > 0 &&
           stats.memoryBytes > 0 &&
-          (stats.processes > 0 || node.name === 'cri'),
+          (stats.processes > 0 || node.runtimeName === 'cri'),
         JSON.stringify(stats),
       );
     },

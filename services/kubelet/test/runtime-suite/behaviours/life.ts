@@ -24,7 +24,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       assert.equal(pod.pod?.status?.phase, 'Running');
       assert.match(
         pod.pod?.status?.podIP ?? '',
-        node.name === 'process' ? /^127\.95\.\d+\.\d+$/ : /^10\.95\.\d+\.\d+$/,
+        node.runtimeName === 'process' ? /^127\.95\.\d+\.\d+$/ : /^10\.95\.\d+\.\d+$/,
       );
       const conditions = pod.pod?.status?.conditions ?? [];
       for (const type of ['Initialized', 'Ready', 'ContainersReady'])

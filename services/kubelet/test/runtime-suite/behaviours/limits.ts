@@ -89,7 +89,7 @@ export const limits: readonly Behaviour[] = [
         ((await cpuUsedNs()) - from) / 1e6 < tookMs * 0.15 + 20,
         `${((await cpuUsedNs()) - from) / 1e6} of ${tookMs} ms`,
       );
-      if (node.name === 'namespace') {
+      if (node.runtimeName === 'namespace') {
         const value = await scrapeCadvisor(node, 'cpu');
         assert.deepEqual([value('spec_cpu_quota'), value('spec_cpu_period')], [5_000, 100_000]);
         assert.ok(

@@ -69,7 +69,7 @@ export const processes: readonly Behaviour[] = [
       // containerd kills only the command's own process, not its process group.
       const slow = await node.kubelet.runtime.ExecSync(
         await pod.containerId(),
-        node.name === 'cri' ? ['sleep', '772'] : ['sh', '-c', 'sleep 772; :'],
+        node.runtimeName === 'cri' ? ['sleep', '772'] : ['sh', '-c', 'sleep 772; :'],
         1_000,
       );
       assert.ok(slow.timedOut);

@@ -51,13 +51,13 @@ function applyOptions({ memory }: Machine, options: Options): void {
 
 async function readInput(
   task: Task,
-  names: readonly string[],
+  fileNames: readonly string[],
   interpreter: Machine,
   rules: readonly Rule[],
 ): Promise<void> {
   const { memory } = interpreter;
   const openRanges = new Set<Rule>();
-  for (const name of names.length > 0 ? names : ['-']) {
+  for (const name of fileNames.length > 0 ? fileNames : ['-']) {
     if (name !== '-' && !task.system.files.exists(pathOf(task, name))) {
       throw new ProgramError(`can't open '${name}': No such file or directory`, 2);
     }

@@ -79,7 +79,7 @@ export class ExpressionParser {
     return {
       kind: 'in',
       subscripts: left.kind === 'group' ? left.items : [left],
-      array: this.#source.name(),
+      array: this.#source.readName(),
     };
   }
 
@@ -164,7 +164,7 @@ export class ExpressionParser {
     }
     const word = source.peek(/\w+/y) ?? '';
     if (isFunctionName(word)) return this.#call(word);
-    const name = source.name();
+    const name = source.readName();
     if (source.sees(/\(/y)) throw new UnsupportedError(`the function ${name}`);
     if (!source.has(/\[/y)) return { kind: 'variable', name };
     return { kind: 'element', array: name, subscripts: this.enclosed(/\]/y) };

@@ -97,7 +97,7 @@ class Parser {
           code: source.has(endOfStatement) ? undefined : this.#expressions.expression(),
         };
       case 'delete': {
-        const array = source.name();
+        const array = source.readName();
         return {
           kind: 'delete',
           array,
@@ -140,9 +140,9 @@ class Parser {
     const source = this.#source;
     source.expect(/\(/y);
     if (source.has(/(?=\w+ +in +\w+ *\))/y)) {
-      const variable = source.name();
+      const variable = source.readName();
       source.expect(/in/y);
-      const array = source.name();
+      const array = source.readName();
       source.expect(/\)/y);
       return { kind: 'forIn', variable, array, body: this.#loopBody() };
     }

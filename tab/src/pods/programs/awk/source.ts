@@ -43,7 +43,7 @@ export class Source extends Scanner {
   }
 
   /** Reads the name of a variable or an array. */
-  name(): string {
+  readName(): string {
     const name = this.expect(/[A-Za-z_]\w*/y);
     checkName(name);
     if (!keywords.test(name) && !isFunctionName(name)) return name;

@@ -27,11 +27,11 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
     (name) => name !== '-' && files.read(pathOf(task, name)) === undefined,
   );
   for (const name of missing) task.stderr(`sed: can't read ${name}: No such file or directory\n`);
-  const names = options.words.length === 0 ? ['-'] : options.words.filter((name) => !missing.includes(name));
+  const fileNames = options.words.length === 0 ? ['-'] : options.words.filter((name) => !missing.includes(name));
   const edit = (inputs: readonly string[], write: (text: string) => void) =>
     new Editor({ commands, lines: readLines(task, inputs), write, isQuiet: options.has('n') }).run();
   if (options.has('i')) {
-    for (const name of names) {
+    for (const name of fileNames) {
       const path = pathOf(task, name);
       let text = '';
       const hasQuit = await edit([name], (piece) => {
@@ -42,13 +42,13 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
       if (hasQuit) break;
     }
   } else {
-    await edit(names, task.stdout);
+    await edit(fileNames, task.stdout);
   }
   return missing.length > 0 ? missingFileCode : 0;
 }
 
-async function* readLines(task: Task, names: readonly string[]): AsyncGenerator<Line> {
-  for (const name of names) {
+async function* readLines(task: Task, fileNames: readonly string[]): AsyncGenerator<Line> {
+  for (const name of fileNames) {
     let rest = '';
     for await (const piece of inputOf(task, [name])) {
       const texts = checkLength(rest + piece).split('\n');

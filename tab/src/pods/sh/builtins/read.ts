@@ -9,17 +9,17 @@ import type { Builtin } from './contract.js';
 /** The `read` builtin of the simulated shell: reads a line from stdin and splits it into variables. */
 export const read: Builtin = async (task, args) => {
   const options = new Options(args, 'r p=', { endAtWord: true });
-  const names = options.words;
-  const invalid = names.find((name) => !/^[A-Za-z_]\w*$/.test(name));
+  const variableNames = options.words;
+  const invalid = variableNames.find((name) => !/^[A-Za-z_]\w*$/.test(name));
   if (invalid !== undefined) throw new ProgramError(`read: '${invalid}' is not a valid variable name`);
   if (options.has('p')) task.stderr(options.text('p') ?? '');
   const { pieces, isComplete } = await unlessKilled(task.signal, readLine(task, options.has('r')));
-  if (names.length === 0) define(task.env, 'REPLY', joinPieces(pieces));
+  if (variableNames.length === 0) define(task.env, 'REPLY', joinPieces(pieces));
   const separators = task.env.get('IFS') ?? defaultSeparators;
   const fields = splitFields(pieces, separators);
-  for (const [index, name] of names.entries()) {
+  for (const [index, name] of variableNames.entries()) {
     const field = fields[index];
-    const takesRest = field !== undefined && index === names.length - 1 && fields.length > names.length;
+    const takesRest = field !== undefined && index === variableNames.length - 1 && fields.length > variableNames.length;
     const value = takesRest
       ? trimEnd(joinPieces(pieces).slice(field.start), separators)
       : joinPieces(field?.pieces ?? []);

@@ -19,8 +19,8 @@ export function blockedDrain(row: Row, workload: WorkloadRecord): Finding[] {
   const base = { id: 'budget-blocks-drain', certainty: 'observed', workload } as const;
   const stayed = `${nameOf(pod)} was not evicted from ${pod.node}.`;
   if (budgets.length > 1) {
-    const names = budgets.map(({ name }) => name).join(', ');
-    const evidence = `${stayed} Several PodDisruptionBudgets select it: ${names}.`;
+    const budgetNames = budgets.map(({ name }) => name).join(', ');
+    const evidence = `${stayed} Several PodDisruptionBudgets select it: ${budgetNames}.`;
     return [{ ...base, evidence, advice: 'Select each pod with only one budget.' }];
   }
   return budgets

@@ -105,13 +105,13 @@ export function earlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
     .filter(({ delayMs }) => delayMs > 0 && withoutPreStop.length > 0)
     .map(({ pod, deletedMs, delayMs }) => {
       const lifecycle = { preStop: { sleep: { seconds: Math.ceil(delayMs / 1_000) } } };
-      const names = withoutPreStop.map(({ name }) => name).join(', ');
+      const containerNames = withoutPreStop.map(({ name }) => name).join(', ');
       return {
         id: 'no-shutdown-delay',
         certainty: 'likely',
         workload,
         explains: symptomsIn(row, { fromMs: deletedMs, toMs: deletedMs + delayMs }),
-        evidence: `Requests failed while ${nameOf(pod)} ran its preStop hook. These containers have none, and got SIGTERM at once: ${names}.`,
+        evidence: `Requests failed while ${nameOf(pod)} ran its preStop hook. These containers have none, and got SIGTERM at once: ${containerNames}.`,
         advice: 'Delay their shutdown too, or make them init containers with restartPolicy: Always.',
         changes: withoutPreStop.map((container) => containerChange(workload, container, { lifecycle })),
       };

@@ -27,9 +27,9 @@ export function FaultForm() {
   const busy = useSignal(false);
   const choice = faultChoices.find((option) => option.kind === kind.value);
   if (choice === undefined) return null;
-  const names = components.value.map(({ name }) => name);
+  const componentNames = components.value.map(({ name }) => name);
   const key = (name: string) => `${choice.kind}.${name}`;
-  const value = ({ name, initial }: FaultField) => typed.value[key(name)] ?? withPresentNames(initial, names);
+  const value = ({ name, initial }: FaultField) => typed.value[key(name)] ?? withPresentNames(initial, componentNames);
   const set = (name: string, text: string) => {
     typed.value = { ...typed.value, [key(name)]: text };
   };
@@ -112,9 +112,9 @@ function Field(props: {
   if (type === 'flag')
     return <Check label={label} isOn={value === 'true'} set={(isOn) => set(String(isOn))} />;
   if (type === 'target' || type === 'link-end' || type === 'choice') {
-    const names = components.value.map(({ name }) => name);
+    const componentNames = components.value.map(({ name }) => name);
     const { choices = [] } = field;
-    const options = { target: [...roles, ...names], 'link-end': ['*', ...names], choice: choices }[type];
+    const options = { target: [...roles, ...componentNames], 'link-end': ['*', ...componentNames], choice: choices }[type];
     return (
       <label class="field">
         {label}

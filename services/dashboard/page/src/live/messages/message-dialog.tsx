@@ -134,11 +134,11 @@ function Part({ title, part }: { readonly title: string; readonly part: OpenedPa
         <pre>
           {bodyLines(part.body).map((line, index) => {
             // Match the leading `key:` of the line, which is shown in bold.
-            const [name = ''] = /^[- ]*[^\s"(]+:(?= |$)/.exec(line) ?? [];
+            const [keyPrefix = ''] = /^[- ]*[^\s"(]+:(?= |$)/.exec(line) ?? [];
             return (
               <span key={index}>
-                <b>{name}</b>
-                {`${line.slice(name.length)}\n`}
+                <b>{keyPrefix}</b>
+                {`${line.slice(keyPrefix.length)}\n`}
               </span>
             );
           })}

@@ -35,10 +35,10 @@ export function ElectionDiagram(props: {
   // Reading the signal redraws the diagram whenever an etcd member reports its state.
   void raftChanges.value;
   const states = components.value.filter(({ component }) => component === 'etcd-raft');
-  const names = states.map(({ name }) => name);
+  const memberNames = states.map(({ name }) => name);
   const moments = raftHistory.membersAt(Number.POSITIVE_INFINITY);
-  const layout = electionLayout(names.length, size);
-  const boxes: Boxes = new Map(layout.boxes.map((box, index) => [names[index] ?? '', box]));
+  const layout = electionLayout(memberNames.length, size);
+  const boxes: Boxes = new Map(layout.boxes.map((box, index) => [memberNames[index] ?? '', box]));
   const dots = useDots(props.showsMessages ? boxes : new Map());
   const lastIndex = Math.max(entriesShown, ...moments.map(({ status }) => status?.lastIndex ?? 0));
   const indexes = Array.from({ length: entriesShown }, (_, offset) => lastIndex - entriesShown + 1 + offset);

@@ -31,7 +31,7 @@ export function raftNowMs(): number {
 }
 
 function hasSamples(name: string): boolean {
-  return raftHistory.names.includes(name);
+  return raftHistory.memberNames.includes(name);
 }
 
 onRaft(({ atMs, members, gone }) => {
@@ -49,8 +49,8 @@ components.subscribe((states) => {
   // The timeline begins when the dashboard is opened, even if a member went down long before.
   for (const { name, sinceMs } of gone)
     raftHistory.add(hasSamples(name) ? sinceMs : raftNowMs(), name, undefined);
-  const names = states.map(({ name }) => name);
-  const hasShrunk = names.length > 0 && raftHistory.keepOnly(reportedMs, names);
+  const componentNames = states.map(({ name }) => name);
+  const hasShrunk = componentNames.length > 0 && raftHistory.keepOnly(reportedMs, componentNames);
   if (gone.length > 0 || hasShrunk) raftChanges.value += 1;
 });
 

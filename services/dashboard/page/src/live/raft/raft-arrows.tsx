@@ -19,20 +19,20 @@ export function RaftArrows({
   readonly isLive: boolean;
 }) {
   const recent = useRecentMessages();
-  const names = moments.map(({ name }) => name);
+  const memberNames = moments.map(({ name }) => name);
   const votes = moments.flatMap(({ name, status }) =>
     status?.vote ? [{ from: name, to: status.vote, text: `vote in term ${status.term}`, look: 'vote' }] : [],
   );
-  const messages = names.flatMap((from) =>
-    names.map((to) => {
+  const messages = memberNames.flatMap((from) =>
+    memberNames.map((to) => {
       const kinds = recent.filter((flow) => flow.from === from && flow.to === to).map(({ kind }) => kind);
       return { from, to, text: kinds.sort().join(', '), look: 'message' };
     }),
   );
   const arrows = [...votes, ...(isLive ? messages : [])].filter(
-    ({ from, to, text }) => text !== '' && from !== to && names.includes(to),
+    ({ from, to, text }) => text !== '' && from !== to && memberNames.includes(to),
   );
-  const percent = (columns: number) => `${(100 * columns) / names.length}%`;
+  const percent = (columns: number) => `${(100 * columns) / memberNames.length}%`;
   return (
     <section class="card raft-arrows" aria-label="Votes and messages">
       <div class="card-head">
@@ -50,8 +50,8 @@ export function RaftArrows({
       ) : (
         <ul style={{ backgroundSize: percent(1) }}>
           {arrows.map(({ from, to, text, look }) => {
-            const start = names.indexOf(from);
-            const end = names.indexOf(to);
+            const start = memberNames.indexOf(from);
+            const end = memberNames.indexOf(to);
             return (
               <li
                 key={`${look} ${from} ${to}`}

@@ -41,7 +41,7 @@ export function RaftTimeline(props: {
         ))}
       </ul>
       <div class="time-bands" aria-hidden="true">
-        {history.names.map((name) => (
+        {history.memberNames.map((name) => (
           <div class="time-band" key={name}>
             <span class="time-name">{shortName(name)}</span>
             <div class="time-track">

@@ -57,7 +57,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
   const states = playback.states(t.value);
   const faults = playback.faults(t.value);
   const active = faults.filter(({ state }) => state === 'active' || state === 'injecting');
-  const names = useMemo(() => playback.recording.header.components.map(({ name }) => name), [playback]);
+  const componentNames = useMemo(() => playback.recording.header.components.map(({ name }) => name), [playback]);
   const links = useMemo(() => linksOf(playback, t.value), [playback, Math.round(t.value / 100)]);
   const broken = useMemo(
     () => active.flatMap(({ fault, injectedAtMs }) => faultOrNone(fault, playback.elected(injectedAtMs))),
@@ -92,7 +92,7 @@ export function Player({ playback }: { readonly playback: Playback }) {
           states={states}
           faults={broken}
           onFlow={onFlow}
-          names={names}
+          componentNames={componentNames}
           members={playback.raft.membersAt(playback.clock(t.value))}
           placement={undefined}
           links={links}

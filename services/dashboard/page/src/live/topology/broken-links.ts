@@ -8,21 +8,21 @@ import { linkKey } from '../../model/rates.js';
  */
 export function brokenLinks(
   faults: readonly { readonly fault: Fault; readonly targets?: readonly string[] }[],
-  names: readonly string[],
+  instanceNames: readonly string[],
 ): ReadonlySet<string> {
   const broken = new Set<string>();
   const add = (senders: readonly string[], receivers: readonly string[]) => {
     for (const from of senders) for (const to of receivers) if (from !== to) broken.add(linkKey(from, to));
   };
   for (const { fault, targets = [] } of faults) {
-    const matching = (target: string) => instancesOf(target, names, targets);
+    const matching = (target: string) => instancesOf(target, instanceNames, targets);
     if (fault.kind === 'link') {
       // Leave out faults that affect all links of a component: so many dashed lines would clutter the
       // diagram.
       if (fault.from !== '*' && fault.to !== '*') add(matching(fault.from), matching(fault.to));
     } else if (fault.kind === 'isolate') {
       add(
-        targets.filter((name) => names.includes(name)),
+        targets.filter((name) => instanceNames.includes(name)),
         matching('apiserver'),
       );
     } else if (fault.kind === 'partition') {
@@ -40,14 +40,14 @@ export function brokenLinks(
 
 function instancesOf(
   target: string,
-  names: readonly string[],
+  instanceNames: readonly string[],
   targets: readonly string[],
 ): readonly string[] {
   const isOf = (kind: string) => (name: string) =>
     name.replace(/-\d+$/, '') === kind || instanceNamed(name)?.description.kind === kind;
-  if (target === '*') return names;
+  if (target === '*') return instanceNames;
   // Use the fault's targets, because the role may have passed to another instance after the injection.
   const electedKind = target === 'leader' ? 'etcd-raft' : /^active (.+)$/.exec(target)?.[1];
   if (electedKind !== undefined) return targets.filter(isOf(electedKind)).slice(0, 1);
-  return names.includes(target) ? [target] : names.filter(isOf(target));
+  return instanceNames.includes(target) ? [target] : instanceNames.filter(isOf(target));
 }

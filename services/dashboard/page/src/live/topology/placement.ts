@@ -47,9 +47,9 @@ const slicesWithoutSelector = {
 const emptyBox: BoxContents = { nodes: [], pods: [] };
 
 /**
- * Watches nodes, pods, Services and Ingresses while the topology is shown. `names` are the component names.
+ * Watches nodes, pods, Services and Ingresses while the topology is shown. `componentNames` are the component names.
  */
-export function usePlacement(names: readonly string[], show: Scene['show'], filter: string): Placement {
+export function usePlacement(componentNames: readonly string[], show: Scene['show'], filter: string): Placement {
   const [podFeed, nodeFeed] = [usePods(''), useNodes()];
   const [podsVersion = 0, nodesVersion = 0] = [podFeed?.version.value, nodeFeed?.version.value];
   const pods = useMemo(() => podFeed?.items.items() ?? [], [podsVersion]);
@@ -73,8 +73,8 @@ export function usePlacement(names: readonly string[], show: Scene['show'], filt
   const placeholder = podsVersion === 0 ? reason : undefined;
   return useMemo(() => {
     const loads = new Map<string, { nodes: NodeCard[]; pods: PodCell[] }>();
-    const foreignNodes = foreignNodesOf(nodes, names);
-    const boxes = new Set(['', ...names, ...foreignNodes]);
+    const foreignNodes = foreignNodesOf(nodes, componentNames);
+    const boxes = new Set(['', ...componentNames, ...foreignNodes]);
     const boxOf = (node: string) => (boxes.has(node) ? node : otherNodes);
     const loadFor = (node: string) => {
       const box = boxOf(node);
@@ -98,7 +98,7 @@ export function usePlacement(names: readonly string[], show: Scene['show'], filt
       placeholder,
       nodes,
     };
-  }, [names, pods, nodes, services, ingresses, slices, moves, error, placeholder, show?.join(), filter]);
+  }, [componentNames, pods, nodes, services, ingresses, slices, moves, error, placeholder, show?.join(), filter]);
 }
 
 function reportMoves(moves: readonly PodMove[]): void {

@@ -21,7 +21,7 @@ import { useChart } from './use-chart.js';
 
 interface PlaneProps {
   /** The components. The layout is computed again whenever the identity of this array changes. */
-  readonly names: readonly string[];
+  readonly componentNames: readonly string[];
   readonly states: readonly ComponentReport[];
   readonly members: readonly MemberMoment[];
   /** Undefined in a recording, which has no nodes and pods. */
@@ -54,7 +54,7 @@ const isDrawnElsewhere = (key: string) => /load-balancer|^client\|dns/.test(key)
 
 /** Maintains the canvas with its links and flows. */
 function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number) {
-  const { names, faults, onFlow, links, hidden, selected } = props;
+  const { componentNames, faults, onFlow, links, hidden, selected } = props;
   const canvas = useRef<HTMLCanvasElement>(null);
   const drawing = useRef<FlowCanvas | undefined>(undefined);
   useLayoutEffect(() => {
@@ -82,9 +82,9 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
     .filter(({ state }) => state !== 'running' && state !== 'starting')
     .map(({ name }) => name)
     .join();
-  const planned = useMemo(() => plannedLinks(names), [names]);
+  const planned = useMemo(() => plannedLinks(componentNames), [componentNames]);
   useEffect(() => {
-    const broken = brokenLinks(faults, names);
+    const broken = brokenLinks(faults, componentNames);
     const isAbsent = (name: string) => absent.split(',').includes(name);
     // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
     // appear only when selected.
@@ -108,11 +108,11 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
 
 /** The diagram: machines with their pods, a canvas with the links, and a button for each component. */
 export function Plane(props: PlaneProps) {
-  const { names, states, members, placement, selected, select } = props;
+  const { componentNames, states, members, placement, selected, select } = props;
   const frame = useRef<HTMLDivElement>(null);
   const size = useSize(frame);
   const down = states.filter(({ state }) => state === 'down' || state === 'silent').map(({ name }) => name);
-  const { chart, scale } = useChart(names, placement, size, down);
+  const { chart, scale } = useChart(componentNames, placement, size, down);
   const layout = chart?.layout;
   const height = Math.floor((layout?.height ?? 0) * scale);
   const { canvas, drawing } = useDiagram(props, layout, scale);
@@ -162,7 +162,7 @@ export function Plane(props: PlaneProps) {
               load={placement?.loadOf(box.name)}
               placeholder={placement?.placeholder}
               kubelet={card(box.name).look}
-              isContainer={runsInContainers(names) && names.includes(box.name)}
+              isContainer={runsInContainers(componentNames) && componentNames.includes(box.name)}
               isForeign={placement?.foreignNodes.includes(box.name) ?? false}
             />
           ))}

@@ -56,13 +56,13 @@ export default function TopologyView() {
   useEffect(startChaos, []);
   useCapture();
   const joined = useComputed(() => components.value.map(({ name }) => name).join()).value;
-  const names = useMemo(() => (joined === '' ? [] : joined.split(',')), [joined]);
-  const links = useLinks(names);
+  const componentNames = useMemo(() => (joined === '' ? [] : joined.split(',')), [joined]);
+  const links = useLinks(componentNames);
   const members = useMemo(() => raftHistory.membersAt(Number.POSITIVE_INFINITY), [raftChanges.value]);
   const { query } = route.value;
   const guided = scene.value.show;
   const show = guided ?? (query.get('show') === 'application' ? applicationParts : undefined);
-  const placement = usePlacement(names, show, guided ? '' : (query.get('filter') ?? ''));
+  const placement = usePlacement(componentNames, show, guided ? '' : (query.get('filter') ?? ''));
   const main = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (main.current !== null) flyPods(main.current, placement.moves);
@@ -98,7 +98,7 @@ export default function TopologyView() {
       {isPhone.value && !show ? <NodeSummary placement={placement} /> : null}
       <div class="topology-body">
         <div class="topology-main" ref={main}>
-          {names.length === 0 ? (
+          {componentNames.length === 0 ? (
             <div class="plane card">
               <div class="loading" aria-busy="true" />
             </div>
@@ -106,7 +106,7 @@ export default function TopologyView() {
             <ElectionDiagram selected={selected} select={select} showsMessages={!hidden.value.has('raft')} />
           ) : (
             <Plane
-              names={names}
+              componentNames={componentNames}
               states={components.value}
               members={members}
               placement={placement}
@@ -137,7 +137,7 @@ export default function TopologyView() {
 }
 
 /** Returns the links between the drawn components, busiest first, including links without messages so far. */
-function useLinks(names: readonly string[]): readonly LinkRate[] {
+function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
   const measured = useSignal<readonly LinkRate[]>(rates.list(clusterNowMs()));
   useEffect(() => {
     const timer = setInterval(() => {
@@ -145,10 +145,10 @@ function useLinks(names: readonly string[]): readonly LinkRate[] {
     }, ratesMs);
     return () => clearInterval(timer);
   }, []);
-  const planned = useMemo(() => plannedLinks(names), [names]);
+  const planned = useMemo(() => plannedLinks(componentNames), [componentNames]);
   return useMemo(() => {
     // Leave out the dashboard's own server and the messages that it receives.
-    const drawn = new Set([clientName, ...names]);
+    const drawn = new Set([clientName, ...componentNames]);
     const used = measured.value.filter(({ a, b }) => drawn.has(a) && drawn.has(b));
     const usedKeys = new Set(used.map(({ key }) => key));
     const unused = [...planned]

@@ -11,7 +11,7 @@ import type { Placement } from './placement.js';
  * the row sizes change, but not when only a pod's status changes.
  */
 export function useChart(
-  names: readonly string[],
+  componentNames: readonly string[],
   placement: Placement | undefined,
   frame: Size,
   down: readonly string[],
@@ -24,7 +24,7 @@ export function useChart(
     [placement],
   );
   const hasVisitors = rows?.some(({ heads }) => heads.some(({ kind }) => kind !== 'workload')) ?? false;
-  const contents = { names, show, rows: shapes, hasVisitors, hasOtherNodes, foreignNodes };
+  const contents = { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes, foreignNodes };
   const fitted = useMemo(
     () => (frame.width > 0 ? fittedLayout(contents, frame) : undefined),
     [frame, JSON.stringify(contents)],

@@ -100,12 +100,12 @@ export function marksOf(
 const digits = (value: number) => String(Number(value.toPrecision(3)));
 
 function bytes(value: number): string {
-  const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+  const unitNames = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   const power = Math.max(
     0,
-    names.findLastIndex((_, index) => Math.abs(value) >= 1_024 ** index),
+    unitNames.findLastIndex((_, index) => Math.abs(value) >= 1_024 ** index),
   );
-  return `${digits(value / 1_024 ** power)} ${names[power]}`;
+  return `${digits(value / 1_024 ** power)} ${unitNames[power]}`;
 }
 
 const formats: Readonly<Record<Unit, (value: number) => string>> = {

@@ -92,7 +92,7 @@ export class NamespaceImages {
   async present(reference: string): Promise<Image | undefined> {
     return this.#withRuntimeErrors(async () => {
       const [storeEntry, catalogueImage] = await Promise.all([
-        this.#store.find(nameOf(reference)),
+        this.#store.find(qualifiedNameOf(reference)),
         this.#fromCatalogue(reference),
       ]);
       // An image that was removed manually is pulled again.
@@ -163,13 +163,13 @@ export class NamespaceImages {
    * or the stand-in, with the reason in `unreachable`. Rejects with RuntimeError.
    */
   async pull(reference: string, credentials: Credentials | undefined): Promise<Image> {
-    const errorPrefix = `failed to pull and unpack image "${nameOf(reference)}"`;
+    const errorPrefix = `failed to pull and unpack image "${qualifiedNameOf(reference)}"`;
     const catalogueImage = await this.#fromCatalogue(reference);
     const hasStandIn = catalogueImage?.isStandIn === true;
     const isLocal =
       (catalogueImage !== undefined && !hasStandIn) ||
       (await this.#layouts.find(reference)) !== undefined ||
-      (await this.#store.find(nameOf(reference)))?.source === 'file';
+      (await this.#store.find(qualifiedNameOf(reference)))?.source === 'file';
     const { registries } = this.#options;
     try {
       let unreachable: string | undefined;
@@ -244,7 +244,7 @@ export class NamespaceImages {
 
   /** Returns the progress of an image's pull, even if another process is pulling it. */
   async progress(reference: string): Promise<PullProgress | undefined> {
-    return (await this.#store.pulls()).find(({ name }) => name === nameOf(reference));
+    return (await this.#store.pulls()).find(({ name }) => name === qualifiedNameOf(reference));
   }
 
   /**
@@ -306,7 +306,7 @@ function throwWithAdvice({ name }: StoredImage, error: unknown): never {
 }
 
 /** Returns the fully qualified name. A name that is not valid cannot be in the store. */
-function nameOf(reference: string): string {
+function qualifiedNameOf(reference: string): string {
   try {
     return formatReference(parseReference(reference));
   } catch (error) {

@@ -33,8 +33,8 @@ t.test(
 );
 
 t.test('the state says why an add-on is not ready', async (t) => {
-  const wanted = (await objects('logs')).filter(isWorkload);
-  const [store, collector] = wanted;
+  const addonObjects = (await objects('logs')).filter(isWorkload);
+  const [store, collector] = addonObjects;
   const counts = { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1 };
   const nodes = {
     observedGeneration: 1,
@@ -47,7 +47,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
       { ...store, status: { ...counts, ...deployment } } as Deployment,
       { ...collector, status: { ...nodes, ...daemonSet } } as DaemonSet,
     ];
-    return stateOf({ wanted, present, pods });
+    return stateOf({ addonObjects, present, pods });
   };
   const pod = (nodeName: string, status: object): Pod => ({
     apiVersion: 'v1',
@@ -58,9 +58,9 @@ t.test('the state says why an add-on is not ready', async (t) => {
   });
   const crashing = { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
 
-  t.equal(stateOf({ wanted, present: [], pods: [] }).state, 'disabled');
+  t.equal(stateOf({ addonObjects, present: [], pods: [] }).state, 'disabled');
   t.strictSame(stateWith({}), { state: 'ready', reasons: [] });
-  t.match(stateOf({ wanted, present: wanted.slice(1), pods: [] }).reasons, [
+  t.match(stateOf({ addonObjects, present: addonObjects.slice(1), pods: [] }).reasons, [
     'Deployment kube-system/log-store is missing',
     'DaemonSet kube-system/log-collector is waiting for the controller-manager',
   ]);

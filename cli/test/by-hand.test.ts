@@ -138,20 +138,20 @@ t.test(
 
 t.test('each defect of a certificate is named', async (t) => {
   const directory = t.testdir();
-  const wanted = { name: 'a', commonName: 'ann', organizations: ['team'], hosts: ['a'] };
+  const certRequest = { name: 'a', commonName: 'ann', organizations: ['team'], hosts: ['a'] };
   const filesOf = async (folder: string) => {
-    await ensurePki(world, folder, [wanted, { ...wanted, name: 'b', hosts: ['b'] }]);
+    await ensurePki(world, folder, [certRequest, { ...certRequest, name: 'b', hosts: ['b'] }]);
     return new Map(readdirSync(folder).map((name) => [name, readFileSync(`${folder}/${name}`, 'utf8')]));
   };
   const [valid, foreign] = [await filesOf(`${directory}/own`), await filesOf(`${directory}/foreign`)];
   const nowMs = world.clock.nowMs();
   const defectWith = (file: string, text = '') =>
-    certificateDefect(new Map([...valid, [file, text]]), wanted, nowMs);
-  t.equal(certificateDefect(valid, wanted, nowMs), undefined);
-  t.match(certificateDefect(valid, { ...wanted, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
-  t.match(certificateDefect(valid, { ...wanted, commonName: 'bob' }, nowMs), /ann instead of bob/);
-  t.match(certificateDefect(valid, { ...wanted, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
-  t.match(certificateDefect(valid, wanted, nowMs + 400 * 86_400_000), /expired at/);
+    certificateDefect(new Map([...valid, [file, text]]), certRequest, nowMs);
+  t.equal(certificateDefect(valid, certRequest, nowMs), undefined);
+  t.match(certificateDefect(valid, { ...certRequest, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
+  t.match(certificateDefect(valid, { ...certRequest, commonName: 'bob' }, nowMs), /ann instead of bob/);
+  t.match(certificateDefect(valid, { ...certRequest, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
+  t.match(certificateDefect(valid, certRequest, nowMs + 400 * 86_400_000), /expired at/);
   t.match(defectWith('a.crt', 'text'), /is not a certificate/);
   t.match(defectWith('a.crt', foreign.get('a.crt')), /not signed by the cluster's CA/);
   t.match(defectWith('a.crt', valid.get('b.crt')), /not valid for the host a/);

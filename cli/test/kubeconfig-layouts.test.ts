@@ -17,7 +17,7 @@ const commentsOf = (text: string) => text.match(/# note.*/g);
  * Adds the context and removes it again, checking each result with an independent YAML parser. Returns the
  * final text.
  */
-function roundTrip(text: string, assertSame: (actual: unknown, wanted: unknown) => void): string {
+function roundTrip(text: string, assertSame: (actual: unknown, expected: unknown) => void): string {
   const read = (yaml: string) => parse(yaml, { merge: true }) ?? {};
   const before = read(text);
   const [clusters, users, contexts] = ['clusters', 'users', 'contexts'].map((key) => before[key] ?? []);
@@ -73,7 +73,7 @@ t.test('lists may be missing, null, aliases or in brackets with comments', async
     '<<: {users: [{name: a}]}\n',
     '{\n  users: [{name: "a",}, # note 1\n  ],\n  contexts: [ # note 2\n  ],\n}\n',
   ])
-    roundTrip(text, (actual, wanted) => t.strictSame(actual, wanted, JSON.stringify(text)));
+    roundTrip(text, (actual, expected) => t.strictSame(actual, expected, JSON.stringify(text)));
 });
 
 t.test('the entry is removed from any position in a list', async (t) => {

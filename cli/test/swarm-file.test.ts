@@ -71,9 +71,9 @@ t.test('each /pki file that a flag names is a Swarm secret, and the CA key is le
 
 t.test('for pods as containers, each node gets the capabilities that it has in docker compose', async (t) => {
   const read = (path: string) => parse(readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8'));
-  const wanted = read('deploy/compose/rights.yml').services.namespace.cap_add;
+  const composeCapabilities = read('deploy/compose/rights.yml').services.namespace.cap_add;
   const { services } = read('deploy/swarm/namespace.yml');
-  for (const machine of machines) t.strictSame(services[`machine-${machine}`].cap_add, wanted);
+  for (const machine of machines) t.strictSame(services[`machine-${machine}`].cap_add, composeCapabilities);
 });
 
 t.test('components get the version from a secret, so a deploy cannot forget it', async (t) => {

@@ -30,9 +30,9 @@ function flagsOf(...args: string[]): TuningFlags {
   return command.parse(args, { from: 'user' }).opts();
 }
 
-const argsOf = (cluster: ClusterOptions, wanted: string) =>
+const argsOf = (cluster: ClusterOptions, componentName: string) =>
   components(cluster)
-    .find(({ name }) => name === wanted)
+    .find(({ name }) => name === componentName)
     ?.args.join(' ');
 
 t.test('the options reach the components, and later starts keep the values of omitted options', async (t) => {

@@ -93,9 +93,9 @@ async function putAnnotation(lab: Lab, plural: string, name: string): Promise<vo
     ...object,
     metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, put: 'yes' } },
   });
-  const wanted = { metadata: { annotations: { put: 'yes' } } };
-  expect(await lab.replace(plural, name, put), wanted, 'the answer to PUT');
-  expect(await lab.read(plural, name), wanted, 'after PUT');
+  const expectedObject = { metadata: { annotations: { put: 'yes' } } };
+  expect(await lab.replace(plural, name, put), expectedObject, 'the answer to PUT');
+  expect(await lab.read(plural, name), expectedObject, 'after PUT');
 }
 
 /** Sends `status` by PATCH, with an annotation, and by PUT. Checks that both responses contain it. */

@@ -44,7 +44,7 @@ t.test('a check that passes only when it is repeated is recorded with its first 
 
 t.test('the first difference from a pattern is reported', async (t) => {
   const pod = { metadata: { name: 'web' }, spec: { containers: [{ image: 'busybox' }] } };
-  for (const [pattern, wanted] of [
+  for (const [pattern, expectedMessage] of [
     [{ metadata: { name: /^w/ }, spec: { containers: [{}] } }, undefined],
     [{ metadata: { labels: absent } }, undefined],
     [{ spec: { containers: including({ image: 'busybox' }) } }, undefined],
@@ -53,5 +53,5 @@ t.test('the first difference from a pattern is reported', async (t) => {
     [{ spec: { containers: [] } }, 'spec.containers is [{"image":"busybox"}], not []'],
     [{ status: { phase: 'Running' } }, 'status is missing, not {"phase":"Running"}'],
   ] as const)
-    t.equal(difference(pod, pattern), wanted);
+    t.equal(difference(pod, pattern), expectedMessage);
 });

@@ -26,9 +26,9 @@ export async function verifyTranscripts(options: {
   const all = findKubectls().filter((path) => kubectlMinor(path) <= newestMinor);
   const older = all.slice(0, -1).filter((_, index) => index % 2 === 0 || process.env.KUBELAB_KUBECTLS === 'all');
   const chosen = kubectls === 'newest' ? all.slice(-1) : older;
-  const wanted = kubectls === 'newest' ? `kubectl 1.${newestMinor} or older` : 'two versions of kubectl';
+  const requirement = kubectls === 'newest' ? `kubectl 1.${newestMinor} or older` : 'two versions of kubectl';
   skipFileIf(missingKubectl());
-  skipFileIf(chosen.length === 0 ? `needs ${wanted} on PATH or in KUBECTL_DIRS` : undefined);
+  skipFileIf(chosen.length === 0 ? `needs ${requirement} on PATH or in KUBECTL_DIRS` : undefined);
   const cluster = embeddedCluster({ nodes: 2 });
   t.teardown(() => cluster.remove());
   await t.test('the cluster starts', () => cluster.up());

@@ -169,16 +169,16 @@ t.test(
       `--web.listen-address=${address}`,
     ]);
     t.teardown(() => prometheus.stop());
-    const untilTargetsDiscovered = (wanted: Readonly<Record<string, number>>) =>
+    const untilTargetsDiscovered = (expectedCounts: Readonly<Record<string, number>>) =>
       until(
-        `Prometheus has found ${JSON.stringify(wanted)}`,
+        `Prometheus has found ${JSON.stringify(expectedCounts)}`,
         async () => {
           const { data } = JSON.parse((await curl(`http://${address}/api/v1/targets`)).body);
           const targets: Record<string, string>[] = data.droppedTargets.map(
             (target: { discoveredLabels: object }) => target.discoveredLabels,
           );
           const hasExpectedCount = (role: string) =>
-            targets.filter(({ job }) => job === role).length === wanted[role];
+            targets.filter(({ job }) => job === role).length === expectedCounts[role];
           if (roles.every(hasExpectedCount)) return targets;
           throw new Error(`it has ${targets.map(({ job }) => job).sort()}; ${prometheus.output().stderr}`);
         },

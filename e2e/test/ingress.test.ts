@@ -231,8 +231,8 @@ t.test('a NetworkPolicy decides whether the ingress controller reaches a pod', a
   });
   const status = JSON.stringify({ status: { phase: 'Running', podIP: '127.0.0.1' } });
   await kubectl('patch', 'pod', 'web', '--subresource=status', `--patch=${status}`);
-  const waitForStatus = (wanted: number) =>
-    until(`the answer is ${wanted}`, async () => (await get('web.example.com')).code === wanted, {
+  const waitForStatus = (statusCode: number) =>
+    until(`the answer is ${statusCode}`, async () => (await get('web.example.com')).code === statusCode, {
       timeoutMs: 10_000,
     });
   await apply(policy([]));

@@ -110,14 +110,14 @@ t.test('the dashboard shows, searches and follows lines, and selects a period', 
 
 t.test('Prometheus has accepted the configuration, and scrapes every target', async (t) => {
   const jobs: { static_configs: object[] }[] = parse(readFileSync(config, 'utf8')).scrape_configs;
-  const wanted = jobs.flatMap((job) => job.static_configs).length;
+  const targetCount = jobs.flatMap((job) => job.static_configs).length;
   const areUp = async () => {
     const { data } = JSON.parse((await curl(`http://${prometheusAddress}/api/v1/targets`)).body);
     const targets: { health: string; scrapeUrl: string; lastError: string }[] = data.activeTargets;
     const down = targets.filter(({ health }) => health !== 'up');
-    if (targets.length === wanted && down.length === 0) return true;
+    if (targets.length === targetCount && down.length === 0) return true;
     throw new Error(down.map(({ scrapeUrl, lastError }) => `${scrapeUrl} ${lastError}`).join('; '));
   };
   await until('all targets are up', areUp, waitOptions);
-  t.ok(wanted > (await cluster.components()).length, 'there are more targets than components');
+  t.ok(targetCount > (await cluster.components()).length, 'there are more targets than components');
 });

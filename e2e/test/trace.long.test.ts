@@ -76,7 +76,7 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     ancestor = byId.get(ancestors[ancestors.push(ancestor) - 1]?.parentSpanId ?? '');
   const steps = ancestors.map(({ name }) => name).reverse();
   t.match(steps[0], /^kubelab trace apply/, 'the trace begins with the apply');
-  const wanted = [
+  const expectedSteps = [
     /^apply /,
     /^PATCH /,
     /^store txn$/,
@@ -86,7 +86,7 @@ function checkConnected(t: Test, spans: readonly SpanRecord[]): void {
     /^first proxied byte$/,
   ];
   let from = 0;
-  for (const pattern of wanted) {
+  for (const pattern of expectedSteps) {
     const stepIndex = steps.findIndex((name, index) => index >= from && pattern.test(name));
     t.ok(stepIndex >= from, `${pattern} is on the way from the request to the first byte`);
     from = stepIndex + 1;

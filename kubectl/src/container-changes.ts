@@ -33,17 +33,17 @@ export async function changeContainers(
   if (session.errors.length > 0) return;
   await session.each(chosen, async (target) => {
     const { kind, object } = target;
-    const wanted = deepClone(session.recorded(object));
-    const { containers, initContainers } = podSpecOf({ kind, object: wanted });
+    const desired = deepClone(session.recorded(object));
+    const { containers, initContainers } = podSpecOf({ kind, object: desired });
     change(
       [...containers, ...initContainers].filter(({ name }) => pattern.test(name)),
-      { kind, object: wanted },
+      { kind, object: desired },
     );
-    const { type, patch } = threeWayPatch(kind, { earlier: object, wanted, live: object }) ?? {};
+    const { type, patch } = threeWayPatch(kind, { earlier: object, desired, live: object }) ?? {};
     if (type === undefined) return;
     session.report(
       session.dryRun === 'client'
-        ? { kind, object: wanted }
+        ? { kind, object: desired }
         : await session.patch(target, type, patch).catch(failedTo(action)),
       outcome,
     );

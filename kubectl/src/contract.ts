@@ -20,10 +20,10 @@ export interface KubectlContext {
   readonly clock: Clock;
   readonly timers: Timers;
   /**
-   * Reads a file, or the regular files directly in a directory whose names match `wanted`. Returns undefined
+   * Reads a file, or the regular files directly in a directory whose names match `namePattern`. Returns undefined
    * if the path does not exist. `isRecursive` includes subdirectories.
    */
-  readFiles(path: string, wanted?: RegExp, isRecursive?: boolean): Promise<UserFile[] | undefined>;
+  readFiles(path: string, namePattern?: RegExp, isRecursive?: boolean): Promise<UserFile[] | undefined>;
   /** Returns the manifest at a URL, or throws KubectlError. Without this function, URLs are refused. */
   readUrl?(url: string): Uint8Array;
   /** Reads standard input to its end. */

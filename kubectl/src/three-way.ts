@@ -18,7 +18,7 @@ import { KubectlError } from './contract.js';
  */
 interface Versions<T = unknown> {
   readonly earlier: T;
-  readonly wanted: T;
+  readonly desired: T;
   readonly live: T;
 }
 
@@ -35,43 +35,43 @@ const keysOf = (map: JsonObject) => Object.keys(map).filter((key) => map[key] !=
 const removedKeys = (from: JsonObject, to: JsonObject) =>
   keysOf(from).filter((key) => getField(to, key) === undefined);
 
-function removals({ earlier, wanted }: Versions<JsonObject>): JsonObject {
-  return Object.fromEntries(removedKeys(earlier, wanted).map((key) => [key, null]));
+function removals({ earlier, desired }: Versions<JsonObject>): JsonObject {
+  return Object.fromEntries(removedKeys(earlier, desired).map((key) => [key, null]));
 }
 
-function fieldOf({ earlier, wanted, live }: Versions<JsonObject>, key: string): Versions {
-  return { earlier: getField(earlier, key), wanted: getField(wanted, key), live: getField(live, key) };
+function fieldOf({ earlier, desired, live }: Versions<JsonObject>, key: string): Versions {
+  return { earlier: getField(earlier, key), desired: getField(desired, key), live: getField(live, key) };
 }
 
 function jsonMergePatch(versions: Versions<JsonObject>): JsonObject {
   const patch = removals(versions);
-  for (const key of keysOf(versions.wanted)) {
-    const { earlier, wanted, live } = fieldOf(versions, key);
-    if (isObject(wanted) && (isObject(live) || !isEmpty(wanted))) {
-      const inner = jsonMergePatch({ earlier: mapOf(earlier), wanted, live: mapOf(live) });
+  for (const key of keysOf(versions.desired)) {
+    const { earlier, desired, live } = fieldOf(versions, key);
+    if (isObject(desired) && (isObject(live) || !isEmpty(desired))) {
+      const inner = jsonMergePatch({ earlier: mapOf(earlier), desired, live: mapOf(live) });
       if (!isEmpty(inner)) setField(patch, key, inner);
-    } else if (wanted === null ? earlier !== null : !deepEqual(wanted, live)) setField(patch, key, wanted);
+    } else if (desired === null ? earlier !== null : !deepEqual(desired, live)) setField(patch, key, desired);
   }
   return patch;
 }
 
 function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject {
   const patch = removals(versions);
-  for (const key of keysOf(versions.wanted)) {
-    const { earlier, wanted, live } = fieldOf(versions, key);
+  for (const key of keysOf(versions.desired)) {
+    const { earlier, desired, live } = fieldOf(versions, key);
     const field = objectType(typeName).get(key);
     // Like kubectl, always send a field with the `replace` strategy. This is why applying a
     // PodDisruptionBudget never reports "unchanged".
-    if (field?.strategies.includes('replace')) setField(patch, key, wanted);
-    else if (isObject(wanted) && isObject(live)) {
-      const inner = innerPatch(field, { earlier: mapOf(earlier), wanted, live });
+    if (field?.strategies.includes('replace')) setField(patch, key, desired);
+    else if (isObject(desired) && isObject(live)) {
+      const inner = innerPatch(field, { earlier: mapOf(earlier), desired, live });
       if (!isEmpty(inner)) setField(patch, key, inner);
-    } else if (Array.isArray(wanted) && Array.isArray(live) && field?.strategies.includes('merge'))
+    } else if (Array.isArray(desired) && Array.isArray(live) && field?.strategies.includes('merge'))
       Object.assign(
         patch,
-        listPatch(field, { earlier: Array.isArray(earlier) ? earlier : [], wanted, live }),
+        listPatch(field, { earlier: Array.isArray(earlier) ? earlier : [], desired, live }),
       );
-    else if (!deepEqual(wanted, live)) setField(patch, key, wanted);
+    else if (!deepEqual(desired, live)) setField(patch, key, desired);
   }
   return patch;
 }
@@ -80,9 +80,9 @@ function mapPatch(typeName: string, versions: Versions<JsonObject>): JsonObject 
 function innerPatch(field: Field | undefined, versions: Versions<JsonObject>): JsonObject {
   const type = field?.type.is === 'list' ? field.type.of : field?.type;
   const patch = mapPatch(type?.is === 'object' ? type.name : '', versions);
-  const { wanted, live } = versions;
-  const retained = keysOf(wanted).filter((key) => wanted[key] !== null);
-  const differs = !isEmpty(patch) || removedKeys(live, wanted).length > 0;
+  const { desired, live } = versions;
+  const retained = keysOf(desired).filter((key) => desired[key] !== null);
+  const differs = !isEmpty(patch) || removedKeys(live, desired).length > 0;
   return field?.strategies.includes('retainKeys') && retained.length > 0 && differs
     ? { $retainKeys: retained.sort(), ...patch }
     : patch;
@@ -96,7 +96,7 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
   const { name, mergeKey } = field;
   const [earlier, wanted, live] = [
     byKey(field, versions.earlier),
-    byKey(field, versions.wanted),
+    byKey(field, versions.desired),
     byKey(field, versions.live),
   ];
   const keyPart = (item: unknown) => (mergeKey === undefined ? {} : { [mergeKey]: mapOf(item)[mergeKey] });
@@ -104,7 +104,7 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
     if (!live.has(key)) return [item];
     const patch = innerPatch(field, {
       earlier: mapOf(earlier.get(key)),
-      wanted: mapOf(item),
+      desired: mapOf(item),
       live: mapOf(live.get(key)),
     });
     return isEmpty(patch) ? [] : [{ ...keyPart(item), ...patch }];
@@ -119,11 +119,11 @@ function listPatch(field: Field, versions: Versions<unknown[]>): JsonObject {
       ? {
           [name]: changed,
           [`$deleteFromPrimitiveList/${name}`]: removed,
-          [`$setElementOrder/${name}`]: versions.wanted,
+          [`$setElementOrder/${name}`]: versions.desired,
         }
       : {
           [name]: [...changed, ...removed.map((item) => ({ ...keyPart(item), $patch: 'delete' }))],
-          [`$setElementOrder/${name}`]: versions.wanted.map(keyPart),
+          [`$setElementOrder/${name}`]: versions.desired.map(keyPart),
         };
   return Object.fromEntries(Object.entries(entries).filter(([, list]) => list.length > 0));
 }

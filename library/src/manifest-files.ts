@@ -72,9 +72,9 @@ async function readPath(disk: Disk, option: string, path: string, warn: Warn): P
         option,
         (name) => `${name} names the folder '${path}', which has no .yaml, .yml or .json file`,
       );
-    const wanted = option === 'crds' ? crdKind.kind : 'object';
+    const expectedKind = option === 'crds' ? crdKind.kind : 'object';
     if (objects.length === 0)
-      warn(`${option} names '${path}', which has no ${wanted}; subfolders are not read`);
+      warn(`${option} names '${path}', which has no ${expectedKind}; subfolders are not read`);
     return objects;
   } catch (error) {
     if (error instanceof UserFileError)

@@ -91,12 +91,12 @@ t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
     ],
   });
   t.teardown(() => cluster.stop());
-  for (const wanted of [
+  for (const expectedObject of [
     { apiVersion: 'example.com/v1', kind: 'Site', name: 'home' },
     { apiVersion: 'v1', kind: 'Pod', name: 'web' },
     { apiVersion: 'v1', kind: 'ConfigMap', name: 'settings' },
   ])
-    t.match(await read(cluster, wanted), { metadata: { name: wanted.name, namespace: 'shop' } }, wanted.kind);
+    t.match(await read(cluster, expectedObject), { metadata: { name: expectedObject.name, namespace: 'shop' } }, expectedObject.kind);
   t.notMatch(JSON.stringify(await read(cluster, { ...extra, name: 'settings' })), 'dropped');
   t.has(
     await read(cluster, { apiVersion: 'v1', kind: 'PodTemplate', name: 'settings' }),

@@ -9,7 +9,7 @@ import { launchChromium } from '../../e2e/dist/src/browser.js';
 import { serveSite } from '../../e2e/dist/src/site-server.js';
 import { entry, root } from '../prepare.mjs';
 
-const [data = '.kubelab', ...wanted] = process.argv.slice(2);
+const [data = '.kubelab', ...selectedViews] = process.argv.slice(2);
 const folder = join(root, 'docs/images');
 const quality = 0.8;
 const kubelab = (args, input = '') =>
@@ -165,8 +165,8 @@ const tabViews = {
 /** Views whose state lasts only for seconds, so they are prepared again for the dark picture. */
 const transientViews = ['topology'];
 
-const isWanted = (name) => wanted.length === 0 || wanted.includes(name);
-const needsCluster = Object.keys(views).some(isWanted);
+const isSelected = (name) => selectedViews.length === 0 || selectedViews.includes(name);
+const needsCluster = Object.keys(views).some(isSelected);
 const site = await serveSite();
 const link = needsCluster ? kubelab(['dashboard']) : site.url;
 const { origin } = new URL(link);
@@ -196,7 +196,7 @@ async function asWebp(png) {
 }
 
 for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
-  if (!isWanted(name)) continue;
+  if (!isSelected(name)) continue;
   for (const colorScheme of ['light', 'dark']) {
     await page.emulateMedia({ colorScheme });
     if (colorScheme === 'light' || transientViews.includes(name)) await show(page);

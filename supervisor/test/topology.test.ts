@@ -53,7 +53,7 @@ t.test('components that need the network of the machine get the egress socket', 
 t.test('with both IP families, nodes and Services have ranges of each', async (t) => {
   const cluster = { port: defaultPort, nodes: 2, hollowNodes: 0, dataDirectory: '/data' };
   const all = components({ ...cluster, runtime: 'namespace', ipFamilies: 'ipv4,ipv6' });
-  const argsOf = (wanted: string) => all.find(({ name }) => name === wanted)?.args.join(' ') ?? '';
+  const argsOf = (componentName: string) => all.find(({ name }) => name === componentName)?.args.join(' ') ?? '';
   t.match(argsOf('apiserver-0'), '--service-cluster-ip-range 10.96.0.0/16,fd6b:7562:6500:96::/112 ');
   t.match(argsOf('node-2'), '--node-ip 10.64.2.1,fd6b:7562:6500:2::1 ');
   t.match(argsOf('node-2'), '--pod-cidr 10.64.2.0/24,fd6b:7562:6500:2::/64 ');

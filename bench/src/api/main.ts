@@ -56,15 +56,15 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
     const started = await cluster.start();
     process.stderr.write(`${startText(started)}\n`);
     const results: Result[] = [];
-    const isWanted = ({ name }: ApiRow) => options.only === undefined || name.includes(options.only);
+    const matchesFilter = ({ name }: ApiRow) => options.only === undefined || name.includes(options.only);
     // The first two rows create namespaces and pods, which the other rows read.
-    const needsPods = apiRows.some((row) => isWanted(row) && row.name.includes('pod'));
+    const needsPods = apiRows.some((row) => matchesFilter(row) && row.name.includes('pod'));
     for (const [index, row] of apiRows.entries()) {
-      const wanted = isWanted(row);
+      const isSelected = matchesFilter(row);
       const isSetUp = index === 0 || (index === 1 && needsPods);
-      if (!wanted && !isSetUp) continue;
+      if (!isSelected && !isSetUp) continue;
       const result = await measureRow(row, cluster, options.seconds);
-      if (wanted) results.push(result);
+      if (isSelected) results.push(result);
       process.stderr.write(`${formatResult(result)}\n`);
     }
     report(options, started, results);

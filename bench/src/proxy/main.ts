@@ -68,8 +68,8 @@ export async function benchProxy(options: ProxyBenchOptions): Promise<void> {
         cpuRatio: medianOf(({ haproxy, kubeProxy }) => kubeProxy.perCpuSecond / haproxy.perCpuSecond),
       });
     }
-    const wanted = rows.filter(({ name }) => options.only === undefined || name.includes(options.only));
-    const nftables = await benchNftables(wanted, options);
+    const selectedRows = rows.filter(({ name }) => options.only === undefined || name.includes(options.only));
+    const nftables = await benchNftables(selectedRows, options);
     const report = { ...machine(options.root), clients, results, nftables };
     if (options.json) process.stdout.write(`${JSON.stringify(report, undefined, 2)}\n`);
     else process.stdout.write(`${formatReport(report)}\n${nftablesText(nftables)}`);

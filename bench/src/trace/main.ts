@@ -159,8 +159,8 @@ async function getConfigMap(cluster: ApiCluster, headers: Headers): Promise<void
   expectCode((await cluster.call('GET', `${path}/c-1`, undefined, headers)).code, 200);
 }
 
-function expectCode(code: number, wanted: number): void {
-  if (code !== wanted) throw new Error(`answered ${code}, not ${wanted}`);
+function expectCode(code: number, expectedCode: number): void {
+  if (code !== expectedCode) throw new Error(`answered ${code}, not ${expectedCode}`);
 }
 
 /**

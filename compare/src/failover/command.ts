@@ -75,8 +75,8 @@ export async function compareFailover(args: string[], print: (...lines: string[]
     print(help);
     return 0;
   }
-  const { side: wanted = ['kubernetes', 'kubernetes', 'kubernetes', 'kubelab'], 'proxy-mode': mode } = values;
-  const sides = values.table ? [] : wanted.map((name) => oneOf(sideNames, name));
+  const { side: requestedSides = ['kubernetes', 'kubernetes', 'kubernetes', 'kubelab'], 'proxy-mode': mode } = values;
+  const sides = values.table ? [] : requestedSides.map((name) => oneOf(sideNames, name));
   const applicationNames =
     positionals.length > 0
       ? select([...defaultApplications, ...otherApplications], positionals)

@@ -15,8 +15,8 @@ const withNodes = { needs };
 const unscheduled = { schedulerName: 'none' };
 const missingImage = { containers: [{ name: 'main', image: 'lab.invalid/none:1' }] };
 
-function hasLength(wanted: number) {
-  return (items: unknown) => Array.isArray(items) && items.length === wanted;
+function hasLength(expectedLength: number) {
+  return (items: unknown) => Array.isArray(items) && items.length === expectedLength;
 }
 
 function create(lab: Lab, plural: string, spec: object = {}, podSpec: object = {}): Promise<ApiObject> {
@@ -132,10 +132,10 @@ export const replicas: readonly Behaviour[] = [
 ];
 
 /** Waits until the Deployment's ReplicaSets have these desired replica counts, in ascending order. */
-async function untilReplicaCounts(lab: Lab, wanted: readonly number[]): Promise<void> {
+async function untilReplicaCounts(lab: Lab, expectedCounts: readonly number[]): Promise<void> {
   await lab.untilList('replicasets', 'app=web', (items: unknown) => {
     const actualCounts = (items as ApiObject[]).map((set) => Number(fieldAt(set, 'spec.replicas'))).sort((a, b) => a - b);
-    return actualCounts.join() === wanted.join();
+    return actualCounts.join() === expectedCounts.join();
   });
 }
 

@@ -64,11 +64,11 @@ async function stepsOf(lab: Lab): Promise<unknown[]> {
   return steps;
 }
 
-async function untilSteps(lab: Lab, wanted: readonly unknown[]): Promise<void> {
+async function untilSteps(lab: Lab, expectedSteps: readonly unknown[]): Promise<void> {
   await lab.wait(
     async () => {
       const steps = await stepsOf(lab);
-      return steps.every((step, index) => step === wanted[index])
+      return steps.every((step, index) => step === expectedSteps[index])
         ? undefined
         : `are ${steps.map(String).join(', ')}`;
     },

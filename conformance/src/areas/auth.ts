@@ -55,8 +55,8 @@ async function checkCsrSubresources(lab: Lab): Promise<void> {
     const status = { conditions: [{ ...condition, type }] };
     const change = { ...annotated(sub), status };
     expect(await lab.patch(plural, lab.id, change, { sub }), annotated(sub), `PATCH of /${sub}`);
-    const wanted = { status: { conditions: including({ type }) } };
-    expect(await lab.read(plural, lab.id), wanted, `after PATCH of /${sub}`);
+    const expectedStatus = { status: { conditions: including({ type }) } };
+    expect(await lab.read(plural, lab.id), expectedStatus, `after PATCH of /${sub}`);
     const put = sub === 'approval' ? 'Approved' : 'StatusUpdate';
     const response = await lab.replace(plural, lab.id, withCondition(put), { sub });
     expect(response, { status: { conditions: including({ type: put }) } }, `PUT of /${sub}`);

@@ -64,11 +64,11 @@ export async function startServer(
   return untilRunning(lab, name);
 }
 
-/** Starts a client pod that requests `url` until the response matches `wanted`. */
+/** Starts a client pod that requests `url` until the response matches `expectedPattern`. */
 export async function untilResponds(
   lab: Lab,
   url: string,
-  wanted: RegExp,
+  expectedPattern: RegExp,
   name = 'client',
   spec: object = {},
 ): Promise<void> {
@@ -78,7 +78,7 @@ const ask = () => fetch(process.argv[1], { signal: AbortSignal.timeout(2000) }).
   .then((text) => { if (!wanted.test(text)) throw new Error(text); console.log('answered'); })
   .catch((error) => { if (Date.now() > until) { console.log(String(error)); process.exit(1); } setTimeout(ask, 100); });
 ask();`;
-  const container = { image: 'node:22-alpine', command: undefined, args: ['-e', script, url, wanted.source] };
+  const container = { image: 'node:22-alpine', command: undefined, args: ['-e', script, url, expectedPattern.source] };
   expect(await output(lab, [], { name, container, spec }), 'answered\n');
 }
 
@@ -322,8 +322,8 @@ const services: readonly Behaviour[] = [
       ...current,
       status: { ...propertiesOf(current.status), conditions: [condition] },
     });
-    const wanted = { status: { conditions: [{ type: condition.type }] } };
-    expect(await lab.replace('services', 'web', put, { sub: 'status' }), wanted);
+    const expectedPattern = { status: { conditions: [{ type: condition.type }] } };
+    expect(await lab.replace('services', 'web', put, { sub: 'status' }), expectedPattern);
   }),
   check('Endpoints are deleted together by label', (lab) => checkDeleteCollection(lab, sample('endpoints'))),
   check('a Service gives its address back for an external name', (lab) =>
@@ -363,11 +363,11 @@ const services: readonly Behaviour[] = [
   ),
 ];
 
-/** Runs nslookup in a pod until its output matches `wanted`. */
-async function untilResolves(lab: Lab, name: string, wanted: RegExp, client = 'client'): Promise<void> {
+/** Runs nslookup in a pod until its output matches `expectedPattern`. */
+async function untilResolves(lab: Lab, name: string, expectedPattern: RegExp, client = 'client'): Promise<void> {
   await lab.wait(async () => {
     const text = await output(lab, ['nslookup', name], { name: `${client}-${Date.now()}` }).catch(String);
-    return wanted.test(text) ? undefined : `${name} is ${formatValue(text)}`;
+    return expectedPattern.test(text) ? undefined : `${name} is ${formatValue(text)}`;
   }, 'DNS');
 }
 

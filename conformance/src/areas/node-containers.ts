@@ -51,8 +51,8 @@ const fromObjects: readonly Behaviour[] = sources.flatMap(({ plural, ref, keyRef
       await create(lab, { color: 'red', size: 'big' });
       const { envFrom } = envFromSource(ref) as { envFrom: object[] };
       const prefixed = envFromSource(ref, 'p_') as { envFrom: object[] };
-      const wanted = ['color=red', 'size=big', 'p_color=red', 'p_size=big'];
-      await expectEnv(lab, { envFrom: [...envFrom, ...prefixed.envFrom] }, wanted);
+      const expectedLines = ['color=red', 'size=big', 'p_color=red', 'p_size=big'];
+      await expectEnv(lab, { envFrom: [...envFrom, ...prefixed.envFrom] }, expectedLines);
     }),
     area(
       `a prefix of variables from ${noun} can be odd`,
@@ -163,14 +163,14 @@ function terminated(state: object): object {
 async function expectMessage(
   lab: Lab,
   script: string,
-  wanted: string,
+  expectedMessage: string,
   more: object = {},
   args: string[] = [],
 ) {
   const container = { ...shell(script), ...more, ...(args.length > 0 ? { args } : {}) };
   await startPod(lab, { container, spec: { restartPolicy: 'Never' } });
   const pod = await lab.until('pods', 'pod', terminated({ reason: /./ }));
-  expect(fieldAt(pod, 'status.containerStatuses.0.state.terminated.message') ?? '', wanted);
+  expect(fieldAt(pod, 'status.containerStatuses.0.state.terminated.message') ?? '', expectedMessage);
 }
 
 const fallbackToLogs = { terminationMessagePolicy: 'FallbackToLogsOnError' };

@@ -358,8 +358,8 @@ async function checkResize(
   const resources = (amount: string) => ({ requests: { cpu: amount }, limits: { cpu: amount } });
   await startPod(lab, { container: { resources: resources('2m') } });
   await untilRunning(lab);
-  const wanted = { containers: [{ resources: resources(cpu) }] };
-  expect(await send(resources(cpu)), { spec: wanted });
+  const expectedSpec = { containers: [{ resources: resources(cpu) }] };
+  expect(await send(resources(cpu)), { spec: expectedSpec });
   const status = { containerStatuses: [{ resources: resources(cpu), restartCount: 0 }] };
   await lab.until('pods', 'pod', { status });
 }

@@ -14,9 +14,9 @@ async function expectUser(
   lab: Lab,
   where: 'container' | 'spec',
   securityContext: object,
-  wanted: RegExp,
+  expectedOutput: RegExp,
 ): Promise<void> {
-  expect(await output(lab, ['id'], { [where]: { securityContext } }), wanted);
+  expect(await output(lab, ['id'], { [where]: { securityContext } }), expectedOutput);
 }
 
 const checkIsolated = (title: string, run: (lab: Lab) => Promise<void>) => area(title, run, isolated);

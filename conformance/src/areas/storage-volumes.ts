@@ -89,12 +89,12 @@ const updateLimitMs = 130_000;
  */
 const slowCheck = { needs: ['nodes'] as const, limitMs: 150_000 };
 
-async function untilFileHas(lab: Lab, path: string, wanted: string | RegExp): Promise<void> {
+async function untilFileHas(lab: Lab, path: string, expectedContent: string | RegExp): Promise<void> {
   await lab.wait(
     async () => {
       const { out } = await exec(lab, ['cat', path]);
-      const isRight = typeof wanted === 'string' ? out === wanted : wanted.test(out);
-      return isRight ? undefined : `has ${formatValue(out)}, not ${wanted}`;
+      const isRight = typeof expectedContent === 'string' ? out === expectedContent : expectedContent.test(out);
+      return isRight ? undefined : `has ${formatValue(out)}, not ${expectedContent}`;
     },
     path,
     updateLimitMs,
@@ -213,12 +213,12 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
   const resourceCheck = (
     name: string,
     resource: string,
-    wanted: string | RegExp,
+    expectedContent: string | RegExp,
     { divisor, limited = true }: { divisor?: string; limited?: boolean } = {},
   ) =>
     check(`${title} has the ${name}`, async (lab) => {
       const volume = amount(resource, divisor === undefined ? {} : { divisor });
-      expect(await runWithVolume(lab, volume, ['cat', '/lab/amount'], limited ? { resources } : {}), wanted);
+      expect(await runWithVolume(lab, volume, ['cat', '/lab/amount'], limited ? { resources } : {}), expectedContent);
     });
   const named = [{ path: 'name', fieldRef: { fieldPath: 'metadata.name' } }];
   const updateCheck = (part: 'labels' | 'annotations') =>
@@ -318,11 +318,11 @@ async function checkSubPath(
   lab: Lab,
   volume: object,
   key: string,
-  wanted: string,
+  expectedContent: string,
   mountPath = '/lab/file',
 ): Promise<void> {
   const mounts = [{ name: 'lab', mountPath, subPath: key }];
-  expect(await runWithVolume(lab, volume, ['cat', mountPath], { volumeMounts: mounts }), wanted);
+  expect(await runWithVolume(lab, volume, ['cat', mountPath], { volumeMounts: mounts }), expectedContent);
 }
 
 const withSubPathExpr = (subPathExpr: string, env: object[] = [{ name: 'FOLDER', value: 'inner' }]) => ({

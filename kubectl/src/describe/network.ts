@@ -148,14 +148,14 @@ export async function describeIngress(
   const backendText = ({ service, resource }: IngressBackend) => {
     if (service === undefined)
       return `APIGroup: ${resource?.apiGroup ?? none}, Kind: ${resource?.kind}, Name: ${resource?.name}`;
-    const wanted = service.port?.number ?? service.port?.name;
+    const backendPort = service.port?.number ?? service.port?.name;
     const backendService = services.find((other) => other.metadata.name === service.name);
-    const port = backendService?.spec?.ports?.find((other) => other.port === wanted || other.name === wanted);
+    const port = backendService?.spec?.ports?.find((other) => other.port === backendPort || other.name === backendPort);
     const serviceSlices = slices.filter(
       (slice) => slice.metadata.labels?.['kubernetes.io/service-name'] === service.name,
     );
     const endpoints = serviceSlices.length === 0 ? none : endpointsText(serviceSlices, port?.name ?? '');
-    return `${service.name}:${wanted} (${backendService ? endpoints : `<error: services "${service.name}" not found>`})`;
+    return `${service.name}:${backendPort} (${backendService ? endpoints : `<error: services "${service.name}" not found>`})`;
   };
   const fallback = spec.defaultBackend ? backendText(spec.defaultBackend) : '<default>';
   const rules = (spec.rules ?? []).flatMap(({ host = '*', http }) =>

@@ -65,14 +65,14 @@ function subjectLines(request: string): Lines {
     `Subject:\n\tCommon Name:\t${values(3)}\n\tSerial Number:\t${values(5)}`,
     Object.entries(attributes).map(([title, number]) => line(title, values(number))),
     alternativeNames.length > 0 && 'Subject Alternative Names:',
-    Object.entries(nameTags).map(([title, wanted]) =>
-      line(title, alternativeNames.filter(({ tag }) => tag === wanted).map(nameText)),
+    Object.entries(nameTags).map(([title, nameTag]) =>
+      line(title, alternativeNames.filter(({ tag }) => tag === nameTag).map(nameText)),
     ),
   ];
 }
 
 export function describeSigningRequest({ metadata, spec, status }: CertificateSigningRequest): Lines {
-  const has = (wanted: string) => status?.conditions?.some(({ type }) => type === wanted);
+  const has = (conditionType: string) => status?.conditions?.some(({ type }) => type === conditionType);
   const states = [
     ['Denied', 'Approved'].find(has) ?? 'Pending',
     has('Failed') && 'Failed',

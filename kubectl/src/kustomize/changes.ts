@@ -42,12 +42,12 @@ export function schemaOf({ apiVersion, kind }: KubeObject): string | undefined {
 }
 
 /** Replaces each string value whose field path matches. Paths are like `.spec.containers.image`. */
-function rewrite(value: unknown, wanted: RegExp, change: (text: string) => string, path = ''): void {
-  if (Array.isArray(value)) for (const item of value) rewrite(item, wanted, change, path);
+function rewrite(value: unknown, pathPattern: RegExp, change: (text: string) => string, path = ''): void {
+  if (Array.isArray(value)) for (const item of value) rewrite(item, pathPattern, change, path);
   if (!isObject(value)) return;
   for (const [key, inner] of Object.entries(value))
-    if (typeof inner === 'string' && wanted.test(`${path}.${key}`)) value[key] = change(inner);
-    else if (key !== 'metadata' && key !== 'data') rewrite(inner, wanted, change, `${path}.${key}`);
+    if (typeof inner === 'string' && pathPattern.test(`${path}.${key}`)) value[key] = change(inner);
+    else if (key !== 'metadata' && key !== 'data') rewrite(inner, pathPattern, change, `${path}.${key}`);
 }
 
 export function rename({ object: { metadata }, previousNames }: Resource, name: string): void {

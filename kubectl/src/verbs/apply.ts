@@ -120,14 +120,14 @@ async function applyObject(
   const { namespace, name } = object.metadata;
   const version = `${kind.group}/${kind.version}`;
   const subject = `Resource: "${version}, Resource=${kind.resource}", GroupVersionKind: "${version}, Kind=${kind.kind}"\nName: "${name}", Namespace: "${namespace ?? ''}"`;
-  const wanted = withLastApplied(object);
+  const desired = withLastApplied(object);
   const live = await session
     .object({ method: 'GET', path: objectPath(kind, namespace, name) })
     .catch(ignoreNotFound)
     .catch(when(`retrieving current configuration of:\n${subject}\nfrom server for:`, file));
   if (live === undefined)
     return [
-      await session.write('POST', { kind, object: withoutNullFields(wanted) }).catch(when('creating', file)),
+      await session.write('POST', { kind, object: withoutNullFields(desired) }).catch(when('creating', file)),
       'created',
     ];
   const liveTarget = { kind, object: live };
@@ -137,7 +137,7 @@ async function applyObject(
     session.warn(
       `Warning: resource ${kind.resource}/${name} is missing the ${lastAppliedAnnotation} annotation which is required by kubectl apply. kubectl apply should only be used on resources created declaratively by either kubectl create --save-config or kubectl apply. The missing annotation will be patched automatically.`,
     );
-  const { type, patch } = threeWayPatch(kind, { earlier: earlier ?? {}, wanted, live }) ?? {};
+  const { type, patch } = threeWayPatch(kind, { earlier: earlier ?? {}, desired, live }) ?? {};
   if (type === undefined) return [liveTarget, 'unchanged'];
   const action = `applying patch:\n${goJson(patch)}\nto:\n${subject}\nfor: "${file}": error when patching`;
   return [

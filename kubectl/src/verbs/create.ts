@@ -21,8 +21,8 @@ export const create: Verb = {
       const saved = session.args.has('save-config')
         ? withLastApplied(manifest.object)
         : withUpdatedLastApplied(manifest).object;
-      const wanted = { ...manifest, object: session.recorded(saved) };
-      session.report(await session.write('POST', wanted).catch(when('creating', file)), 'created');
+      const newObject = { ...manifest, object: session.recorded(saved) };
+      session.report(await session.write('POST', newObject).catch(when('creating', file)), 'created');
     });
     if (count === 0) throw new KubectlError('no objects passed to create');
   },

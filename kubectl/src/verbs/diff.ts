@@ -62,9 +62,9 @@ async function diffObject(
       after: maskedYaml((await session.write('POST', { kind, object })).object),
     });
   const { [lastAppliedAnnotation]: _record, ...annotations } = object.metadata.annotations ?? {};
-  const wanted = { ...object, metadata: { ...object.metadata, annotations } };
+  const desired = { ...object, metadata: { ...object.metadata, annotations } };
   const liveTarget = { kind, object: live };
-  const { type, patch } = threeWayPatch(kind, { earlier: lastAppliedOf(liveTarget) ?? {}, wanted, live }) ?? {};
+  const { type, patch } = threeWayPatch(kind, { earlier: lastAppliedOf(liveTarget) ?? {}, desired, live }) ?? {};
   if (type === undefined) return [];
   const merged = (await session.patch(liveTarget, type, patch).catch(when('patching', file))).object;
   return unifiedHunks({

@@ -17,12 +17,12 @@ export const rolloutHistory: Verb = {
     session.each(await readSelectedObjects(session, { listsType: true }), async (workload) => {
       requireRollouts(workload, 'history viewer');
       const revisions = await revisionsOf(session, workload);
-      const wanted = session.args.integer('revision') ?? 0;
-      const chosen = revisions.find(({ number }) => number === wanted);
-      if (wanted !== 0 && revisions.length > 0 && !chosen)
+      const revisionNumber = session.args.integer('revision') ?? 0;
+      const chosen = revisions.find(({ number }) => number === revisionNumber);
+      if (revisionNumber !== 0 && revisions.length > 0 && !chosen)
         throw new KubectlError('unable to find the specified revision');
       session.print(
-        `${typeName(workload.kind)}/${workload.object.metadata.name} ${wanted ? `with revision #${wanted}` : ''}`,
+        `${typeName(workload.kind)}/${workload.object.metadata.name} ${revisionNumber ? `with revision #${revisionNumber}` : ''}`,
       );
       if (revisions.length === 0) return session.print('No rollout history found.');
       if (chosen) return session.print(`${flat(templateLines(templateOf(workload, chosen))).join('\n')}\n`);

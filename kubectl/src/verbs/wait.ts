@@ -14,11 +14,11 @@ export const wait: Verb = {
   flags: ['--for=CONDITION', '--timeout=DURATION', ...targetFlags, ...listFlags],
   async run(session) {
     const { args, context } = session;
-    const wanted = args.text('for') ?? '';
-    const isMet = wanted.toLowerCase() === 'delete' ? undefined : parseCondition(wanted);
+    const conditionText = args.text('for') ?? '';
+    const isMet = conditionText.toLowerCase() === 'delete' ? undefined : parseCondition(conditionText);
     const timeoutMs = args.durationMs('timeout') ?? timeoutMsDefault;
     const deadlineMs = timeoutMs < 0 ? Number.POSITIVE_INFINITY : context.clock.monotonicMs() + timeoutMs;
-    if (wanted.toLowerCase() === 'create') await untilCreated(session, deadlineMs);
+    if (conditionText.toLowerCase() === 'create') await untilCreated(session, deadlineMs);
     const chosen = await readSelectedObjects(session, { ignoresMissing: isMet === undefined });
     if (isMet !== undefined && chosen.length === 0 && session.errors.length === 0)
       throw new KubectlError('no matching resources found');

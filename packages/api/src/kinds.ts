@@ -163,8 +163,8 @@ const everyKind = [...kinds, ...viewKinds, ...reviewKinds, componentStatusKind, 
 const byKind = new Map(everyKind.map((kind) => [`${kind.group}/${kind.version}/${kind.kind}`, kind]));
 const byResource = new Map(everyKind.map((kind) => [`${kind.group}/${kind.version}/${kind.resource}`, kind]));
 
-export function findKind(wanted: { group: string; version: string; kind: string }): KindInfo | undefined {
-  return byKind.get(`${wanted.group}/${wanted.version}/${wanted.kind}`);
+export function findKind(gvk: { group: string; version: string; kind: string }): KindInfo | undefined {
+  return byKind.get(`${gvk.group}/${gvk.version}/${gvk.kind}`);
 }
 
 /** Like findKind, but throws if the kind is unknown. */

@@ -134,8 +134,8 @@ export const statusErrors = {
       `Timeout: ${message}`,
       retryAfterSeconds === undefined ? {} : { details: { retryAfterSeconds } },
     ),
-  tooLargeResourceVersion: (wanted: number, current: number) =>
-    apiError('Timeout', `Timeout: Too large resource version: ${wanted}, current: ${current}`, {
+  tooLargeResourceVersion: (requestedVersion: number, current: number) =>
+    apiError('Timeout', `Timeout: Too large resource version: ${requestedVersion}, current: ${current}`, {
       details: {
         causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
         retryAfterSeconds: 1,

@@ -255,9 +255,9 @@ t.test('the QoS class depends on requests and limits', async (t) => {
     [{ requests: both }, 'Burstable'],
     [{ limits: { cpu: '1' } }, 'Burstable'],
   ];
-  for (const [resources, wanted] of rows) {
+  for (const [resources, expectedClass] of rows) {
     const { spec }: Pod = decodeWithDefaults(podKind, podWith({}, { resources }));
-    t.equal(spec && qosClass(spec), wanted, JSON.stringify(resources));
+    t.equal(spec && qosClass(spec), expectedClass, JSON.stringify(resources));
   }
 });
 

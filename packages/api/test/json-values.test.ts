@@ -23,9 +23,9 @@ const { text } = fc.letrec<{ text: string }>((tie) => ({
 t.test('`parseTextStrictly` finds every duplicate key', async (t) => {
   let withRepeats = 0;
   const findsAll = (given: string) => {
-    const wanted = duplicateFields(given);
-    if (wanted.length > 0) withRepeats += 1;
-    return parseTextStrictly(given).duplicates.length === wanted.length;
+    const expectedPaths = duplicateFields(given);
+    if (expectedPaths.length > 0) withRepeats += 1;
+    return parseTextStrictly(given).duplicates.length === expectedPaths.length;
   };
   t.doesNotThrow(() => fc.assert(fc.property(text, findsAll), settings));
   t.ok(withRepeats > 10);

@@ -74,13 +74,13 @@ export class FieldReader {
    * Reads an optional string that restricts what a fault matches, such as a namespace. An empty string is an
    * error, because it would select everything.
    */
-  filter<F extends string>(field: F, wanted: string, pattern = /./): { readonly [name in F]?: string } {
+  filter<F extends string>(field: F, expectedText: string, pattern = /./): { readonly [name in F]?: string } {
     const value = this.take(field);
     if (value === undefined) return {};
     if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
       throw new FaultError(this.path(field), `must have at most ${faultLimits.textLengthMax} characters`);
     if (typeof value !== 'string' || /\p{Cc}/u.test(value) || !pattern.test(value))
-      throw new FaultError(this.path(field), `must be ${wanted}, not ${show(value)}`);
+      throw new FaultError(this.path(field), `must be ${expectedText}, not ${show(value)}`);
     const result: { [name in F]?: string } = {};
     result[field] = value;
     return result;
@@ -130,7 +130,7 @@ export class FieldReader {
   readNames(
     field: string,
     most: number,
-    wanted = 'kinds of messages: [AppendEntries]',
+    expectedText = 'kinds of messages: [AppendEntries]',
   ): readonly string[] | undefined {
     const value = this.take(field);
     if (value === undefined) return undefined;
@@ -138,7 +138,7 @@ export class FieldReader {
     const items: unknown[] = isList ? value : [];
     const texts = items.filter((name) => typeof name === 'string' && name !== '').map(String);
     if (texts.length > 0 && texts.length === items.length) return texts;
-    throw new FaultError(this.path(field), `must be a list of 1 to ${most} ${wanted}`);
+    throw new FaultError(this.path(field), `must be a list of 1 to ${most} ${expectedText}`);
   }
 
   /** Reads a duration in either of two forms, for example `delayMs: 100` or `delay: 100ms`. */
@@ -153,9 +153,9 @@ export class FieldReader {
     const ms =
       typeof number === 'number' ? number : typeof text === 'string' ? parseDuration(text) : undefined;
     const given = number === undefined ? field : msField;
-    const wanted = number === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
+    const expectedText = number === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
     if (ms === undefined || !Number.isFinite(ms) || (number !== undefined && text !== undefined))
-      throw new FaultError(this.path(given), `must be ${wanted}, not ${show(number ?? text)}`);
+      throw new FaultError(this.path(given), `must be ${expectedText}, not ${show(number ?? text)}`);
     if (ms < least || ms > most)
       throw new FaultError(this.path(given), `must be at least ${least} ms and at most ${most} ms`);
     const result: { [name in `${F}Ms`]?: number } = {};

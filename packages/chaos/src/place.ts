@@ -40,8 +40,8 @@ export function requireTargetOf(value: unknown, path: string, accepted: readonly
   const tests = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
   if (!accepted.some((category) => tests[category](target))) {
     const forms = { components: targetForms, nodes: nodeForms, pods: podForms };
-    const wanted = accepted.map((category) => forms[category]).join('; or ');
-    throw new FaultError(path, `must be ${wanted}, not ${show(value)}`);
+    const expectedText = accepted.map((category) => forms[category]).join('; or ');
+    throw new FaultError(path, `must be ${expectedText}, not ${show(value)}`);
   }
   const place = parsePlacementTarget(target);
   if (place !== undefined && 'pods' in place) parsePodSet(place.pods, path);

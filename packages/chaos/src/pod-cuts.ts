@@ -45,8 +45,8 @@ function cutScopeOf(
   pods: readonly LabelledPod[],
   compile: CompileSelector,
 ): CutScope | undefined {
-  const keysOf = (isWanted: (pod: LabelledPod) => boolean) =>
-    new Set(pods.filter(isWanted).map(({ namespace, name }) => `${namespace}/${name}`));
+  const keysOf = (predicate: (pod: LabelledPod) => boolean) =>
+    new Set(pods.filter(predicate).map(({ namespace, name }) => `${namespace}/${name}`));
   const selected = ({ namespace, name, selector = '' }: PodSet) => {
     const matches = compile(selector);
     return keysOf(

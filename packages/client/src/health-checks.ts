@@ -73,9 +73,9 @@ export class HealthChecks {
 
   /** Replaces the list of components. */
   follow(targets: readonly HealthTarget[]): void {
-    const wanted = new Map(targets.map(({ name, address }) => [name, address]));
+    const addressByName = new Map(targets.map(({ name, address }) => [name, address]));
     for (const [name, { address, probe }] of this.#byName) {
-      if (wanted.get(name)?.host === address.host && wanted.get(name)?.port === address.port) continue;
+      if (addressByName.get(name)?.host === address.host && addressByName.get(name)?.port === address.port) continue;
       this.#byName.delete(name);
       probe.close();
     }

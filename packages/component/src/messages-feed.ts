@@ -52,8 +52,8 @@ export function messagesFeed(
     follow: (listener) => {
       const onMessage: MessageListener = (record, read) => {
         if (!isClusterTraffic(record)) return;
-        const isWanted = senders !== undefined && (record.direction === 'send' || !senders.has(record.from));
-        listener(isWanted ? { content: budget.capture(record, read), ...record } : record);
+        const includesContent = senders !== undefined && (record.direction === 'send' || !senders.has(record.from));
+        listener(includesContent ? { content: budget.capture(record, read), ...record } : record);
       };
       const stop = messages.follow(onMessage, { wantsContents: senders !== undefined });
       messages.watchers.add(listener);

@@ -156,17 +156,17 @@ function versionOf(text: string): KubernetesVersion {
  * Stops the process if the peers file names another Kubernetes version. This is how upgrades work under
  * Docker Compose, which then restarts the component.
  */
-function stopForUpgrade({ log }: Telemetry, current: KubernetesVersion, wanted: KubernetesVersion): void {
-  if (versionText(current) === versionText(wanted)) return;
-  log.info({ version: versionText(wanted) }, 'the version of Kubernetes has changed');
+function stopForUpgrade({ log }: Telemetry, current: KubernetesVersion, desiredVersion: KubernetesVersion): void {
+  if (versionText(current) === versionText(desiredVersion)) return;
+  log.info({ version: versionText(desiredVersion) }, 'the version of Kubernetes has changed');
   process.kill(process.pid, 'SIGTERM');
 }
 
-/** Selects the arguments of the flags in `wanted`, and checks that all flags are known. */
+/** Selects the arguments of the flags in `selectedSpecs`, and checks that all flags are known. */
 function selectArgs(
   args: readonly string[],
   all: Readonly<Record<string, FlagSpec>>,
-  wanted: Readonly<Record<string, FlagSpec>>,
+  selectedSpecs: Readonly<Record<string, FlagSpec>>,
 ): string[] {
   const selected: string[] = [];
   for (let index = 0; index < args.length; index += 1) {
@@ -178,7 +178,7 @@ function selectArgs(
     const takesNext = inline === undefined && spec.kind !== 'boolean';
     const parts = takesNext ? [argument, args[index + 1] ?? ''] : [argument];
     if (takesNext && args[index + 1] === undefined) throw new FlagError(`--${name} needs a value`);
-    if (name in wanted) selected.push(...parts);
+    if (name in selectedSpecs) selected.push(...parts);
     if (takesNext) index += 1;
   }
   return selected;

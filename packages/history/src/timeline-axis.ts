@@ -123,10 +123,10 @@ function effectLines({ effect, overlapping = [] }: Incident, scale: TimeScale): 
       gaps(other === undefined ? [] : outagesOf(other).filter(isVisible), `incident ${id}`, 'unknown'),
     );
   const { timelines = [] } = effect;
-  const inState = (wanted: StateInterval['state']) => (name: string) =>
+  const inState = (state: StateInterval['state']) => (name: string) =>
     timelines
       .flatMap(({ target, intervals }) => (target === name ? intervals : []))
-      .filter((interval) => interval.state === wanted && isVisible(interval));
+      .filter((interval) => interval.state === state && isVisible(interval));
   const unobserved = inState('not-observed');
   const drawn = ['api', ...effect.services.map(({ service }) => `service/${service}`)];
   const others = [...new Set(timelines.map(({ target }) => target))].filter(

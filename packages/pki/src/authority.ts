@@ -85,22 +85,22 @@ export async function issueCertificate(
 export function isUsable(
   authority: AuthorityPem,
   pair: AuthorityPem,
-  wanted: CertificateSubject & { readonly untilMs: number },
+  expectedSubject: CertificateSubject & { readonly untilMs: number },
 ): boolean {
   const parsed = readPair(pair);
   const issuer = readPair(authority);
   if (parsed === undefined || issuer === undefined) return false;
   const { certificate } = parsed;
-  if (Date.parse(certificate.validTo) < wanted.untilMs) return false;
+  if (Date.parse(certificate.validTo) < expectedSubject.untilMs) return false;
   const altNames = certificate.subjectAltName?.split(', ') ?? [];
   const hosts = altNames.flatMap((name) => /^(?:DNS|IP Address):(.*)/.exec(name)?.[1] ?? []);
   const encoded = (host: string) => encodeHost(host).toString('hex');
   const { commonName, organizations } = identityOf(pair.certPem);
   return (
-    commonName === wanted.commonName &&
-    sameSet(organizations, wanted.organizations) &&
+    commonName === expectedSubject.commonName &&
+    sameSet(organizations, expectedSubject.organizations) &&
     hosts.length === altNames.length &&
-    sameSet(hosts.map(encoded), wanted.hosts.map(encoded)) &&
+    sameSet(hosts.map(encoded), expectedSubject.hosts.map(encoded)) &&
     certificate.checkIssued(issuer.certificate) &&
     certificate.verify(issuer.certificate.publicKey)
   );

@@ -134,8 +134,8 @@ async function ensureServiceAccountKeys(world: PkiWorld, directory: string): Pro
   const keyPem = existingKeyPem ?? generateSigningKeyPem();
   if (existingKeyPem === undefined) await world.disk.writeFileAtomic(`${directory}/sa.key`, keyPem, { mode: 0o600 });
   const accepted = (await readText(world, `${directory}/sa.pub`)) ?? '';
-  const wanted = acceptedKeysPem(serviceAccountKeys(keyPem, accepted));
-  if (wanted !== accepted) await world.disk.writeFileAtomic(`${directory}/sa.pub`, wanted, { mode: 0o644 });
+  const updatedPublicKeys = acceptedKeysPem(serviceAccountKeys(keyPem, accepted));
+  if (updatedPublicKeys !== accepted) await world.disk.writeFileAtomic(`${directory}/sa.pub`, updatedPublicKeys, { mode: 0o644 });
 }
 
 function issueOptions(world: PkiWorld, days: number) {

@@ -68,8 +68,8 @@ async function fetchToken(
     throw new RegistryError('denied', `${server.host} specifies a token server without TLS: ${url.host}`);
   if (service !== undefined) url.searchParams.set('service', service);
   // Also requests the challenge's scope, because a mirror may keep the repository under another name.
-  for (const wanted of new Set([scope, ...requested.split(' ').filter((part) => part !== '')]))
-    url.searchParams.append('scope', wanted);
+  for (const tokenScope of new Set([scope, ...requested.split(' ').filter((part) => part !== '')]))
+    url.searchParams.append('scope', tokenScope);
   const response = await send(
     url,
     credentials === undefined ? {} : { authorization: basicAuthHeader(credentials) },

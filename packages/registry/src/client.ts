@@ -247,8 +247,8 @@ export class RegistryClient {
    * Sends one request. After a redirect, each server gets only the Authorization header issued for it. The
    * configured extra headers go only to the original host.
    */
-  async #send(host: RegistryHost, wanted: URL, request: RegistryRequest): Promise<FinalResponse> {
-    const first = this.#withScheme(host, wanted);
+  async #send(host: RegistryHost, requestedUrl: URL, request: RegistryRequest): Promise<FinalResponse> {
+    const first = this.#withScheme(host, requestedUrl);
     try {
       return await this.#followRedirects(first, (url) => {
         const isSameOrigin = url.origin === first.origin;
@@ -271,7 +271,7 @@ export class RegistryClient {
       )
         throw error;
       this.#plainHttpHosts.add(host);
-      return this.#send(host, wanted, request);
+      return this.#send(host, requestedUrl, request);
     }
   }
 

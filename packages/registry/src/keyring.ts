@@ -63,12 +63,12 @@ function credentialsOf(value: object): Credentials | undefined {
  */
 function matchesImage({ host, port, path }: Entry, { registry, repository }: ImageReference): boolean {
   const [, name = '', registryPort = ''] = /^(.*?)(?::(\d+))?$/.exec(registry) ?? [];
-  const [wanted, labels] = [host.split('.'), name.split('.')];
+  const [hostPatterns, labels] = [host.split('.'), name.split('.')];
   return (
     port === registryPort &&
-    wanted.length === labels.length &&
+    hostPatterns.length === labels.length &&
     `/${repository}`.startsWith(path) &&
-    wanted.every((pattern, index) => glob(pattern).test(labels[index] ?? ''))
+    hostPatterns.every((pattern, index) => glob(pattern).test(labels[index] ?? ''))
   );
 }
 

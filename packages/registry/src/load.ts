@@ -147,8 +147,8 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
           fetchBlob(options, source, document).then(() => document),
         )
       : top;
-    const wanted = await blobsOf(store, name, manifest);
-    for (const blob of wanted) await fetchBlob(options, source, blob);
+    const requiredBlobs = await blobsOf(store, name, manifest);
+    for (const blob of requiredBlobs) await fetchBlob(options, source, blob);
     const createdAtMs = world.clock.nowMs();
     images.push({ name, digest: top.digest, manifest, source: 'file', createdAtMs });
   }

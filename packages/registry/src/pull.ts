@@ -80,13 +80,13 @@ interface PullTarget {
 async function fetchImage(
   options: PullOptions,
   client: RegistryClient,
-  wanted: PullTarget,
+  target: PullTarget,
 ): Promise<StoredImage> {
   const { store, world } = options;
-  const { name, reference } = wanted;
+  const { name, reference } = target;
   const known = await store.find(name);
   if (known?.source === 'registry' && (await isCurrent(store, client, reference, known))) return known;
-  const top = await resolve(store, client, wanted);
+  const top = await resolve(store, client, target);
   const index = await store.json<ImageIndex & { readonly schemaVersion?: number }>(top.digest);
   if (index.schemaVersion === 1)
     throw new RegistryError(
@@ -97,7 +97,7 @@ async function fetchImage(
     ? await resolveManifest(options, index, ({ digest }) => fetchDocument(store, client, digest))
     : top;
   const blobs = await blobsOf(store, name, manifest);
-  wanted.blobs(blobs);
+  target.blobs(blobs);
   await fetchBlobs(options, client, blobs);
   const image: StoredImage = {
     name,
@@ -211,9 +211,9 @@ async function fetchBlobs(
   const work = async () => {
     for (let blob = waiting.shift(); blob !== undefined; blob = waiting.shift()) {
       const { digest } = blob;
-      const wanted = blob;
+      const descriptor = blob;
       try {
-        await store.add(wanted, (offset) => client.blob(wanted, offset), combinedSignal);
+        await store.add(descriptor, (offset) => client.blob(descriptor, offset), combinedSignal);
         arrived.get(digest)?.resolve();
       } catch (error) {
         failed.abort(new RegistryError('unavailable', 'another layer of the image failed'));

@@ -248,7 +248,7 @@ export class ImageStore {
    */
   async during<T>(
     name: string,
-    work: (blobs: (wanted: readonly Descriptor[]) => void) => Promise<T>,
+    work: (blobs: (requiredBlobs: readonly Descriptor[]) => void) => Promise<T>,
   ): Promise<T> {
     const id = this.#world.random.id(12);
     try {
@@ -260,7 +260,7 @@ export class ImageStore {
 
   async #withProgressRecord<T>(
     { name, id }: { readonly name: string; readonly id: string },
-    work: (blobs: (wanted: readonly Descriptor[]) => void) => Promise<T>,
+    work: (blobs: (requiredBlobs: readonly Descriptor[]) => void) => Promise<T>,
   ): Promise<T> {
     const { clock, disk, timers } = this.#world;
     await this.#makeFolder('pulls');
@@ -321,12 +321,12 @@ export class ImageStore {
   }
 
   /** Returns how many bytes of these blobs are on disk, including partial downloads. */
-  async #progress(wanted: readonly Descriptor[]): Promise<Pick<PullProgress, 'doneBytes' | 'totalBytes'>> {
+  async #progress(requiredBlobs: readonly Descriptor[]): Promise<Pick<PullProgress, 'doneBytes' | 'totalBytes'>> {
     const sizes = await Promise.all(
-      wanted.map(async ({ digest, size }) => ((await this.has(digest)) ? size : this.#partialBytes(digest))),
+      requiredBlobs.map(async ({ digest, size }) => ((await this.has(digest)) ? size : this.#partialBytes(digest))),
     );
     const sum = (numbers: readonly number[]) => numbers.reduce((total, size) => total + size, 0);
-    return { doneBytes: sum(sizes), totalBytes: sum(wanted.map(({ size }) => size)) };
+    return { doneBytes: sum(sizes), totalBytes: sum(requiredBlobs.map(({ size }) => size)) };
   }
 
   async #partialBytes(digest: string): Promise<number> {

@@ -1,14 +1,14 @@
 // Matches the messages between components against a user's filters.
 
 /** Reports whether the kind contains the text, ignoring case. */
-export function isOfKind(kind: string, wanted: string): boolean {
-  return kind.toLowerCase().includes(wanted.toLowerCase());
+export function isOfKind(kind: string, filter: string): boolean {
+  return kind.toLowerCase().includes(filter.toLowerCase());
 }
 
 /**
  * Reports whether a component matches the filter, which is an instance name (`etcd-raft-0`) or a component
  * type (`etcd-raft`). Without a filter, every component matches.
  */
-export function isNamed(name: string, wanted: string | undefined): boolean {
-  return wanted === undefined || name === wanted || name.replace(/-\d+$/, '') === wanted;
+export function isNamed(name: string, filter: string | undefined): boolean {
+  return filter === undefined || name === filter || name.replace(/-\d+$/, '') === filter;
 }

@@ -43,7 +43,7 @@ function matchesKind(kind: string, words: string): boolean {
  */
 function combineFaults(all: readonly LinkFault[], kind: string): LinkFault | undefined {
   const matching = all.filter(
-    ({ kinds }) => kinds === undefined || kinds.some((wanted) => matchesKind(kind, wanted)),
+    ({ kinds }) => kinds === undefined || kinds.some((kindPrefix) => matchesKind(kind, kindPrefix)),
   );
   const [first, ...rest] = matching;
   if (first === undefined || rest.length === 0) return first;

@@ -129,8 +129,8 @@ export function describeMissing(missing: readonly MissingComponent[]): string[] 
     unresponsive: 'not responding in time (busy, paused or disconnected)',
   };
   return [
-    ...Object.entries(states).flatMap(([wanted, state]) => {
-      const componentNames = missing.filter(({ reason }) => reason === wanted).map(({ name }) => name);
+    ...Object.entries(states).flatMap(([listedReason, state]) => {
+      const componentNames = missing.filter(({ reason }) => reason === listedReason).map(({ name }) => name);
       return componentNames.length === 0 ? [] : `${componentNames.join(', ')} ${componentNames.length === 1 ? 'is' : 'are'} ${state}`;
     }),
     ...missing.flatMap(({ name, error }) => (error ? `a request to ${name} failed: ${error.message}` : [])),

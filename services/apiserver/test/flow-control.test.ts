@@ -61,9 +61,9 @@ t.test('the matching FlowSchema with the lowest precedence applies', async (t) =
     ],
     ['jane', [authenticatedGroup], 'GET', '/api/v1/namespaces/a/pods', 'global-default'],
   ];
-  for (const [name, groups, method, path, wanted] of cases) {
+  for (const [name, groups, method, path, expectedSchema] of cases) {
     const info = requestInfo(method, path, {});
-    t.equal(classifier.find({ name, groups }, info)?.schema.metadata.name, wanted, `${name} ${path}`);
+    t.equal(classifier.find({ name, groups }, info)?.schema.metadata.name, expectedSchema, `${name} ${path}`);
   }
 });
 
@@ -80,11 +80,11 @@ t.test('priority levels share seats: they lend unused ones, and get them back', 
   const limits = limitsOf(levels, 600);
   t.strictSame(limits.get('global-default'), { nominal: 49, lower: 24, upper: 600 });
   t.strictSame(limits.get('exempt'), { nominal: 0, lower: 0, upper: 600 });
-  const demands = (wanted: Readonly<Record<string, number>>) =>
+  const demands = (seatsByLevel: Readonly<Record<string, number>>) =>
     new Map(
       [...limits]
         .filter(([name]) => name !== 'exempt')
-        .map(([name, limit]) => [name, { ...limit, peak: wanted[name] ?? 0, smoothed: wanted[name] ?? 0 }]),
+        .map(([name, limit]) => [name, { ...limit, peak: seatsByLevel[name] ?? 0, smoothed: seatsByLevel[name] ?? 0 }]),
     );
   const busy = borrowedLimits(demands({ 'global-default': 1_000 }), 600);
   t.ok((busy.get('global-default') ?? 0) > 300, `${busy.get('global-default')}`);
@@ -149,7 +149,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
       release();
     });
   const waiting = [...Array(5).fill('elephant'), 'mouse'].map(wait);
-  t.equal(level.wantedSeats, 7);
+  t.equal(level.demandedSeats, 7);
   await t.rejects(
     Promise.resolve().then(() => ask('elephant')),
     { code: 429 },
@@ -158,7 +158,7 @@ t.test('a flow with many requests does not delay others', async (t) => {
   if (!(running instanceof Promise)) running();
   await Promise.all(waiting);
   t.ok(order.indexOf('mouse') <= 1, order.join());
-  t.equal(level.wantedSeats, 0);
+  t.equal(level.demandedSeats, 0);
 });
 
 t.test('a request leaves the queue when it waited too long or its client has disconnected', async (t) => {
@@ -173,7 +173,7 @@ t.test('a request leaves the queue when it waited too long or its client has dis
   await simulation.run({ untilMs: 16_000 });
   await Promise.all(rejections);
   t.strictSame(refusals, ['cancelled', 'cancelled', 'time-out']);
-  t.equal(level.wantedSeats, 4);
+  t.equal(level.demandedSeats, 4);
   if (!(running instanceof Promise)) running();
   t.notOk(ask('c', 9) instanceof Promise, 'an idle level admits an oversized request');
 });

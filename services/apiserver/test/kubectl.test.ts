@@ -161,8 +161,8 @@ t.test('stock kubectl', async (t) => {
         cwd: server.directory,
         kubeconfig,
       });
-      const wanted = new RegExp(expected.source.replaceAll('NS', namespace));
-      t.match(stdout, wanted, `${path} ${command} ${stderr}`);
+      const pattern = new RegExp(expected.source.replaceAll('NS', namespace));
+      t.match(stdout, pattern, `${path} ${command} ${stderr}`);
     }
   }
 });

@@ -22,9 +22,9 @@ t.test('a request may set a shorter timeout, as a Go duration', async (t) => {
     ['x', /time: invalid duration "x"$/],
     ['5s x', /time: unknown unit "s x" in duration "5s x"$/],
   ];
-  for (const [text, wanted] of cases)
-    if (typeof wanted === 'number') t.equal(requestTimeout({ timeout: [text] }), wanted, text);
-    else t.throws(() => requestTimeout({ timeout: [text] }), { code: 400, message: wanted }, text);
+  for (const [text, expected] of cases)
+    if (typeof expected === 'number') t.equal(requestTimeout({ timeout: [text] }), expected, text);
+    else t.throws(() => requestTimeout({ timeout: [text] }), { code: 400, message: expected }, text);
 });
 
 t.test('a slow watcher is disconnected with an error, and its buffered events are freed', async (t) => {

@@ -189,8 +189,8 @@ export class SimulatedCluster {
   /** Returns `Reason: message` of every Event, in the order of their first appearance. */
   async events(reason?: string): Promise<string[]> {
     const events = await this.list<Event>(eventKind);
-    const wanted = events.filter((event) => reason === undefined || event.reason === reason);
-    return wanted
+    const matchingEvents = events.filter((event) => reason === undefined || event.reason === reason);
+    return matchingEvents
       .sort((a, b) => Number(a.metadata.resourceVersion) - Number(b.metadata.resourceVersion))
       .map((event) => `${event.reason}: ${event.message}`);
   }

@@ -82,12 +82,12 @@ export function reconcileCalls(
 ): DebugCall[] {
   const calls: DebugCall[] = [];
   for (const to of new Set([...desired.links.keys(), ...owned.links])) {
-    const wanted = desired.links.get(to);
+    const desiredList = desired.links.get(to);
     const actualList = actual.links[to];
-    if (wanted === undefined) {
+    if (desiredList === undefined) {
       if (actualList !== undefined) calls.push({ method: 'debug.links.clear', head: { to } });
-    } else if (!sameFaults(wanted, actualList)) {
-      calls.push({ method: 'debug.links.set', head: { to, faults: wanted } });
+    } else if (!sameFaults(desiredList, actualList)) {
+      calls.push({ method: 'debug.links.set', head: { to, faults: desiredList } });
     }
   }
   if (owned.world && !sameDisk(desired.disk, actual.disk))
@@ -111,9 +111,9 @@ function sameDisk(fault: DiskFault | undefined, other: DiskFault | undefined): b
   return fault?.fsyncDelayMs === other?.fsyncDelayMs && fault?.full === other?.full;
 }
 
-function sameFaults(wanted: readonly object[], actualList: readonly object[] | undefined): boolean {
-  if (actualList === undefined || actualList.length !== wanted.length) return false;
-  return wanted.every((fault, index) => textOf(fault) === textOf(actualList[index]));
+function sameFaults(desiredList: readonly object[], actualList: readonly object[] | undefined): boolean {
+  if (actualList === undefined || actualList.length !== desiredList.length) return false;
+  return desiredList.every((fault, index) => textOf(fault) === textOf(actualList[index]));
 }
 
 /** Normalizes a fault for comparison: absent and false are the same. */

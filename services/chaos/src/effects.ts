@@ -109,9 +109,9 @@ function resolveTargets(
   field: string,
   { instanceNames, leader, active }: ClusterView,
 ): readonly string[] {
-  const wanted = roleOf(target);
-  if (wanted !== undefined) {
-    const { kind, role } = wanted;
+  const targetRole = roleOf(target);
+  if (targetRole !== undefined) {
+    const { kind, role } = targetRole;
     const name = role === 'leader' ? leader : active.get(kind);
     if (name !== undefined) return [name];
     if (!instanceNames.some((other) => kindOf(other) === kind))

@@ -134,13 +134,13 @@ export class FaultController {
   async #ensureCrd(): Promise<boolean> {
     const { world, telemetry, client } = this.#dependencies;
     const definitions = client.for<CustomResourceDefinition>(crdKind);
-    const wanted: unknown = structuredClone(faultDefinition);
-    if (!isCrd(wanted)) throw new Error('the definition of faults is not a CustomResourceDefinition');
+    const desiredCrd: unknown = structuredClone(faultDefinition);
+    if (!isCrd(desiredCrd)) throw new Error('the definition of faults is not a CustomResourceDefinition');
     while (!this.#stopping.signal.aborted) {
       try {
-        const existingCrd = await definitions.get(undefined, wanted.metadata.name).catch(ignoreNotFound);
-        if (existingCrd === undefined) await definitions.create(wanted);
-        else if (!covers(existingCrd.spec, wanted.spec)) await definitions.update({ ...existingCrd, spec: wanted.spec });
+        const existingCrd = await definitions.get(undefined, desiredCrd.metadata.name).catch(ignoreNotFound);
+        if (existingCrd === undefined) await definitions.create(desiredCrd);
+        else if (!covers(existingCrd.spec, desiredCrd.spec)) await definitions.update({ ...existingCrd, spec: desiredCrd.spec });
         return true;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
@@ -317,14 +317,14 @@ function isCrd(value: unknown): value is CustomResourceDefinition {
  * Returns whether the actual value contains all expected fields. Extra fields are allowed, because the
  * apiserver adds defaults.
  */
-function covers(actualValue: unknown, wanted: unknown): boolean {
-  if (Array.isArray(wanted))
+function covers(actualValue: unknown, expectedValue: unknown): boolean {
+  if (Array.isArray(expectedValue))
     return (
       Array.isArray(actualValue) &&
-      actualValue.length === wanted.length &&
-      wanted.every((item, index) => covers(actualValue[index], item))
+      actualValue.length === expectedValue.length &&
+      expectedValue.every((item, index) => covers(actualValue[index], item))
     );
-  if (typeof wanted !== 'object' || wanted === null) return actualValue === wanted;
+  if (typeof expectedValue !== 'object' || expectedValue === null) return actualValue === expectedValue;
   if (typeof actualValue !== 'object' || actualValue === null) return false;
-  return Object.entries(wanted).every(([field, value]) => covers(propertiesOf(actualValue)[field], value));
+  return Object.entries(expectedValue).every(([field, value]) => covers(propertiesOf(actualValue)[field], value));
 }

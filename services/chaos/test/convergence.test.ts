@@ -115,10 +115,10 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
   ],
 ];
 
-for (const [name, change, wanted] of cases)
+for (const [name, change, expectedProblems] of cases)
   t.test(`convergence: ${name}`, (t) => {
     const problems = waitingFor({ ...converged, ...change });
-    t.equal(problems.length, wanted.length, problems.join('; '));
-    for (const [index, pattern] of wanted.entries()) t.match(problems[index], pattern);
+    t.equal(problems.length, expectedProblems.length, problems.join('; '));
+    for (const [index, pattern] of expectedProblems.entries()) t.match(problems[index], pattern);
     t.end();
   });

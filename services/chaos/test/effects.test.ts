@@ -47,10 +47,10 @@ t.test('targets are resolved to instances at the moment of the injection', async
     [{ kind: 'dns', target: 'dns', answer: 'none' }, ['dns dns-0', 'dns dns-1']],
     [{ kind: 'podKill', name: 'web-0' }, ['pods default/web-0']],
   ];
-  for (const [fault, wanted] of rows)
+  for (const [fault, expectedEffects] of rows)
     t.strictSame(
       effectsFor(fault).map(({ kind, at }) => `${kind} ${at}`),
-      wanted,
+      expectedEffects,
       JSON.stringify(fault),
     );
 });

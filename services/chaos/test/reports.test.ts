@@ -105,8 +105,8 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   for (const atMs of [10, 1_010, 1_500]) failures.add(atMs);
 
   const record = { id: 'f1', text: 'kill leader' };
-  const wanted = new Map([['ReplicaSet default/web', 3]]);
-  const span = { fromMs: 1_000, toMs: 2_000, healedMs: 1_500, judgedToMs: 2_500, wanted };
+  const desiredReplicas = new Map([['ReplicaSet default/web', 3]]);
+  const span = { fromMs: 1_000, toMs: 2_000, healedMs: 1_500, judgedToMs: 2_500, desiredReplicas };
   const { text, ...metrics } = failoverReport(record, measured, span);
   t.strictSame(metrics, {
     faultId: 'f1',
@@ -152,15 +152,15 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
     readiness: new ReadinessLog(),
     failures: new FailureLog(),
   };
-  const wanted = new Map([['ReplicaSet default/web', 2]]);
-  const span = { fromMs: 10, toMs: 100, healedMs: 50, judgedToMs: 100, wanted };
+  const desiredReplicas = new Map([['ReplicaSet default/web', 2]]);
+  const span = { fromMs: 10, toMs: 100, healedMs: 50, judgedToMs: 100, desiredReplicas };
   const report = () => failoverReport(healed, none, span);
   const meets = (metric: 'reschedule' | 'watchResumeGap') =>
     checkReport({ is: 'report', metric, comparison: '<=', value: 60_000 }, { ...healed, report: report() })
       .holds;
   t.match(report(), { rescheduleMs: 0, watchResumeGapMs: 0 });
   t.ok(meets('reschedule'));
-  none.readiness.set(0, wanted);
+  none.readiness.set(0, desiredReplicas);
   none.readiness.set(20, new Map([['ReplicaSet default/web', 1]]));
   none.watches.begin('watch of all apiservers', 20);
   t.match(report(), { rescheduleMs: null, watchResumeGapMs: null });

@@ -119,9 +119,9 @@ const conditions: readonly (readonly [string, unknown])[] = [
   ['failedRequests == 0', { condition: { metric: 'failedRequests', comparison: '==', value: 0 } }],
 ];
 
-for (const [text, wanted] of conditions)
+for (const [text, expectation] of conditions)
   t.test(`a condition is read: ${text}`, (t) => {
-    t.match(parseCondition(text), wanted);
+    t.match(parseCondition(text), expectation);
     t.end();
   });
 

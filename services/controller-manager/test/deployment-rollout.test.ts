@@ -30,12 +30,12 @@ const progressing = async (cluster: TestCluster) =>
 const sets = (cluster: TestCluster) => cluster.list<ReplicaSet>(replicaSetKind);
 const isDone = async (cluster: TestCluster) => {
   const { metadata, spec, status: now } = await get(cluster);
-  const wanted = spec?.replicas ?? 1;
+  const desiredReplicas = spec?.replicas ?? 1;
   return (
     now?.observedGeneration === metadata.generation &&
-    now?.updatedReplicas === wanted &&
-    now.replicas === wanted &&
-    now.availableReplicas === wanted
+    now?.updatedReplicas === desiredReplicas &&
+    now.replicas === desiredReplicas &&
+    now.availableReplicas === desiredReplicas
   );
 };
 

@@ -265,10 +265,10 @@ const range = (from: number, to: number) =>
 t.test('as few slices as possible are written', async (t) => {
   const first = slice('a', range(0, 3));
   const second = slice('b', range(3, 5));
-  const plan = (wanted: Endpoint[]) => {
+  const plan = (desiredEndpoints: Endpoint[]) => {
     const { create, update, remove } = planSlices(
       [first, second],
-      [{ addressType: 'IPv4', ports: [], endpoints: wanted }],
+      [{ addressType: 'IPv4', ports: [], endpoints: desiredEndpoints }],
       3,
       () => true,
     );

@@ -30,7 +30,7 @@ t.test(
     const textOf = ({ endpoints }: EndpointGroup) => endpoints.map(({ addresses }) => addresses).join('');
     // Each letter is an endpoint and each word a slice of at most three endpoints. In the expected writes,
     // `+def` creates a slice, `bc=bcd` updates a slice, and `-b` deletes a slice.
-    for (const [existing, wanted, expected] of [
+    for (const [existing, desiredEndpoints, expected] of [
       ['a bc', 'abc', ''],
       ['a bc', 'abcd', 'bc=bcd'],
       ['a bc', 'abcde', 'a=ade'],
@@ -41,7 +41,7 @@ t.test(
     ] as const) {
       const { create, update, remove } = planSlices(
         existing.split(' ').map((name) => slice(name)),
-        [groupOf(wanted)],
+        [groupOf(desiredEndpoints)],
         3,
         () => true,
       );

@@ -286,14 +286,14 @@ t.test('maxUnavailable is the number of pods that are replaced at once', async (
       conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }],
     },
   });
-  const wanted = set(4, {
+  const parallelSet = set(4, {
     podManagementPolicy: 'Parallel',
     updateStrategy: { rollingUpdate: { maxUnavailable: '50%' } },
   });
   const steps = planStatefulSet(
-    wanted,
+    parallelSet,
     layOut(
-      wanted,
+      parallelSet,
       [0, 1, 2, 3].map((ordinal) => pod(ordinal, 'old')),
     ),
     { update: 'new' },

@@ -72,8 +72,8 @@ t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoi
       ['a>a', 'b>b'],
     ],
   ];
-  for (const [title, nodes, all, wanted] of cases)
-    t.strictSame(zoneHints(withHints(auto, all, nodes).endpoints), wanted, title);
+  for (const [title, nodes, all, expectedHints] of cases)
+    t.strictSame(zoneHints(withHints(auto, all, nodes).endpoints), expectedHints, title);
 });
 
 t.test('trafficDistribution prefers ready endpoints in the same zone, or on the same node', async (t) => {

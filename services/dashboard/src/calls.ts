@@ -129,10 +129,10 @@ export function createComponentClients(
         await requireClient(name).request(method, { head, payload: noBytes }, { deadlineMs: unaryDeadlineMs })
       ).head;
     },
-    query: (wanted, method, head, timeoutMs) =>
+    query: (targetNames, method, head, timeoutMs) =>
       queryComponents(
         context.world,
-        wanted.flatMap((name) => peers.get(name) ?? []),
+        targetNames.flatMap((name) => peers.get(name) ?? []),
         async (client, call) => (await client.request(method, { head, payload: noBytes }, call)).head,
         { timeoutMs },
       ),

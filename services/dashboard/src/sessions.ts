@@ -60,8 +60,8 @@ export function createSessions(
     },
     open: (sealed) => {
       const [text = '', signed = ''] = sealed.split('.', 2);
-      const [given, wanted] = [Buffer.from(signed), Buffer.from(signature(text))];
-      if (given.length !== wanted.length || !timingSafeEqual(given, wanted) || revoked.has(signed))
+      const [given, expectedBytes] = [Buffer.from(signed), Buffer.from(signature(text))];
+      if (given.length !== expectedBytes.length || !timingSafeEqual(given, expectedBytes) || revoked.has(signed))
         return undefined;
       const claim: unknown = JSON.parse(Buffer.from(text, 'base64url').toString());
       return identityOf(claim, world.clock.nowMs());

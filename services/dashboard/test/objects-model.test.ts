@@ -255,7 +255,7 @@ t.test('a followed log continues where its stream ended, without missing or repe
     const log = new LogLines(100, true);
     log.begin();
     log.push(all.slice(0, broken));
-    const { sinceTime: since = '' } = log.wanted;
+    const { sinceTime: since = '' } = log.nextQuery;
     log.begin();
     log.push(written.filter((line) => line === '' || line >= since).join('\n'));
     if (textsOf(log).join() !== textsOf(whole).join()) wrong.push(broken);
@@ -265,9 +265,9 @@ t.test('a followed log continues where its stream ended, without missing or repe
   whole.push('09:04 four\n09:05 the next run\n');
   t.strictSame(textsOf(whole).slice(-2), ['09:04 four', '09:05 the next run']);
   const burst = new LogLines(9_999, false);
-  t.strictSame(burst.wanted, { tailLines: 2_000 });
+  t.strictSame(burst.nextQuery, { tailLines: 2_000 });
   burst.push('09:00 at once\n'.repeat(2_000));
-  t.strictSame(burst.wanted, { sinceTime: '09:00', tailLines: 2_000 }, 'more lines may have this timestamp');
+  t.strictSame(burst.nextQuery, { sinceTime: '09:00', tailLines: 2_000 }, 'more lines may have this timestamp');
 });
 
 t.test('log chunks are reassembled into a bounded list of lines without ANSI codes', async (t) => {

@@ -28,18 +28,18 @@ export class LocalAddresses {
    * Returns the desired addresses that the interface does not have, because it was not found or `ip` failed.
    * `inUse` are not removed, so that open connections survive the deletion of their Service.
    */
-  async sync(wanted: ReadonlySet<string>, inUse: readonly string[] = []): Promise<ReadonlySet<string>> {
-    this.#work = this.#work.then(() => this.#change(wanted, new Set([...wanted, ...inUse])));
+  async sync(desiredAddresses: ReadonlySet<string>, inUse: readonly string[] = []): Promise<ReadonlySet<string>> {
+    this.#work = this.#work.then(() => this.#change(desiredAddresses, new Set([...desiredAddresses, ...inUse])));
     await this.#work;
-    return new Set([...wanted].filter((address) => !this.#assigned.has(address)));
+    return new Set([...desiredAddresses].filter((address) => !this.#assigned.has(address)));
   }
 
-  async #change(wanted: ReadonlySet<string>, retained: ReadonlySet<string>): Promise<void> {
-    if (wanted.size === 0 && this.#assigned.size === 0) return;
+  async #change(desiredAddresses: ReadonlySet<string>, retained: ReadonlySet<string>): Promise<void> {
+    if (desiredAddresses.size === 0 && this.#assigned.size === 0) return;
     this.#device ??= await this.#findDevice();
     const device = this.#device;
     if (device === undefined) return;
-    for (const address of wanted)
+    for (const address of desiredAddresses)
       if (!this.#assigned.has(address) && (await this.#set('replace', address, device)))
         this.#assigned.add(address);
     for (const address of [...this.#assigned])

@@ -103,7 +103,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
     });
-    const missing = await addresses.sync(wantedAddresses(desired, known, config), plane.hostsInUse?.());
+    const missing = await addresses.sync(addressesToAssign(desired, known, config), plane.hostsInUse?.());
     if (stopped) return;
     const hostPorts = pods.listeners();
     const listeners = [...hostPorts, ...desired.filter(({ host }) => !missing.has(host))];
@@ -220,7 +220,7 @@ function kernelRules(
 }
 
 /** Returns the addresses of Services that this node has to set on an interface. */
-function wantedAddresses(
+function addressesToAssign(
   desired: readonly DesiredListener[],
   { services }: Pick<RulesInput, 'services'>,
   config: KubeProxyConfig,

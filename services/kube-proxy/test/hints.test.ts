@@ -77,8 +77,8 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
       ['2'],
     ],
   ];
-  for (const [title, endpoints, more, wanted] of cases)
-    t.strictSame(chosenOctets(endpoints, more), wanted, title);
+  for (const [title, endpoints, more, expected] of cases)
+    t.strictSame(chosenOctets(endpoints, more), expected, title);
 });
 
 t.test('pods of hollow (simulated) nodes are not backends, because their IPs are unreachable', async (t) => {

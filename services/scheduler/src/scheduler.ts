@@ -207,9 +207,9 @@ export class Scheduler {
     signal.addEventListener('abort', () => queue.close(), { once: true });
     for (const pod of this.#informers.pods.list()) {
       const info = createPodInfo(pod);
-      const wanted = this.#profiles.has(pod.spec?.schedulerName ?? '') && (pod.spec?.nodeName ?? '') === '';
+      const needsScheduling = this.#profiles.has(pod.spec?.schedulerName ?? '') && (pod.spec?.nodeName ?? '') === '';
       const isFinished = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
-      if (!wanted || isFinished || info.terminating) continue;
+      if (!needsScheduling || isFinished || info.terminating) continue;
       this.#nominator.set(info, pod.status?.nominatedNodeName ?? '');
       queue.add(info);
     }

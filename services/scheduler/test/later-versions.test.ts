@@ -12,13 +12,13 @@ const baseObject = (name: string) => ({ apiVersion: 'v1', kind: 'Any', metadata:
 const withClaim = pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] });
 
 t.test('a pod with a RestartAllContainers rule needs a node that declares the feature', async (t) => {
-  const wanted = pod('p', {
+  const incomingPod = pod('p', {
     containers: [{ name: 'main', restartPolicyRules: [{ action: 'RestartAllContainers' }] }],
   });
   const upgraded = node('b');
   Object.assign(upgraded.status ?? {}, declaredFeaturesOf({ kubernetesVersion: newestVersion }));
-  t.match(outcome(cluster({ nodes }).decide(wanted)), "2 node(s) didn't match Pod's required features");
-  t.equal(outcome(cluster({ nodes: [node('a'), upgraded] }).decide(wanted)), 'b');
+  t.match(outcome(cluster({ nodes }).decide(incomingPod)), "2 node(s) didn't match Pod's required features");
+  t.equal(outcome(cluster({ nodes: [node('a'), upgraded] }).decide(incomingPod)), 'b');
   t.has(nodeEvents(node('b'), upgraded), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
 });
 

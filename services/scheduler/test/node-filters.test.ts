@@ -8,7 +8,7 @@ import { cluster, container, node, outcome, pod, withRequests } from './support.
 interface Case {
   readonly title: string;
   /** The pod to schedule. */
-  readonly wanted: Pod;
+  readonly incomingPod: Pod;
   readonly nodes: readonly Node[];
   /** Pods that are already bound. */
   readonly there?: readonly Pod[];
@@ -57,94 +57,94 @@ kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: ${args} }] }]`;
 
 const resources: readonly Case[] = [
-  { title: 'exactly enough cpu', wanted: pod('p', withRequests('4')), nodes: [node('a')], want: 'a' },
+  { title: 'exactly enough cpu', incomingPod: pod('p', withRequests('4')), nodes: [node('a')], want: 'a' },
   {
     title: 'one millicore too much',
-    wanted: pod('p', withRequests('4001m')),
+    incomingPod: pod('p', withRequests('4001m')),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'memory',
-    wanted: pod('p', withRequests('1', '9Gi')),
+    incomingPod: pod('p', withRequests('1', '9Gi')),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient memory'),
   },
   {
     title: 'both missing resources are reported',
-    wanted: pod('p', withRequests('5', '9Gi')),
+    incomingPod: pod('p', withRequests('5', '9Gi')),
     nodes: [node('a'), node('b')],
     want: noNodesMessage(2, '2 Insufficient cpu, 2 Insufficient memory'),
   },
   {
     title: 'the requests of bound pods count',
-    wanted: pod('p', withRequests('2')),
+    incomingPod: pod('p', withRequests('2')),
     nodes: [node('a')],
     there: [pod('x', { on: 'a', ...withRequests('2500m') })],
     want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a pod that asks for nothing fits a full node',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('a')],
     there: [pod('x', { on: 'a', ...withRequests('4') })],
     want: 'a',
   },
   {
     title: 'one pod too many',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('a', { pods: '1' })],
     there: [pod('x', { on: 'a' })],
     want: noNodesMessage(1, '1 Too many pods'),
   },
   {
     title: 'too many pods and too little cpu',
-    wanted: pod('p', withRequests('5')),
+    incomingPod: pod('p', withRequests('5')),
     nodes: [node('a', { pods: '0' })],
     want: noNodesMessage(1, '1 Insufficient cpu, 1 Too many pods'),
   },
   {
     title: 'an extended resource that no node has',
-    wanted: pod('p', gpu('1')),
+    incomingPod: pod('p', gpu('1')),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an extended resource',
-    wanted: pod('p', gpu('2')),
+    incomingPod: pod('p', gpu('2')),
     nodes: [node('a', { more: { 'example.com/gpu': '1' } }), node('b', { more: { 'example.com/gpu': '2' } })],
     want: 'b',
   },
   {
     title: 'an extended resource that is taken',
-    wanted: pod('p', gpu('1')),
+    incomingPod: pod('p', gpu('1')),
     nodes: [node('a', { more: { 'example.com/gpu': '1' } })],
     there: [pod('x', { on: 'a', ...gpu('1') })],
     want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an ignored extended resource',
-    wanted: pod('p', gpu('1')),
+    incomingPod: pod('p', gpu('1')),
     nodes: [node('a')],
     want: 'a',
     config: fitConfig('{ ignoredResources: [example.com/gpu] }'),
   },
   {
     title: 'an ignored group of resources',
-    wanted: pod('p', gpu('1')),
+    incomingPod: pod('p', gpu('1')),
     nodes: [node('a')],
     want: 'a',
     config: fitConfig('{ ignoredResourceGroups: [example.com] }'),
   },
   {
     title: 'ephemeral storage',
-    wanted: pod('p', { containers: [container({ 'ephemeral-storage': '2Gi' })] }),
+    incomingPod: pod('p', { containers: [container({ 'ephemeral-storage': '2Gi' })] }),
     nodes: [node('a', { more: { 'ephemeral-storage': '1Gi' } })],
     want: noNodesMessage(1, '1 Insufficient ephemeral-storage'),
   },
   {
     title: 'the largest init container, not their sum',
-    wanted: pod('p', {
+    incomingPod: pod('p', {
       ...withRequests('1'),
       initContainers: [container({ cpu: '3' }), container({ cpu: '3' })],
     }),
@@ -153,13 +153,13 @@ const resources: readonly Case[] = [
   },
   {
     title: 'an init container larger than the node',
-    wanted: pod('p', { ...withRequests('1'), initContainers: [container({ cpu: '5' })] }),
+    incomingPod: pod('p', { ...withRequests('1'), initContainers: [container({ cpu: '5' })] }),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a sidecar runs beside the containers',
-    wanted: pod('p', {
+    incomingPod: pod('p', {
       ...withRequests('3'),
       initContainers: [container({ cpu: '2' }, { restartPolicy: 'Always' })],
     }),
@@ -168,7 +168,7 @@ const resources: readonly Case[] = [
   },
   {
     title: 'a sidecar runs beside later init containers',
-    wanted: pod('p', {
+    incomingPod: pod('p', {
       ...withRequests('1'),
       initContainers: [container({ cpu: '2' }, { restartPolicy: 'Always' }), container({ cpu: '3' })],
     }),
@@ -177,13 +177,13 @@ const resources: readonly Case[] = [
   },
   {
     title: 'overhead comes on top',
-    wanted: pod('p', { ...withRequests('4'), overhead: { cpu: '1m' } }),
+    incomingPod: pod('p', { ...withRequests('4'), overhead: { cpu: '1m' } }),
     nodes: [node('a')],
     want: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'requests of the whole pod replace the sum',
-    wanted: pod('p', { ...withRequests('5'), resources: { requests: { cpu: '2' } } }),
+    incomingPod: pod('p', { ...withRequests('5'), resources: { requests: { cpu: '2' } } }),
     nodes: [node('a')],
     want: 'a',
   },
@@ -192,88 +192,88 @@ const resources: readonly Case[] = [
 const placement: readonly Case[] = [
   {
     title: 'a cordoned node',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('a', { unschedulable: true })],
     want: noNodesMessage(1, '1 node(s) were unschedulable'),
   },
   {
     title: 'a cordoned node for a pod that tolerates it',
-    wanted: tolerating({ key: 'node.kubernetes.io/unschedulable', operator: 'Exists' }),
+    incomingPod: tolerating({ key: 'node.kubernetes.io/unschedulable', operator: 'Exists' }),
     nodes: [node('a', { unschedulable: true })],
     want: 'a',
   },
   {
     title: 'a cordoned node for a pod that tolerates everything',
-    wanted: tolerating({ operator: 'Exists' }),
+    incomingPod: tolerating({ operator: 'Exists' }),
     nodes: [node('a', { unschedulable: true })],
     want: 'a',
   },
-  { title: 'the requested node', wanted: pod('p', { on: 'b' }), nodes: [node('a'), node('b')], want: 'b' },
+  { title: 'the requested node', incomingPod: pod('p', { on: 'b' }), nodes: [node('a'), node('b')], want: 'b' },
   {
     title: 'a requested node that is not there',
-    wanted: pod('p', { on: 'x' }),
+    incomingPod: pod('p', { on: 'x' }),
     nodes: [node('a')],
     want: noNodesMessage(1, "1 node(s) didn't match the requested node name"),
   },
-  { title: 'NoSchedule', wanted: pod('p'), nodes: [tainted('NoSchedule')], want: untoleratedTaint },
-  { title: 'NoExecute', wanted: pod('p'), nodes: [tainted('NoExecute')], want: untoleratedTaint },
+  { title: 'NoSchedule', incomingPod: pod('p'), nodes: [tainted('NoSchedule')], want: untoleratedTaint },
+  { title: 'NoExecute', incomingPod: pod('p'), nodes: [tainted('NoExecute')], want: untoleratedTaint },
   {
     title: 'PreferNoSchedule rejects no pod',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [tainted('PreferNoSchedule')],
     want: 'a',
   },
   {
     title: 'a taint without a value',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [tainted('NoSchedule', '')],
     want: noNodesMessage(1, '1 node(s) had untolerated taint(s)'),
   },
   {
     title: 'tolerated by Exists',
-    wanted: tolerating({ key: 'k', operator: 'Exists' }),
+    incomingPod: tolerating({ key: 'k', operator: 'Exists' }),
     nodes: [tainted('NoSchedule')],
     want: 'a',
   },
   {
     title: 'tolerated by Equal',
-    wanted: tolerating({ key: 'k', operator: 'Equal', value: 'v' }),
+    incomingPod: tolerating({ key: 'k', operator: 'Equal', value: 'v' }),
     nodes: [tainted('NoSchedule')],
     want: 'a',
   },
   {
     title: 'the default operator is Equal',
-    wanted: tolerating({ key: 'k', value: 'v' }),
+    incomingPod: tolerating({ key: 'k', value: 'v' }),
     nodes: [tainted('NoSchedule')],
     want: 'a',
   },
   {
     title: 'another value',
-    wanted: tolerating({ key: 'k', operator: 'Equal', value: 'w' }),
+    incomingPod: tolerating({ key: 'k', operator: 'Equal', value: 'w' }),
     nodes: [tainted('NoSchedule')],
     want: untoleratedTaint,
   },
   {
     title: 'another effect',
-    wanted: tolerating({ key: 'k', operator: 'Exists', effect: 'NoExecute' }),
+    incomingPod: tolerating({ key: 'k', operator: 'Exists', effect: 'NoExecute' }),
     nodes: [tainted('NoSchedule')],
     want: untoleratedTaint,
   },
   {
     title: 'an empty key with Exists tolerates all',
-    wanted: tolerating({ operator: 'Exists' }),
+    incomingPod: tolerating({ operator: 'Exists' }),
     nodes: [tainted('NoExecute')],
     want: 'a',
   },
   {
     title: 'an empty key with Equal tolerates nothing',
-    wanted: tolerating({ operator: 'Equal', value: 'v' }),
+    incomingPod: tolerating({ operator: 'Equal', value: 'v' }),
     nodes: [tainted('NoSchedule')],
     want: untoleratedTaint,
   },
   {
     title: 'one untolerated taint is enough',
-    wanted: tolerating({ key: 'k', operator: 'Exists' }),
+    incomingPod: tolerating({ key: 'k', operator: 'Exists' }),
     nodes: [
       node('a', {
         taints: [
@@ -286,66 +286,66 @@ const placement: readonly Case[] = [
   },
   {
     title: 'nodeSelector',
-    wanted: pod('p', { nodeSelector: { disk: 'ssd' } }),
+    incomingPod: pod('p', { nodeSelector: { disk: 'ssd' } }),
     nodes: [node('b'), ssd],
     want: 'a',
   },
   {
     title: 'nodeSelector that nothing matches',
-    wanted: pod('p', { nodeSelector: { disk: 'hdd' } }),
+    incomingPod: pod('p', { nodeSelector: { disk: 'hdd' } }),
     nodes: [ssd],
     want: affinityMismatch,
   },
   {
     title: 'every label of nodeSelector counts',
-    wanted: pod('p', { nodeSelector: { disk: 'ssd', x: 'y' } }),
+    incomingPod: pod('p', { nodeSelector: { disk: 'ssd', x: 'y' } }),
     nodes: [ssd],
     want: affinityMismatch,
   },
-  { title: 'In', wanted: podWithAffinity('disk', 'In', ['hdd', 'ssd']), nodes: [ssd], want: 'a' },
-  { title: 'NotIn', wanted: podWithAffinity('disk', 'NotIn', ['ssd']), nodes: [ssd], want: affinityMismatch },
+  { title: 'In', incomingPod: podWithAffinity('disk', 'In', ['hdd', 'ssd']), nodes: [ssd], want: 'a' },
+  { title: 'NotIn', incomingPod: podWithAffinity('disk', 'NotIn', ['ssd']), nodes: [ssd], want: affinityMismatch },
   {
     title: 'NotIn of an absent label',
-    wanted: podWithAffinity('x', 'NotIn', ['ssd']),
+    incomingPod: podWithAffinity('x', 'NotIn', ['ssd']),
     nodes: [ssd],
     want: 'a',
   },
-  { title: 'Exists', wanted: podWithAffinity('disk', 'Exists'), nodes: [ssd], want: 'a' },
+  { title: 'Exists', incomingPod: podWithAffinity('disk', 'Exists'), nodes: [ssd], want: 'a' },
   {
     title: 'DoesNotExist',
-    wanted: podWithAffinity('disk', 'DoesNotExist'),
+    incomingPod: podWithAffinity('disk', 'DoesNotExist'),
     nodes: [ssd],
     want: affinityMismatch,
   },
-  { title: 'Gt', wanted: podWithAffinity('size', 'Gt', ['4']), nodes: [ssd], want: 'a' },
+  { title: 'Gt', incomingPod: podWithAffinity('size', 'Gt', ['4']), nodes: [ssd], want: 'a' },
   {
     title: 'Gt of an equal number',
-    wanted: podWithAffinity('size', 'Gt', ['5']),
+    incomingPod: podWithAffinity('size', 'Gt', ['5']),
     nodes: [ssd],
     want: affinityMismatch,
   },
-  { title: 'Lt', wanted: podWithAffinity('size', 'Lt', ['6']), nodes: [ssd], want: 'a' },
+  { title: 'Lt', incomingPod: podWithAffinity('size', 'Lt', ['6']), nodes: [ssd], want: 'a' },
   {
     title: 'Lt of a value that is not a number',
-    wanted: podWithAffinity('disk', 'Lt', ['6']),
+    incomingPod: podWithAffinity('disk', 'Lt', ['6']),
     nodes: [ssd],
     want: affinityMismatch,
   },
   {
     title: 'matchFields by name',
-    wanted: podWithAffinity('metadata.name', 'In', ['b'], 'matchFields'),
+    incomingPod: podWithAffinity('metadata.name', 'In', ['b'], 'matchFields'),
     nodes: [node('a'), node('b')],
     want: 'b',
   },
   {
     title: 'matchFields of a node that is not there',
-    wanted: podWithAffinity('metadata.name', 'In', ['x'], 'matchFields'),
+    incomingPod: podWithAffinity('metadata.name', 'In', ['x'], 'matchFields'),
     nodes: [node('a'), node('b')],
     want: noNodesMessage(2, "2 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
   },
   {
     title: 'matchFields of a node that is full: others are not looked at',
-    wanted: {
+    incomingPod: {
       ...podWithAffinity('metadata.name', 'In', ['a'], 'matchFields'),
       spec: { ...podWithAffinity('metadata.name', 'In', ['a'], 'matchFields').spec, ...withRequests('5') },
     },
@@ -354,7 +354,7 @@ const placement: readonly Case[] = [
   },
   {
     title: 'an empty term matches nothing',
-    wanted: pod('p', {
+    incomingPod: pod('p', {
       affinity: {
         nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{}] } },
       },
@@ -364,7 +364,7 @@ const placement: readonly Case[] = [
   },
   {
     title: 'terms are alternatives',
-    wanted: pod('p', {
+    incomingPod: pod('p', {
       affinity: {
         nodeAffinity: {
           requiredDuringSchedulingIgnoredDuringExecution: {
@@ -381,7 +381,7 @@ const placement: readonly Case[] = [
   },
   {
     title: 'in a term everything must hold',
-    wanted: pod('p', {
+    incomingPod: pod('p', {
       affinity: {
         nodeAffinity: {
           requiredDuringSchedulingIgnoredDuringExecution: {
@@ -402,7 +402,7 @@ const placement: readonly Case[] = [
   },
   {
     title: 'nodeSelector and affinity must both hold',
-    wanted: pod('p', {
+    incomingPod: pod('p', {
       nodeSelector: { x: 'y' },
       affinity: podWithAffinity('disk', 'Exists').spec?.affinity ?? {},
     }),
@@ -411,7 +411,7 @@ const placement: readonly Case[] = [
   },
   {
     title: "the profile's added affinity",
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('b')],
     want: noNodesMessage(1, "1 node(s) didn't match scheduler-enforced node affinity"),
     config: `
@@ -427,35 +427,35 @@ profiles:
   },
   {
     title: 'a free host port',
-    wanted: podWithHostPort('p', 80),
+    incomingPod: podWithHostPort('p', 80),
     nodes: [node('a')],
     there: [podWithHostPort('x', 81, { on: 'a' })],
     want: 'a',
   },
   {
     title: 'a taken host port',
-    wanted: podWithHostPort('p', 80),
+    incomingPod: podWithHostPort('p', 80),
     nodes: [node('a')],
     there: [podWithHostPort('x', 80, { on: 'a' })],
     want: portConflict,
   },
   {
     title: 'another protocol',
-    wanted: podWithHostPort('p', 80),
+    incomingPod: podWithHostPort('p', 80),
     nodes: [node('a')],
     there: [podWithHostPort('x', 80, { on: 'a', protocol: 'UDP' })],
     want: 'a',
   },
   {
     title: 'another address',
-    wanted: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
+    incomingPod: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
     there: [podWithHostPort('x', 80, { on: 'a', hostIP: '127.0.0.2' })],
     want: 'a',
   },
   {
     title: '0.0.0.0 conflicts with every address',
-    wanted: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
+    incomingPod: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
     there: [podWithHostPort('x', 80, { on: 'a', hostIP: '0.0.0.0' })],
     want: portConflict,
@@ -463,10 +463,10 @@ profiles:
 ];
 
 const messageCases: readonly Case[] = [
-  { title: 'no nodes', wanted: pod('p'), nodes: [], want: 'no nodes available to schedule pods' },
+  { title: 'no nodes', incomingPod: pod('p'), nodes: [], want: 'no nodes available to schedule pods' },
   {
     title: 'reasons are sorted as text',
-    wanted: pod('p', withRequests('5')),
+    incomingPod: pod('p', withRequests('5')),
     nodes: [node('a'), node('b', { unschedulable: true }), tainted('NoSchedule')].map((candidate, index) => ({
       ...candidate,
       metadata: { ...candidate.metadata, name: `n${index}` },
@@ -478,7 +478,7 @@ const messageCases: readonly Case[] = [
   },
   {
     title: '10 sorts before 2',
-    wanted: pod('p', withRequests('5')),
+    incomingPod: pod('p', withRequests('5')),
     nodes: [
       ...Array.from({ length: 10 }, (_, index) => node(`n${index}`)),
       node('x', { unschedulable: true }),
@@ -488,13 +488,13 @@ const messageCases: readonly Case[] = [
   },
 ];
 
-for (const { title, wanted, nodes, there, want, config } of [...resources, ...placement, ...messageCases]) {
+for (const { title, incomingPod, nodes, there, want, config } of [...resources, ...placement, ...messageCases]) {
   t.test(title, async (t) => {
     const shape = {
       nodes,
       ...(there === undefined ? {} : { pods: there }),
       ...(config === undefined ? {} : { config }),
     };
-    t.equal(outcome(cluster(shape).decide(wanted)), want);
+    t.equal(outcome(cluster(shape).decide(incomingPod)), want);
   });
 }

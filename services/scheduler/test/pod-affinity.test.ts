@@ -36,62 +36,62 @@ const namespaces = listerOf<Namespace>(
 
 const filterCases: readonly (Partial<ClusterOptions> & {
   title: string;
-  wanted: Pod;
+  incomingPod: Pod;
   want: string | readonly string[];
 })[] = [
   {
     title: 'affinity: into the zone of the pod',
-    wanted: pod('p', withAffinity(term('db'))),
+    incomingPod: pod('p', withAffinity(term('db'))),
     pods: [db('b1')],
     want: 'b1',
   },
-  { title: 'affinity: no pod matches', wanted: pod('p', withAffinity(term('db'))), want: affinityMismatch },
+  { title: 'affinity: no pod matches', incomingPod: pod('p', withAffinity(term('db'))), want: affinityMismatch },
   {
     title: 'affinity: the first pod of a group with affinity to itself',
-    wanted: pod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
+    incomingPod: pod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
     want: 'a1',
   },
   {
     title: 'affinity: the second of a group follows the first',
-    wanted: pod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
+    incomingPod: pod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
     pods: [db('b1')],
     want: 'b1',
   },
   {
     title: 'affinity: another namespace does not count',
-    wanted: pod('p', withAffinity(term('db'))),
+    incomingPod: pod('p', withAffinity(term('db'))),
     pods: [db('b1', { namespace: 'prod' })],
     want: affinityMismatch,
   },
   {
     title: 'affinity: a named namespace counts',
-    wanted: pod('p', withAffinity(term('db', { namespaces: ['prod'] }))),
+    incomingPod: pod('p', withAffinity(term('db', { namespaces: ['prod'] }))),
     pods: [db('b1', { namespace: 'prod' })],
     want: 'b1',
   },
   {
     title: 'affinity: namespaces by their labels',
-    wanted: pod('p', withAffinity(term('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
+    incomingPod: pod('p', withAffinity(term('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
     pods: [db('b1', { namespace: 'prod' }), db('a1', { namespace: 'dev' })],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'affinity: an empty namespaceSelector means all',
-    wanted: pod('p', withAffinity(term('db', { namespaceSelector: {} }))),
+    incomingPod: pod('p', withAffinity(term('db', { namespaceSelector: {} }))),
     pods: [db('b1', { namespace: 'dev' })],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'affinity: a node without the label',
-    wanted: pod('p', withAffinity(term('db', { topologyKey: 'rack' }))),
+    incomingPod: pod('p', withAffinity(term('db', { topologyKey: 'rack' }))),
     pods: [db('b1')],
     want: affinityMismatch,
   },
   {
     title: 'affinity: one pod must match all terms',
-    wanted: pod(
+    incomingPod: pod(
       'p',
       withAffinity(term('db'), { ...term('x'), labelSelector: { matchLabels: { tier: 'back' } } }),
     ),
@@ -100,7 +100,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: "affinity: matchLabelKeys requires the pod's own value",
-    wanted: pod('p', {
+    incomingPod: pod('p', {
       labels: { version: '2' },
       ...withAffinity(term('db', { matchLabelKeys: ['version'] })),
     }),
@@ -112,7 +112,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'affinity: mismatchLabelKeys demands another value',
-    wanted: pod('p', {
+    incomingPod: pod('p', {
       labels: { tenant: 'x' },
       ...withAffinity(term('db', { mismatchLabelKeys: ['tenant'] })),
     }),
@@ -124,69 +124,69 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'anti-affinity: out of the zone',
-    wanted: pod('p', withAntiAffinity(term('db'))),
+    incomingPod: pod('p', withAntiAffinity(term('db'))),
     pods: [db('a1')],
     want: 'b1',
   },
   {
     title: 'anti-affinity: by host',
-    wanted: pod('p', withAntiAffinity(term('db', host))),
+    incomingPod: pod('p', withAntiAffinity(term('db', host))),
     pods: [db('a1'), pod('y', { on: 'b1', labels: { app: 'db' } })],
     want: 'a2',
   },
   {
     title: 'anti-affinity: nowhere left',
-    wanted: pod('p', withAntiAffinity(term('db'))),
+    incomingPod: pod('p', withAntiAffinity(term('db'))),
     pods: [db('a1'), pod('y', { on: 'b1', labels: { app: 'db' } })],
     want: noNodesMessage("node(s) didn't match pod anti-affinity rules"),
   },
   {
     title: 'anti-affinity: a node without the label is fine',
-    wanted: pod('p', withAntiAffinity(term('db', { topologyKey: 'rack' }))),
+    incomingPod: pod('p', withAntiAffinity(term('db', { topologyKey: 'rack' }))),
     pods: [db('a1')],
     want: 'b1',
   },
   {
     title: 'anti-affinity: each term applies separately',
-    wanted: pod('p', withAntiAffinity(term('db', host), term('x', host))),
+    incomingPod: pod('p', withAntiAffinity(term('db', host), term('x', host))),
     pods: [db('a1'), pod('y', { on: 'a2', labels: { app: 'x' } })],
     want: 'b1',
   },
   {
     title: 'symmetry: the anti-affinity of an existing pod applies',
-    wanted: pod('p', { labels: { app: 'web' } }),
+    incomingPod: pod('p', { labels: { app: 'web' } }),
     pods: [db('a1', withAntiAffinity(term('web')))],
     want: 'b1',
   },
   {
     title: 'symmetry: everywhere',
-    wanted: pod('p', { labels: { app: 'web' } }),
+    incomingPod: pod('p', { labels: { app: 'web' } }),
     pods: [db('a1', withAntiAffinity(term('web'))), pod('y', { on: 'b1', ...withAntiAffinity(term('web')) })],
     want: noNodesMessage("node(s) didn't satisfy existing pods anti-affinity rules"),
   },
   {
     title: "symmetry: an existing pod's term covers only its own namespace",
-    wanted: pod('p', { labels: { app: 'web' }, namespace: 'prod' }),
+    incomingPod: pod('p', { labels: { app: 'web' }, namespace: 'prod' }),
     pods: [db('a1', withAntiAffinity(term('web')))],
     want: 'b1',
   },
   {
     title: 'symmetry: by the labels of the namespace',
-    wanted: pod('p', { labels: { app: 'web' }, namespace: 'prod' }),
+    incomingPod: pod('p', { labels: { app: 'web' }, namespace: 'prod' }),
     pods: [db('a1', withAntiAffinity(term('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
     listers: { namespaces },
     want: 'b1',
   },
   {
     title: 'reasons of different nodes',
-    wanted: pod('p', { labels: { app: 'web' }, ...withAffinity(term('db')) }),
+    incomingPod: pod('p', { labels: { app: 'web' }, ...withAffinity(term('db')) }),
     pods: [db('a1', withAntiAffinity(term('web')))],
     want: "0/3 nodes are available: 1 node(s) didn't match pod affinity rules, 2 node(s) didn't satisfy existing pods anti-affinity rules.",
   },
 ];
 
-for (const { title, wanted, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcome(cluster({ nodes, ...shape }).decide(wanted)), want));
+for (const { title, incomingPod, want, ...shape } of filterCases) {
+  t.test(title, async (t) => t.equal(outcome(cluster({ nodes, ...shape }).decide(incomingPod)), want));
 }
 
 const weighted = (weight: number, app: string) => [{ weight, podAffinityTerm: term(app) }];
@@ -203,18 +203,18 @@ profiles: [{ pluginConfig: [{ name: InterPodAffinity, args: ${text} }] }]`;
 
 const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
-  wanted: Pod;
+  incomingPod: Pod;
   want: Record<string, number> | undefined;
 })[] = [
   {
     title: 'preferred: the zone with the pod',
-    wanted: pod('p', preferredAffinity(5, 'db')),
+    incomingPod: pod('p', preferredAffinity(5, 'db')),
     pods: [db('a1')],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'preferred: more pods weigh more',
-    wanted: pod('p', preferredAffinity(5, 'db')),
+    incomingPod: pod('p', preferredAffinity(5, 'db')),
     pods: [
       db('a1'),
       pod('x', { on: 'a2', labels: { app: 'db' } }),
@@ -224,47 +224,47 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'preferred anti: away from the pod',
-    wanted: pod('p', preferredAntiAffinity(5, 'db')),
+    incomingPod: pod('p', preferredAntiAffinity(5, 'db')),
     pods: [db('a1')],
     want: { a1: 0, a2: 0, b1: 100 },
   },
-  { title: 'no pod matches', wanted: pod('p', preferredAffinity(5, 'db')), want: undefined },
+  { title: 'no pod matches', incomingPod: pod('p', preferredAffinity(5, 'db')), want: undefined },
   {
     title: 'symmetry: preferred affinity of an existing pod',
-    wanted: pod('p', { labels: { app: 'web' } }),
+    incomingPod: pod('p', { labels: { app: 'web' } }),
     pods: [db('b1', preferredAffinity(3, 'web'))],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'symmetry: preferred anti-affinity of an existing pod',
-    wanted: pod('p', { labels: { app: 'web' } }),
+    incomingPod: pod('p', { labels: { app: 'web' } }),
     pods: [db('b1', preferredAntiAffinity(3, 'web'))],
     want: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'symmetry: required affinity of an existing pod has weight 1',
-    wanted: pod('p', { labels: { app: 'web' } }),
+    incomingPod: pod('p', { labels: { app: 'web' } }),
     pods: [db('b1', withAffinity(term('web')))],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'hardPodAffinityWeight 0',
-    wanted: pod('p', { labels: { app: 'web' } }),
+    incomingPod: pod('p', { labels: { app: 'web' } }),
     pods: [db('b1', withAffinity(term('web')))],
     want: undefined,
     config: configWithArgs('{ hardPodAffinityWeight: 0 }'),
   },
   {
     title: 'ignorePreferredTermsOfExistingPods',
-    wanted: pod('p', { labels: { app: 'web' } }),
+    incomingPod: pod('p', { labels: { app: 'web' } }),
     pods: [db('b1', preferredAffinity(3, 'web'))],
     want: undefined,
     config: configWithArgs('{ ignorePreferredTermsOfExistingPods: true }'),
   },
 ];
 
-for (const { title, wanted, want, ...shape } of scoreCases) {
+for (const { title, incomingPod, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(cluster({ nodes, ...shape }).decide(wanted), 'InterPodAffinity'), want),
+    t.strictSame(scoresOf(cluster({ nodes, ...shape }).decide(incomingPod), 'InterPodAffinity'), want),
   );
 }

@@ -28,9 +28,9 @@ const onlyASchedulable = [
 ];
 
 /** Schedules a pod, and returns the sorted names of the pods that it preempts, joined by commas. */
-async function victimsOf(shape: ClusterOptions, wanted: Pod): Promise<string> {
+async function victimsOf(shape: ClusterOptions, preemptor: Pod): Promise<string> {
   const { decide, preempted } = cluster(shape);
-  decide(wanted);
+  decide(preemptor);
   await settled();
   return preempted
     .map((text) => text.split(' ')[0])
@@ -52,11 +52,11 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
       'x',
     ],
   ];
-  for (const [title, placed, wanted, victims] of cases)
+  for (const [title, placed, preemptor, victims] of cases)
     t.equal(
       await victimsOf(
         { nodes: onlyASchedulable, pods: [pod('x', { on: 'a', ...placed }), ...bystanders] },
-        highPriorityPod(wanted),
+        highPriorityPod(preemptor),
       ),
       victims,
       title,

@@ -30,7 +30,7 @@ interface Case extends Partial<ClusterOptions> {
   readonly title: string;
   readonly nodes: readonly Node[];
   /** The pod to schedule. */
-  readonly wanted?: Pod;
+  readonly preemptor?: Pod;
   readonly node?: string;
   readonly victims?: readonly string[];
   readonly message?: string;
@@ -49,7 +49,7 @@ const cases: readonly Case[] = [
     title: 'only as many as needed, the least important',
     nodes: [a],
     pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'a', { priority: 1 })],
-    wanted: highPriorityPod({ ...withRequests('2') }),
+    preemptor: highPriorityPod({ ...withRequests('2') }),
     node: 'a',
     victims: ['y'],
   },
@@ -67,7 +67,7 @@ const cases: readonly Case[] = [
       lowPriorityPod('old', 'a', { started: '2026-01-01T00:00:00Z' }),
       lowPriorityPod('new', 'a', { started: '2026-02-01T00:00:00Z' }),
     ],
-    wanted: highPriorityPod({ ...withRequests('2') }),
+    preemptor: highPriorityPod({ ...withRequests('2') }),
     node: 'a',
     victims: ['new'],
   },
@@ -81,7 +81,7 @@ const cases: readonly Case[] = [
     title: 'a node that is too small for the pod in any case',
     nodes: [a],
     pods: [lowPriorityPod('x', 'a')],
-    wanted: highPriorityPod({ ...withRequests('5') }),
+    preemptor: highPriorityPod({ ...withRequests('5') }),
     message: `${noNodesMessage(1, 'Insufficient cpu')}${notHelpful(1)}`,
   },
   {
@@ -110,7 +110,7 @@ const cases: readonly Case[] = [
     title: 'preemptionPolicy Never',
     nodes: [a],
     pods: [lowPriorityPod('x', 'a')],
-    wanted: highPriorityPod({ preemptionPolicy: 'Never' }),
+    preemptor: highPriorityPod({ preemptionPolicy: 'Never' }),
     message: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.`,
   },
   {
@@ -150,7 +150,7 @@ const cases: readonly Case[] = [
     nodes: [a],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'a', { priority: 5 })],
     ...budgets(budget('x', 0)),
-    wanted: highPriorityPod({ ...withRequests('2') }),
+    preemptor: highPriorityPod({ ...withRequests('2') }),
     node: 'a',
     victims: ['y'],
   },
@@ -170,7 +170,7 @@ const cases: readonly Case[] = [
       lowPriorityPod('y1', 'b', { priority: 5, ...withRequests('2') }),
       lowPriorityPod('y2', 'b', { priority: 1, ...withRequests('2') }),
     ],
-    wanted: highPriorityPod({ ...withRequests('4') }),
+    preemptor: highPriorityPod({ ...withRequests('4') }),
     node: 'b',
     victims: ['y1', 'y2'],
   },
@@ -182,7 +182,7 @@ const cases: readonly Case[] = [
       lowPriorityPod('x2', 'a', { ...withRequests('2') }),
       lowPriorityPod('y', 'b', { ...withRequests('4') }),
     ],
-    wanted: highPriorityPod({ ...withRequests('4') }),
+    preemptor: highPriorityPod({ ...withRequests('4') }),
     node: 'b',
     victims: ['y'],
   },
@@ -200,7 +200,7 @@ const cases: readonly Case[] = [
     title: 'a host port is made free',
     nodes: [a],
     pods: [pod('x', { on: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] })],
-    wanted: pod('high', {
+    preemptor: pod('high', {
       priority: 1,
       containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }],
     }),
@@ -222,7 +222,7 @@ const cases: readonly Case[] = [
         },
       }),
     ],
-    wanted: pod('high', { priority: 1, labels: { app: 'high' } }),
+    preemptor: pod('high', { priority: 1, labels: { app: 'high' } }),
     node: 'a',
     victims: ['x'],
   },
@@ -230,7 +230,7 @@ const cases: readonly Case[] = [
     title: 'spreading counts without the victims',
     nodes: [a, node('b', { unschedulable: true })],
     pods: [pod('x', { on: 'a', labels: { app: 's' } })],
-    wanted: pod('high', {
+    preemptor: pod('high', {
       priority: 1,
       labels: { app: 's' },
       topologySpreadConstraints: [
@@ -249,7 +249,7 @@ const cases: readonly Case[] = [
 
 for (const {
   title,
-  wanted = highPriorityPod(),
+  preemptor = highPriorityPod(),
   node: expectedNode,
   victims = [],
   message,
@@ -257,7 +257,7 @@ for (const {
 } of cases) {
   t.test(title, async (t) => {
     const testCluster = cluster(shape);
-    const decision = testCluster.decide(wanted);
+    const decision = testCluster.decide(preemptor);
     t.equal(decision.kind, 'unfit');
     if (decision.kind !== 'unfit') return;
     t.equal(decision.nominatedNode === '' ? undefined : decision.nominatedNode, expectedNode);

@@ -214,159 +214,159 @@ const spreadWeb = {
 const web = (namespace = 'default') => pod('w', { on: 'a', labels: { app: 'web' }, namespace });
 const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 
-const hints: readonly { plugin: string; wanted: Pod; event: ClusterEvent; title: string; helps: boolean }[] =
+const hints: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; title: string; helps: boolean }[] =
   [
     {
       plugin: 'NodeResourcesFit',
-      wanted: pod('p', withRequests('2')),
+      pendingPod: pod('p', withRequests('2')),
       event: podDeleted,
       title: 'a pod goes',
       helps: true,
     },
     {
       plugin: 'NodeResourcesFit',
-      wanted: pod('p', withRequests('2')),
+      pendingPod: pod('p', withRequests('2')),
       event: nodeAdded('b'),
       title: 'a large node comes',
       helps: true,
     },
     {
       plugin: 'NodeResourcesFit',
-      wanted: pod('p', withRequests('5')),
+      pendingPod: pod('p', withRequests('5')),
       event: nodeAdded('b'),
       title: 'a small node comes',
       helps: false,
     },
     {
       plugin: 'NodeResourcesFit',
-      wanted: pod('p', withRequests('2')),
+      pendingPod: pod('p', withRequests('2')),
       event: nodeUpdated('Node/UpdateAllocatable', { cpu: '1' }, { cpu: '3' }),
       title: 'a node grows',
       helps: true,
     },
     {
       plugin: 'NodeResourcesFit',
-      wanted: pod('p', withRequests('2')),
+      pendingPod: pod('p', withRequests('2')),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: '' } }),
       title: 'a label changes',
       helps: false,
     },
     {
       plugin: 'TaintToleration',
-      wanted: pod('p'),
+      pendingPod: pod('p'),
       event: nodeUpdated('Node/UpdateTaint', taint, {}),
       title: 'the taint goes',
       helps: true,
     },
     {
       plugin: 'TaintToleration',
-      wanted: pod('p'),
+      pendingPod: pod('p'),
       event: nodeUpdated('Node/UpdateTaint', {}, taint),
       title: 'a taint comes',
       helps: false,
     },
-    { plugin: 'TaintToleration', wanted: pod('p'), event: podDeleted, title: 'a pod goes', helps: false },
+    { plugin: 'TaintToleration', pendingPod: pod('p'), event: podDeleted, title: 'a pod goes', helps: false },
     {
       plugin: 'NodeUnschedulable',
-      wanted: pod('p'),
+      pendingPod: pod('p'),
       event: nodeUpdated('Node/UpdateTaint', { unschedulable: true }, {}),
       title: 'uncordon',
       helps: true,
     },
     {
       plugin: 'NodeUnschedulable',
-      wanted: pod('p'),
+      pendingPod: pod('p'),
       event: nodeAdded('b', { unschedulable: true }),
       title: 'a cordoned node comes',
       helps: false,
     },
     {
       plugin: 'NodeAffinity',
-      wanted: pod('p', { nodeSelector: { x: 'y' } }),
+      pendingPod: pod('p', { nodeSelector: { x: 'y' } }),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'y' } }),
       title: 'the label comes',
       helps: true,
     },
     {
       plugin: 'NodeAffinity',
-      wanted: pod('p', { nodeSelector: { x: 'y' } }),
+      pendingPod: pod('p', { nodeSelector: { x: 'y' } }),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'z' } }),
       title: 'another label comes',
       helps: false,
     },
     {
       plugin: 'NodeAffinity',
-      wanted: pod('p', { nodeSelector: { x: 'y' } }),
+      pendingPod: pod('p', { nodeSelector: { x: 'y' } }),
       event: nodeAdded('b'),
       title: 'a node without the label',
       helps: false,
     },
     {
       plugin: 'InterPodAffinity',
-      wanted: pod('p', nearWeb),
+      pendingPod: pod('p', nearWeb),
       event: { kind: 'AssignedPod/Add', pod: { after: web() } },
       title: 'a pod that matches the affinity is added',
       helps: true,
     },
     {
       plugin: 'InterPodAffinity',
-      wanted: pod('p', nearWeb),
+      pendingPod: pod('p', nearWeb),
       event: { kind: 'AssignedPod/Add', pod: { after: web('other') } },
       title: 'a pod of another namespace is added',
       helps: false,
     },
     {
       plugin: 'InterPodAffinity',
-      wanted: pod('p', antiWeb),
+      pendingPod: pod('p', antiWeb),
       event: { kind: 'AssignedPod/Delete', pod: { before: web() } },
       title: 'a pod that matches the anti-affinity is deleted',
       helps: true,
     },
     {
       plugin: 'InterPodAffinity',
-      wanted: pod('p', antiWeb),
+      pendingPod: pod('p', antiWeb),
       event: podDeleted,
       title: 'an unrelated pod is deleted',
       helps: false,
     },
     {
       plugin: 'InterPodAffinity',
-      wanted: web(),
+      pendingPod: web(),
       event: { kind: 'AssignedPod/Delete', pod: { before: pod('x', { on: 'a', ...antiWeb }) } },
       title: 'a pod with anti-affinity to the waiting pod is deleted',
       helps: true,
     },
     {
       plugin: 'PodTopologySpread',
-      wanted: pod('p', spreadWeb),
+      pendingPod: pod('p', spreadWeb),
       event: { kind: 'AssignedPod/Add', pod: { after: web() } },
       title: 'a pod it counts comes',
       helps: true,
     },
     {
       plugin: 'PodTopologySpread',
-      wanted: pod('p', spreadWeb),
+      pendingPod: pod('p', spreadWeb),
       event: podDeleted,
       title: 'a pod it does not count goes',
       helps: false,
     },
     {
       plugin: 'PodTopologySpread',
-      wanted: pod('p', spreadWeb),
+      pendingPod: pod('p', spreadWeb),
       event: nodeAdded('b'),
       title: 'a domain comes',
       helps: true,
     },
     {
       plugin: 'NodePorts',
-      wanted: pod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
+      pendingPod: pod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
       event: podDeleted,
       title: 'a pod without the port goes',
       helps: false,
     },
     {
       plugin: 'NodePorts',
-      wanted: pod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
+      pendingPod: pod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
       event: {
         kind: 'AssignedPod/Delete',
         pod: {
@@ -381,7 +381,7 @@ const hints: readonly { plugin: string; wanted: Pod; event: ClusterEvent; title:
     },
     {
       plugin: 'VolumeBinding',
-      wanted: pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
+      pendingPod: pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
       event: {
         kind: 'PersistentVolumeClaim/Change',
         object: {
@@ -395,7 +395,7 @@ const hints: readonly { plugin: string; wanted: Pod; event: ClusterEvent; title:
     },
     {
       plugin: 'VolumeBinding',
-      wanted: pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
+      pendingPod: pod('p', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }),
       event: {
         kind: 'PersistentVolumeClaim/Change',
         object: {
@@ -409,10 +409,10 @@ const hints: readonly { plugin: string; wanted: Pod; event: ClusterEvent; title:
     },
   ];
 
-for (const { plugin, wanted, event, title, helps } of hints) {
+for (const { plugin, pendingPod, event, title, helps } of hints) {
   t.test(`hint of ${plugin}: ${title}: ${helps ? 'try again' : 'wait on'}`, async (t) => {
     const { queue, add, refuse } = setUp();
-    add(wanted);
+    add(pendingPod);
     refuse(plugin);
     queue.event(event);
     t.equal(queue.sizes.backoff, helps ? 1 : 0);

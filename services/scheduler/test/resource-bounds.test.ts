@@ -15,12 +15,12 @@ const requesting = (requests: Record<string, string>, on?: string) =>
  * Runs the NodeResourcesFit filter on a node with 10 of each resource, where one bound pod already requests
  * `used`.
  */
-function filterResult(used: Record<string, string>, wanted: Record<string, string>, pods = '2'): string {
+function filterResult(used: Record<string, string>, incomingRequests: Record<string, string>, pods = '2'): string {
   const { cache, snapshot } = cluster({
     nodes: [node('a', { pods, ...tenOfEach })],
     pods: [requesting(used, 'a')],
   });
-  const prepared = resourcesFit().preFilter?.(createPodInfo(requesting(wanted)), snapshot);
+  const prepared = resourcesFit().preFilter?.(createPodInfo(requesting(incomingRequests)), snapshot);
   const target = cache.node('a');
   if (target === undefined || prepared === undefined || 'refused' in prepared) throw new Error('no filter');
   const status = prepared.filter?.filter(target);
@@ -117,13 +117,13 @@ t.test('images of all containers count, with or without a tag', async (t) => {
     names: [name],
     sizeBytes: 1_012 * 2 ** 20,
   }));
-  const wanted = pod('p', {
+  const incomingPod = pod('p', {
     initContainers: [{ name: 'db', image: 'db:1' }],
     containers: [{ name: 'web', image: 'hub:5000/web' }],
   });
   // Half of the nodes have 2,024 MiB: (1012 - 23) / (2000 - 23).
   t.strictSame(
-    scoresOf(cluster({ nodes: [node('a', { images }), node('b')] }).decide(wanted), 'ImageLocality'),
+    scoresOf(cluster({ nodes: [node('a', { images }), node('b')] }).decide(incomingPod), 'ImageLocality'),
     { a: 50, b: 0 },
   );
 });

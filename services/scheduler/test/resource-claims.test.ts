@@ -55,8 +55,8 @@ function clusterWithClaims(...claims: ResourceClaim[]) {
   });
   const { profile, snapshot, nominator, handle, cache } = testCluster;
   const plugin = profile.plugins.reserve.find(({ name }) => name === 'DynamicResources');
-  const reserve = (wanted: Pod) => {
-    const info = createPodInfo(wanted);
+  const reserve = (incomingPod: Pod) => {
+    const info = createPodInfo(incomingPod);
     snapshot.update(cache);
     const decision = schedulePod(
       { profile, snapshot, nominations: nominator, random: handle.random, start: { index: 0 } },
@@ -85,7 +85,7 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     ...templated,
     status: { resourceClaimStatuses: [{ name: 'c', resourceClaimName }] },
   });
-  for (const [wanted, expected, isQueued] of [
+  for (const [incomingPod, expected, isQueued] of [
     [podWithClaims('own', 'own'), /^b$/, true],
     [podWithClaims('near', 'anywhere'), /^b$/, true],
     [generated('own'), /^b$/, true],
@@ -98,8 +98,8 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     [generated('foreign'), /pod is not owner/, false],
     [generated('loose'), /pod is not owner/, false],
   ] as const) {
-    t.match(outcome(decide(wanted)), expected);
-    t.equal(plugin?.preEnqueue?.(createPodInfo(wanted)) === undefined, isQueued);
+    t.match(outcome(decide(incomingPod)), expected);
+    t.equal(plugin?.preEnqueue?.(createPodInfo(incomingPod)) === undefined, isQueued);
   }
 });
 
@@ -140,8 +140,8 @@ t.test('a claim allocated on an unusable node is deallocated, unless another pod
 
 t.test('a pod is tried again if its claim changes, or if another claim frees its devices', async (t) => {
   const table = new HintTable(clusterWithClaims(claim('x')).profile);
-  const helps = (object: ResourceClaim, before?: ResourceClaim, wanted = podWithClaims('x')) =>
-    table.helps('DynamicResources', createPodInfo(wanted), { kind: 'ResourceClaim/Change', object, before });
+  const helps = (object: ResourceClaim, before?: ResourceClaim, incomingPod = podWithClaims('x')) =>
+    table.helps('DynamicResources', createPodInfo(incomingPod), { kind: 'ResourceClaim/Change', object, before });
   const [own, other, busy] = [claim('x'), claim('y'), claim('y', allocatedOn('b'))];
   t.strictSame(
     [helps(own), helps(claim('x', allocatedOn('b')), own), helps(other, busy)],

@@ -2,14 +2,14 @@
 
 import type { Pod } from '@kubelab/api';
 import t from 'tap';
-import { feasibleNodesWanted } from '../src/framework/schedule-pod.js';
+import { feasibleNodesToFind } from '../src/framework/schedule-pod.js';
 import { type ClusterOptions, cluster, container, node, pod, scoresOf, withRequests } from './support.js';
 
 interface Case extends ClusterOptions {
   readonly title: string;
   readonly plugin: string;
   /** The pod to schedule. */
-  readonly wanted: Pod;
+  readonly incomingPod: Pod;
   /** The expected score by node name, or undefined if the plugin skips scoring. */
   readonly want: Record<string, number> | undefined;
 }
@@ -38,14 +38,14 @@ const cases: readonly Case[] = [
   {
     title: 'LeastAllocated: the mean of what is left',
     plugin: fit,
-    wanted: pod('p', withRequests('1', '2Gi')),
+    incomingPod: pod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     want: { a: 75, b: 75 },
   },
   {
     title: 'LeastAllocated: bound pods count',
     plugin: fit,
-    wanted: pod('p', withRequests('1', '2Gi')),
+    incomingPod: pod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
     want: { a: 25, b: 75 },
@@ -54,14 +54,14 @@ const cases: readonly Case[] = [
   {
     title: 'LeastAllocated: a pod that asks for nothing counts as 100m and 200 MiB',
     plugin: fit,
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: twoNodes,
     want: { a: 97, b: 97 },
   },
   {
     title: 'MostAllocated packs',
     plugin: fit,
-    wanted: pod('p', withRequests('1', '2Gi')),
+    incomingPod: pod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
     want: { a: 75, b: 25 },
@@ -70,7 +70,7 @@ const cases: readonly Case[] = [
   {
     title: 'MostAllocated with weights',
     plugin: fit,
-    wanted: pod('p', withRequests('1', '4Gi')),
+    incomingPod: pod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
     want: { a: 31, b: 31 },
     config: strategy(
@@ -80,7 +80,7 @@ const cases: readonly Case[] = [
   {
     title: 'RequestedToCapacityRatio follows its shape',
     plugin: fit,
-    wanted: pod('p', withRequests('1', '2Gi')),
+    incomingPod: pod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
     want: { a: 75, b: 25 },
@@ -91,7 +91,7 @@ const cases: readonly Case[] = [
   {
     title: 'RequestedToCapacityRatio with a falling shape',
     plugin: fit,
-    wanted: pod('p', withRequests('1', '2Gi')),
+    incomingPod: pod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
     want: { a: 25, b: 75 },
@@ -102,7 +102,7 @@ const cases: readonly Case[] = [
   {
     title: 'an extended resource counts for pods that ask for it',
     plugin: fit,
-    wanted: pod('p', { containers: [container({ 'example.com/gpu': '1' })] }),
+    incomingPod: pod('p', { containers: [container({ 'example.com/gpu': '1' })] }),
     nodes: [node('a', { more: { 'example.com/gpu': '2' } }), node('b', { more: { 'example.com/gpu': '4' } })],
     want: { a: 50, b: 25 },
     config: strategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
@@ -110,7 +110,7 @@ const cases: readonly Case[] = [
   {
     title: 'an extended resource does not count for others',
     plugin: fit,
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('a', { more: { 'example.com/gpu': '2' } }), node('b')],
     want: { a: 0, b: 0 },
     config: strategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
@@ -118,7 +118,7 @@ const cases: readonly Case[] = [
   {
     title: 'balance: equal shares',
     plugin: balanced,
-    wanted: pod('p', withRequests('2', '4Gi')),
+    incomingPod: pod('p', withRequests('2', '4Gi')),
     nodes: twoNodes,
     want: { a: 100, b: 100 },
   },
@@ -126,14 +126,14 @@ const cases: readonly Case[] = [
   {
     title: 'balance: unequal shares',
     plugin: balanced,
-    wanted: pod('p', withRequests('3', '2Gi')),
+    incomingPod: pod('p', withRequests('3', '2Gi')),
     nodes: twoNodes,
     want: { a: 75, b: 75 },
   },
   {
     title: 'balance: a pod that evens out',
     plugin: balanced,
-    wanted: pod('p', withRequests('1', '4Gi')),
+    incomingPod: pod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
     pods: [pod('x', { on: 'a', ...withRequests('1') })],
     want: { a: 100, b: 87 },
@@ -141,29 +141,29 @@ const cases: readonly Case[] = [
   {
     title: 'balance: no score for a pod without requests',
     plugin: balanced,
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: twoNodes,
     want: undefined,
   },
   {
     title: 'preferred nodes by weight',
     plugin: 'NodeAffinity',
-    wanted: podPreferring(preferredTerm(2, 'x'), preferredTerm(6, 'y')),
+    incomingPod: podPreferring(preferredTerm(2, 'x'), preferredTerm(6, 'y')),
     nodes: [node('a', { labels: { x: '' } }), node('b', { labels: { x: '', y: '' } }), node('c')],
     want: { a: 25, b: 100, c: 0 },
   },
-  { title: 'nothing preferred', plugin: 'NodeAffinity', wanted: pod('p'), nodes: twoNodes, want: undefined },
+  { title: 'nothing preferred', plugin: 'NodeAffinity', incomingPod: pod('p'), nodes: twoNodes, want: undefined },
   {
     title: 'PreferNoSchedule taints count against a node',
     plugin: 'TaintToleration',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('a', { taints: softTaints('k', 'l') }), node('b', { taints: softTaints('k') }), node('c')],
     want: { a: 0, b: 50, c: 100 },
   },
   {
     title: 'tolerated PreferNoSchedule taints do not count',
     plugin: 'TaintToleration',
-    wanted: pod('p', { tolerations: [{ key: 'k', operator: 'Exists' }] }),
+    incomingPod: pod('p', { tolerations: [{ key: 'k', operator: 'Exists' }] }),
     nodes: [node('a', { taints: softTaints('k') }), node('b', { taints: softTaints('l') })],
     want: { a: 100, b: 0 },
   },
@@ -171,36 +171,36 @@ const cases: readonly Case[] = [
   {
     title: 'images that are there, damped by how few nodes have them',
     plugin: 'ImageLocality',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('a', image(512)), node('b')],
     want: { a: 23, b: 0 },
   },
   {
     title: 'an image that every node has',
     plugin: 'ImageLocality',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('a', image(1000)), node('b', image(1000))],
     want: { a: 100, b: 100 },
   },
   {
     title: 'small images do not matter',
     plugin: 'ImageLocality',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('a', image(20)), node('b', image(20))],
     want: { a: 0, b: 0 },
   },
   {
     title: 'an image that no node has',
     plugin: 'ImageLocality',
-    wanted: pod('p'),
+    incomingPod: pod('p'),
     nodes: [node('a', image(500, 'other:1')), node('b')],
     want: undefined,
   },
 ];
 
-for (const { title, plugin, wanted, want, ...shape } of cases) {
+for (const { title, plugin, incomingPod, want, ...shape } of cases) {
   t.test(`${plugin}: ${title}`, async (t) => {
-    t.strictSame(scoresOf(cluster(shape).decide(wanted), plugin), want);
+    t.strictSame(scoresOf(cluster(shape).decide(incomingPod), plugin), want);
   });
 }
 
@@ -234,7 +234,7 @@ for (const [nodes, percentage, want] of [
   t.test(
     `of ${nodes} nodes ${want} feasible nodes end the search at ${percentage ?? 'the default'} percent`,
     async (t) => {
-      t.equal(feasibleNodesWanted(nodes, percentage), want);
+      t.equal(feasibleNodesToFind(nodes, percentage), want);
     },
   );
 }

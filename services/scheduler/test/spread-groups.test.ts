@@ -56,9 +56,9 @@ t.test("default constraints count the pods that match the pod's Services and its
       replicaSets: listerWith('ReplicaSet', { selector: { matchLabels: app } }),
       replicationControllers: listerWith('ReplicationController', { selector: app }),
     };
-    const wanted = pod('p', { labels: { ...app, ...tier } });
-    wanted.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
-    t.equal(feasibleNodes(cluster({ nodes, pods, config, listers }), wanted), expected, kind);
+    const incomingPod = pod('p', { labels: { ...app, ...tier } });
+    incomingPod.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
+    t.equal(feasibleNodes(cluster({ nodes, pods, config, listers }), incomingPod), expected, kind);
   }
 });
 

@@ -92,7 +92,7 @@ export function listerOf<T extends KubeObject>(objects: readonly T[]): Lister<T>
   const key = ({ metadata }: T) =>
     metadata.namespace === undefined ? metadata.name : `${metadata.namespace}/${metadata.name}`;
   return {
-    get: (wanted) => objects.find((object) => key(object) === wanted),
+    get: (objectKey) => objects.find((object) => key(object) === objectKey),
     list: () => objects,
     inNamespace: (namespace) => objects.filter(({ metadata }) => metadata.namespace === namespace),
   };
@@ -118,7 +118,7 @@ export interface TestCluster {
   readonly handle: Handle;
   /** The requested preemptions, as `victim for preemptor on node`. */
   readonly preempted: string[];
-  decide(wanted: Pod, options?: { readonly dryRun?: boolean }): Decision;
+  decide(incomingPod: Pod, options?: { readonly dryRun?: boolean }): Decision;
 }
 
 export function cluster(shape: ClusterOptions): TestCluster {
@@ -184,10 +184,10 @@ export function cluster(shape: ClusterOptions): TestCluster {
     cache,
     handle,
     preempted,
-    decide: (wanted, options = {}) => {
+    decide: (incomingPod, options = {}) => {
       snapshot.update(cache);
       const context = { profile, snapshot, nominations: nominator, random: handle.random, start, ...options };
-      return schedulePod(context, createPodInfo(wanted));
+      return schedulePod(context, createPodInfo(incomingPod));
     },
   };
 }
@@ -210,8 +210,8 @@ export function scoresOf(decision: Decision, plugin: string): Record<string, num
 }
 
 /** Returns the names of the nodes on which the pod fits, concatenated: 'ab' for nodes a and b. */
-export function feasibleNodes(testCluster: TestCluster, wanted: Pod): string {
-  const decision = testCluster.decide(wanted, { dryRun: true });
+export function feasibleNodes(testCluster: TestCluster, incomingPod: Pod): string {
+  const decision = testCluster.decide(incomingPod, { dryRun: true });
   return decision.kind === 'fits'
     ? decision.feasible
         .map(({ name }) => name)

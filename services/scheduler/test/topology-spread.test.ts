@@ -50,17 +50,17 @@ const inZoneA = {
 };
 const taintedC = node('c1', { labels: { [zone]: 'c' }, taints: [{ key: 'k', effect: 'NoSchedule' }] });
 
-const filterCases: readonly (Partial<ClusterOptions> & { title: string; wanted: Pod; want: string })[] = [
-  { title: 'the emptier zone', wanted: podWithSpread(constraint()), pods: [boundPod('a1')], want: 'b1' },
+const filterCases: readonly (Partial<ClusterOptions> & { title: string; incomingPod: Pod; want: string })[] = [
+  { title: 'the emptier zone', incomingPod: podWithSpread(constraint()), pods: [boundPod('a1')], want: 'b1' },
   {
     title: 'even zones, either of them',
-    wanted: podWithSpread(constraint()),
+    incomingPod: podWithSpread(constraint()),
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'a larger skew is allowed',
-    wanted: podWithSpread(
+    incomingPod: podWithSpread(
       constraint({ maxSkew: 2, topologyKey: zone }),
       constraint({ topologyKey: hostname }),
     ),
@@ -69,68 +69,68 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; wanted: 
   },
   {
     title: 'by host',
-    wanted: podWithSpread(constraint({ topologyKey: hostname })),
+    incomingPod: podWithSpread(constraint({ topologyKey: hostname })),
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'no place keeps the skew',
-    wanted: podWithSpread(constraint()),
+    incomingPod: podWithSpread(constraint()),
     pods: [boundPod('a1')],
     nodes: [nodes[0] ?? node('x'), node('b1', { labels: { [zone]: 'b' }, cpu: '0', pods: '0' })],
     want: "0/2 nodes are available: 1 Too many pods, 1 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'a node without the label',
-    wanted: podWithSpread(constraint({ topologyKey: 'rack' })),
+    incomingPod: podWithSpread(constraint({ topologyKey: 'rack' })),
     want: "0/3 nodes are available: 3 node(s) didn't match pod topology spread constraints (missing required label).",
   },
   {
     title: 'nodes without the label are no domain',
-    wanted: podWithSpread(constraint()),
+    incomingPod: podWithSpread(constraint()),
     nodes: [...nodes, node('c')],
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'pods of other namespaces do not count',
-    wanted: podWithSpread(constraint()),
+    incomingPod: podWithSpread(constraint()),
     pods: [boundPod('b1', { app: 'a' }, { namespace: 'other' })],
     want: 'a1',
   },
   {
     title: 'terminating pods do not count',
-    wanted: podWithSpread(constraint()),
+    incomingPod: podWithSpread(constraint()),
     pods: [boundPod('a1'), boundPod('b1', { app: 'a' }, { deleting: true })],
     want: 'b1',
   },
   {
     title: 'other pods do not count',
-    wanted: podWithSpread(constraint()),
+    incomingPod: podWithSpread(constraint()),
     pods: [boundPod('a1', { app: 'b' }), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'a pod that does not select itself',
-    wanted: { ...podWithSpread(constraint()), metadata: { name: 'p', namespace: 'default', labels: {} } },
+    incomingPod: { ...podWithSpread(constraint()), metadata: { name: 'p', namespace: 'default', labels: {} } },
     pods: [boundPod('a1')],
     want: 'b1',
   },
   {
     title: 'minDomains: too few domains count as an empty one',
-    wanted: podWithSpread(constraint({ minDomains: 3 })),
+    incomingPod: podWithSpread(constraint({ minDomains: 3 })),
     pods: [boundPod('a1'), boundPod('b1')],
     want: skewMessage(3),
   },
   {
     title: 'minDomains: enough domains',
-    wanted: podWithSpread(constraint({ minDomains: 2 })),
+    incomingPod: podWithSpread(constraint({ minDomains: 2 })),
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'nodeAffinityPolicy Honor: domains it may not use do not count',
-    wanted: {
+    incomingPod: {
       ...podWithSpread(constraint()),
       spec: { ...podWithSpread(constraint()).spec, containers: [], ...inZoneA },
     },
@@ -139,7 +139,7 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; wanted: 
   },
   {
     title: 'nodeAffinityPolicy Ignore: domains that the pod may not use count',
-    wanted: {
+    incomingPod: {
       ...podWithSpread(constraint()),
       spec: {
         ...podWithSpread(constraint({ nodeAffinityPolicy: 'Ignore' })).spec,
@@ -152,21 +152,21 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; wanted: 
   },
   {
     title: 'nodeTaintsPolicy Ignore: a tainted domain counts',
-    wanted: podWithSpread(constraint()),
+    incomingPod: podWithSpread(constraint()),
     nodes: [...nodes, taintedC],
     pods: [boundPod('a1'), boundPod('b1')],
     want: "0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'nodeTaintsPolicy Honor: a tainted domain does not count',
-    wanted: podWithSpread(constraint({ nodeTaintsPolicy: 'Honor' })),
+    incomingPod: podWithSpread(constraint({ nodeTaintsPolicy: 'Honor' })),
     nodes: [...nodes, taintedC],
     pods: [boundPod('a1'), boundPod('b1')],
     want: 'a2',
   },
   {
     title: 'matchLabelKeys: only the same revision counts',
-    wanted: {
+    incomingPod: {
       ...podWithSpread(constraint({ matchLabelKeys: ['rev'] })),
       metadata: { name: 'p', namespace: 'default', labels: { app: 'a', rev: '2' } },
     },
@@ -175,14 +175,14 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; wanted: 
   },
   {
     title: 'two constraints must both hold',
-    wanted: podWithSpread(constraint(), constraint({ topologyKey: hostname })),
+    incomingPod: podWithSpread(constraint(), constraint({ topologyKey: hostname })),
     pods: [boundPod('b1')],
     want: 'a1',
   },
 ];
 
-for (const { title, wanted, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcome(cluster({ nodes, ...shape }).decide(wanted)), want));
+for (const { title, incomingPod, want, ...shape } of filterCases) {
+  t.test(title, async (t) => t.equal(outcome(cluster({ nodes, ...shape }).decide(incomingPod)), want));
 }
 
 const soft = (more: Partial<TopologySpreadConstraint> = {}) =>
@@ -211,69 +211,69 @@ const plain = pod('p', { labels: { app: 'a' } });
 
 const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
-  wanted: Pod;
+  incomingPod: Pod;
   want: Record<string, number> | undefined;
 })[] = [
-  { title: 'no pods: equal scores', wanted: podWithSpread(soft()), want: { a1: 100, a2: 100, b1: 100 } },
+  { title: 'no pods: equal scores', incomingPod: podWithSpread(soft()), want: { a1: 100, a2: 100, b1: 100 } },
   // Zone a has two pods, so its raw score is round(2 * ln 4) = 3, and that of zone b is 0. Normalization
   // inverts the order.
   {
     title: 'fewer is better',
-    wanted: podWithSpread(soft()),
+    incomingPod: podWithSpread(soft()),
     pods: [boundPod('a1'), boundPod('a2')],
     want: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'by host',
-    wanted: podWithSpread(soft({ topologyKey: hostname })),
+    incomingPod: podWithSpread(soft({ topologyKey: hostname })),
     pods: [boundPod('a1'), boundPod('a1'), boundPod('a2')],
     want: { a1: 0, a2: 33, b1: 100 },
   },
   {
     title: 'a larger maxSkew reduces the difference',
-    wanted: podWithSpread(soft({ maxSkew: 5 })),
+    incomingPod: podWithSpread(soft({ maxSkew: 5 })),
     pods: [boundPod('a1')],
     want: { a1: 80, a2: 80, b1: 100 },
   },
   {
     title: 'a node without the label gets nothing',
-    wanted: podWithSpread(soft()),
+    incomingPod: podWithSpread(soft()),
     nodes: [...nodes, node('c')],
     pods: [boundPod('a1')],
     want: { a1: 0, a2: 0, b1: 100, c: 0 },
   },
   {
     title: 'defaults: pods of a Service',
-    wanted: plain,
+    incomingPod: plain,
     listers: { services },
     pods: [boundPod('a1')],
     want: { a1: 66, a2: 88, b1: 100 },
   },
   {
     title: 'defaults: pods of a ReplicaSet',
-    wanted: pod('p', { labels: { app: 'a' }, owner: { kind: 'ReplicaSet', name: 'rs' } }),
+    incomingPod: pod('p', { labels: { app: 'a' }, owner: { kind: 'ReplicaSet', name: 'rs' } }),
     listers: { replicaSets },
     pods: [boundPod('a1')],
     want: { a1: 66, a2: 88, b1: 100 },
   },
   {
     title: 'defaults: a cluster without zones is spread over hosts',
-    wanted: plain,
+    incomingPod: plain,
     listers: { services },
     nodes: [node('x'), node('y')],
     pods: [boundPod('x')],
     want: { x: 66, y: 100 },
   },
-  { title: 'defaults: a bare pod', wanted: plain, pods: [boundPod('a1')], want: undefined },
+  { title: 'defaults: a bare pod', incomingPod: plain, pods: [boundPod('a1')], want: undefined },
   {
     title: 'defaults: none when the pod has its own',
-    wanted: podWithSpread(constraint({ maxSkew: 9 })),
+    incomingPod: podWithSpread(constraint({ maxSkew: 9 })),
     listers: { services },
     want: undefined,
   },
   {
     title: 'defaults of the profile',
-    wanted: plain,
+    incomingPod: plain,
     listers: { services },
     pods: [boundPod('a1')],
     want: { a1: 0, a2: 0, b1: 100 },
@@ -283,7 +283,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
   {
     title: 'an empty list of the profile',
-    wanted: plain,
+    incomingPod: plain,
     listers: { services },
     pods: [boundPod('a1')],
     want: undefined,
@@ -291,8 +291,8 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
 ];
 
-for (const { title, wanted, want, ...shape } of scoreCases) {
+for (const { title, incomingPod, want, ...shape } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(cluster({ nodes, ...shape }).decide(wanted), 'PodTopologySpread'), want),
+    t.strictSame(scoresOf(cluster({ nodes, ...shape }).decide(incomingPod), 'PodTopologySpread'), want),
   );
 }

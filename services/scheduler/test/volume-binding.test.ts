@@ -27,8 +27,8 @@ const pvcWithSelectedNode = {
  * 'bound' or the error message.
  */
 function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume[]) {
-  const wanted = podWithPvcs(...claims.map(({ metadata }) => metadata.name));
-  const state = { claims, pods: [wanted], nodes: [...nodes], nowMs: 0, meanwhile: () => {} };
+  const incomingPod = podWithPvcs(...claims.map(({ metadata }) => metadata.name));
+  const state = { claims, pods: [incomingPod], nodes: [...nodes], nowMs: 0, meanwhile: () => {} };
   const writes: string[] = [];
   const { handle, cache } = cluster({
     nodes: state.nodes,
@@ -50,7 +50,7 @@ function reserveNodeA(claims: PersistentVolumeClaim[], volumes: PersistentVolume
     state.meanwhile();
   };
   const plugin = volumeBinding({ bindTimeoutSeconds: 2 }, { ...handle, sleep, now: () => state.nowMs });
-  const info = createPodInfo(wanted);
+  const info = createPodInfo(incomingPod);
   const reserve = (name: string) => {
     const target = cache.node(name);
     return target !== undefined && plugin.reserve?.(info, target) === undefined;

@@ -161,9 +161,9 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
       user('idle', 'a'),
       pod('x', { on: 'a', volumes: [disk('read', true), disk('written', false)] }),
     ];
-    const wanted = [disk('read', true), disk('read', false), disk('written', true), disk('free', false)];
+    const podDisks = [disk('read', true), disk('read', false), disk('written', true), disk('free', false)];
     t.strictSame(
-      wanted.map((first) =>
+      podDisks.map((first) =>
         feasibleNodes(cluster({ nodes, pods }), pod('p', { volumes: [first, disk('own', false)] })),
       ),
       [readers, 'b', 'b', 'ab'],

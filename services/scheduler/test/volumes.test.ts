@@ -23,7 +23,7 @@ import {
 interface Case extends Partial<ClusterOptions> {
   readonly title: string;
   /** The pod to schedule. */
-  readonly wanted: Pod;
+  readonly incomingPod: Pod;
   /** The expected node name or failure message. */
   readonly want: string;
   readonly claims?: readonly PersistentVolumeClaim[];
@@ -34,128 +34,128 @@ interface Case extends Partial<ClusterOptions> {
 const cases: readonly Case[] = [
   {
     title: 'a claim that is not there',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     want: noNodesMessage('persistentvolumeclaim "data" not found'),
   },
   {
     title: 'an ephemeral claim that is not made yet',
-    wanted: pod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
+    incomingPod: pod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
     want: noNodesMessage('waiting for ephemeral volume controller to create the persistentvolumeclaim "p-v"'),
   },
   {
     title: 'a claim that is lost',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data', { volumeName: 'v' }, { status: { phase: 'Lost' } })],
     want: noNodesMessage('persistentvolumeclaim "data" bound to non-existent persistentvolume "v"'),
   },
   {
     title: 'a claim that is being deleted',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data', {}, { metadata: { ...meta('data'), deletionTimestamp: 'now' } })],
     want: noNodesMessage('persistentvolumeclaim "data" is being deleted'),
   },
   {
     title: 'an unbound claim that does not wait for its pod',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data', { storageClassName: 'now' })],
     want: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
     title: 'an unbound claim of no class',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data', { storageClassName: '' })],
     want: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
     title: 'a bound volume determines the node',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     volumes: [volume('v', onHost('b'))],
     want: 'b',
   },
   {
     title: 'a bound volume that no node reaches',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     volumes: [volume('v', onHost('x'))],
     want: noNodesMessage("2 node(s) didn't match PersistentVolume's node affinity"),
   },
   {
     title: 'a bound volume that is not there',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     want: noNodesMessage('persistentvolume "v" not found'),
   },
   {
     title: 'WaitForFirstConsumer: the node with a volume',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data')],
     volumes: [volume('v', onHost('b'))],
     want: 'b',
   },
   {
     title: 'WaitForFirstConsumer: no volume anywhere',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data')],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that is too small',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data', { resources: { requests: { storage: '2Gi' } } })],
     volumes: [volume('v')],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume of another class',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data')],
     volumes: [volume('v', { storageClassName: 'x' })],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume without the access mode',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data', { accessModes: ['ReadWriteMany'] })],
     volumes: [volume('v')],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that is promised to another claim',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data')],
     volumes: [volume('v', { claimRef: { name: 'other', namespace: 'default' } })],
     want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that names the claim',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data')],
     volumes: [volume('v', { ...onHost('b'), claimRef: { name: 'data', namespace: 'default' } })],
     want: 'b',
   },
   {
     title: 'two claims want two volumes',
-    wanted: podWithPvcs('x', 'y'),
+    incomingPod: podWithPvcs('x', 'y'),
     claims: [claim('x'), claim('y')],
     volumes: [volume('v1', onHost('a')), volume('v2', onHost('b')), volume('v3', onHost('b'))],
     want: 'b',
   },
   {
     title: 'a claim that is provisioned fits anywhere',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data', { storageClassName: 'made' })],
     want: 'a',
   },
   {
     title: 'allowedTopologies',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [claim('data', { storageClassName: 'zonal' })],
     want: 'b',
   },
   {
     title: 'a node was selected before',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [
       claim(
         'data',
@@ -167,28 +167,28 @@ const cases: readonly Case[] = [
   },
   {
     title: 'zone labels of a bound volume',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     volumes: [volume('v', {}, { [zone]: 'b' })],
     want: 'b',
   },
   {
     title: 'zone labels that no node has',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     volumes: [volume('v', {}, { [zone]: 'c' })],
     want: noNodesMessage('2 node(s) had no available volume zone'),
   },
   {
     title: 'several zones in one label',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     volumes: [volume('v', {}, { [zone]: 'b__c' })],
     want: 'b',
   },
   {
     title: 'ReadWriteOncePod in use',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v', { accessModes: ['ReadWriteOncePod'] })],
     volumes: [volume('v')],
     pods: [user('x', 'a', 'data')],
@@ -198,7 +198,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'ReadWriteOnce may be shared',
-    wanted: podWithPvcs('data'),
+    incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     volumes: [volume('v', onHost('a'))],
     pods: [user('x', 'a', 'data')],
@@ -206,13 +206,13 @@ const cases: readonly Case[] = [
   },
   {
     title: 'a disk that cannot be shared',
-    wanted: pod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] }),
+    incomingPod: pod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] }),
     pods: [pod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] })],
     want: 'b',
   },
   {
     title: 'a disk that both only read',
-    wanted: pod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
+    incomingPod: pod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
     nodes: nodes.slice(0, 1),
     pods: [
       pod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
@@ -221,7 +221,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'a node at its volume limit is rejected',
-    wanted: podWithPvcs('y'),
+    incomingPod: podWithPvcs('y'),
     claims: [boundPvc('x', 'v1'), boundPvc('y', 'v2')],
     volumes: [volume('v1', csi('1')), volume('v2', csi('2'))],
     csiNodes: [csiNode('a', 1), csiNode('b', 1)],
@@ -230,7 +230,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'a volume attached already counts once',
-    wanted: podWithPvcs('x'),
+    incomingPod: podWithPvcs('x'),
     nodes: nodes.slice(0, 1),
     claims: [boundPvc('x', 'v1')],
     volumes: [volume('v1', csi('1'))],
@@ -240,7 +240,7 @@ const cases: readonly Case[] = [
   },
   {
     title: 'all nodes are at their volume limit',
-    wanted: podWithPvcs('y'),
+    incomingPod: podWithPvcs('y'),
     claims: [boundPvc('y', 'v2')],
     volumes: [volume('v2', csi('2'))],
     csiNodes: [csiNode('a', 0), csiNode('b', 0)],
@@ -259,10 +259,10 @@ const listers = ({
   storageClasses,
 });
 
-for (const { title, wanted, want, claims = [], volumes = [], csiNodes = [], ...shape } of cases) {
+for (const { title, incomingPod, want, claims = [], volumes = [], csiNodes = [], ...shape } of cases) {
   t.test(title, async (t) => {
     const testCluster = cluster({ nodes, ...shape, listers: listers({ claims, volumes, csiNodes }) });
-    t.equal(outcome(testCluster.decide(wanted)), want);
+    t.equal(outcome(testCluster.decide(incomingPod)), want);
   });
 }
 

@@ -53,17 +53,17 @@ function activePodsOf(history: History, uid: string | undefined): Pod[] {
 function checkDeployments(history: History): string[] {
   return history.list<Deployment>('Deployment').flatMap(({ metadata, spec, status }) => {
     const sets = history.list<ReplicaSet>('ReplicaSet').filter((set) => ownerOf(set) === metadata.uid);
-    const wanted = spec?.replicas ?? 1;
+    const desiredReplicas = spec?.replicas ?? 1;
     const active = sets.flatMap((set) => activePodsOf(history, set.metadata.uid));
     // The simulated user starts a rollout by changing the `roll` annotation of the pod template.
     const updated = active.filter(
       (pod) => pod.metadata.annotations?.roll === spec?.template?.metadata?.annotations?.roll,
     );
     const name = `Deployment ${metadata.name}`;
-    if (active.length !== wanted || updated.length !== wanted)
-      return `${name} has ${active.length} pods, ${updated.length} of its template, not ${wanted}`;
+    if (active.length !== desiredReplicas || updated.length !== desiredReplicas)
+      return `${name} has ${active.length} pods, ${updated.length} of its template, not ${desiredReplicas}`;
     const { observedGeneration, readyReplicas = 0, updatedReplicas = 0, replicas = 0 } = status ?? {};
-    const countsMatch = [readyReplicas, updatedReplicas, replicas].every((count) => count === wanted);
+    const countsMatch = [readyReplicas, updatedReplicas, replicas].every((count) => count === desiredReplicas);
     return countsMatch && observedGeneration === metadata.generation
       ? []
       : `the status of ${name} is not up to date`;
@@ -72,15 +72,15 @@ function checkDeployments(history: History): string[] {
 
 function checkStatefulSets(history: History): string[] {
   return history.list<StatefulSet>('StatefulSet').flatMap(({ metadata, spec, status }) => {
-    const wanted = Array.from({ length: spec?.replicas ?? 1 }, (_, ordinal) => `${metadata.name}-${ordinal}`);
+    const expectedNames = Array.from({ length: spec?.replicas ?? 1 }, (_, ordinal) => `${metadata.name}-${ordinal}`);
     const active = activePodsOf(history, metadata.uid);
     const podNames = active.map((pod) => pod.metadata.name).sort();
-    if (podNames.join() !== wanted.join()) return `StatefulSet ${metadata.name} has [${podNames}], not [${wanted}]`;
+    if (podNames.join() !== expectedNames.join()) return `StatefulSet ${metadata.name} has [${podNames}], not [${expectedNames}]`;
     const roll = spec?.template?.metadata?.annotations?.roll;
     const old = active.filter((pod) => pod.metadata.annotations?.roll !== roll);
     if (old.length > 0) return `StatefulSet ${metadata.name} has ${old.length} pods of an older template`;
     const { readyReplicas = 0, observedGeneration } = status ?? {};
-    const isUpToDate = readyReplicas === wanted.length && observedGeneration === metadata.generation;
+    const isUpToDate = readyReplicas === expectedNames.length && observedGeneration === metadata.generation;
     return isUpToDate ? [] : `the status of StatefulSet ${metadata.name} is not up to date`;
   });
 }
@@ -117,13 +117,13 @@ function checkPods(history: History, machines: ReadonlyMap<string, Machine>): st
   const running = [...machines].flatMap(([name, machine]) =>
     machine.running().map(({ uid }) => `${uid} on ${name}`),
   );
-  const wanted = all
+  const expectedContainers = all
     .filter((pod) => !isTerminal(pod))
     .map(({ metadata, spec }) => `${metadata.uid} on ${spec?.nodeName}`);
-  const differ = [...running].sort().join() !== [...wanted].sort().join();
+  const differ = [...running].sort().join() !== [...expectedContainers].sort().join();
   return [
     ...unready.map(({ metadata }) => `pod ${metadata.name} is not ready`),
-    ...(differ ? [`${running.length} containers run, which are not those of the ${wanted.length} pods`] : []),
+    ...(differ ? [`${running.length} containers run, which are not those of the ${expectedContainers.length} pods`] : []),
   ];
 }
 
@@ -131,7 +131,7 @@ function checkServices(history: History): string[] {
   return history.list<Service>('Service').flatMap(({ metadata, spec }) => {
     const { selector } = spec ?? {};
     if (selector === undefined || Object.keys(selector).length === 0) return [];
-    const wanted = history
+    const readyPodUids = history
       .list<Pod>('Pod')
       .filter(
         (pod) =>
@@ -151,10 +151,10 @@ function checkServices(history: History): string[] {
       .flatMap(({ subsets = [] }) => (subsets ?? []).flatMap(({ addresses = [] }) => addresses ?? []))
       .map(({ targetRef }) => targetRef?.uid ?? '');
     return [
-      ...(slices.sort().join() === wanted
+      ...(slices.sort().join() === readyPodUids
         ? []
         : [`EndpointSlices of ${metadata.name} are not its ready pods`]),
-      ...(endpointUids.sort().join() === wanted
+      ...(endpointUids.sort().join() === readyPodUids
         ? []
         : [`Endpoints of ${metadata.name} are not its ready pods`]),
     ];

@@ -42,14 +42,14 @@ export async function distributeKeys(
   const folderOf = (name: string) => `${identities}/${name}`;
   const syncVolume = async (name: string) => {
     const folder = folderOf(name);
-    const wanted = files.get(name);
-    if (wanted === undefined) return instanceNamed(name) && emptyVolume(world, folder, name);
+    const requiredFiles = files.get(name);
+    if (requiredFiles === undefined) return instanceNamed(name) && emptyVolume(world, folder, name);
     const phase = topology.own?.[name]?.phase;
     if (phase === undefined)
       await Promise.all([disk.remove(eraseFile(folder)), disk.remove(heldFile(folder))]);
     if (phase === 'joining' && !(await disk.exists(`${folder}/${name}.crt`)))
       await prepareNewInstance(world, folder, name);
-    await copyKeys(world, wanted, { from: pki, to: folder });
+    await copyKeys(world, requiredFiles, { from: pki, to: folder });
   };
   await Promise.all(mounted.map(syncVolume));
   const mountedInstances = instancesOf(topology).filter(({ name }) => mounted.includes(name));

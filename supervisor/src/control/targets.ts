@@ -10,13 +10,13 @@ export function resolveTargets(
   name: string,
   components: readonly Pick<ComponentStatus, 'name' | 'kind' | 'role'>[],
 ): string[] {
-  const wanted = roleOf(name);
-  if (wanted === undefined)
+  const roleSelector = roleOf(name);
+  if (roleSelector === undefined)
     return components
       .filter((component) => component.name === name || component.kind === name)
       .map((component) => component.name);
   // A former leader may not have noticed the change yet, so several instances can report the role. The action
   // must affect only one instance.
-  const holder = components.find(({ kind, role }) => kind === wanted.kind && role === wanted.role);
+  const holder = components.find(({ kind, role }) => kind === roleSelector.kind && role === roleSelector.role);
   return holder === undefined ? [] : [holder.name];
 }

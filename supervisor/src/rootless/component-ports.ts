@@ -32,13 +32,13 @@ export class ComponentPorts {
   }
 
   follow(cluster: ClusterOptions): void {
-    const wanted = componentAddresses(cluster);
+    const desiredAddresses = componentAddresses(cluster);
     for (const [port, close] of this.#requested) {
-      if (wanted.some((address) => address.port === port)) continue;
+      if (desiredAddresses.some((address) => address.port === port)) continue;
       close?.();
       this.#requested.delete(port);
     }
-    for (const address of wanted.filter(({ port }) => !this.#requested.has(port))) {
+    for (const address of desiredAddresses.filter(({ port }) => !this.#requested.has(port))) {
       this.#requested.set(address.port, undefined);
       this.#publish(address);
     }

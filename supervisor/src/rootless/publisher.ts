@@ -28,7 +28,7 @@ export interface PublisherOptions {
 export class ServicePublisher {
   readonly #options: PublisherOptions;
   readonly #services: Informer<Service>;
-  readonly #wanted = new Map<string, PublishedAddress>();
+  readonly #desiredAddresses = new Map<string, PublishedAddress>();
   /** For each requested address, a function that closes its socket. Undefined until the socket arrives. */
   readonly #requested = new Map<string, (() => void) | undefined>();
   /** For each wanted address, the error code that an event has reported. */
@@ -46,7 +46,7 @@ export class ServicePublisher {
 
   published(address: PublishedAddress, close: () => void): void {
     const key = keyOf(address);
-    if (this.#wanted.has(key)) this.#requested.set(key, close);
+    if (this.#desiredAddresses.has(key)) this.#requested.set(key, close);
     else {
       close();
       this.#requested.delete(key);
@@ -69,16 +69,16 @@ export class ServicePublisher {
   }
 
   #update(): void {
-    const wanted = this.#services.list().flatMap(publishedAddresses);
-    this.#wanted.clear();
-    for (const address of wanted) this.#wanted.set(keyOf(address), address);
-    for (const key of this.#reported.keys()) if (!this.#wanted.has(key)) this.#reported.delete(key);
+    const addresses = this.#services.list().flatMap(publishedAddresses);
+    this.#desiredAddresses.clear();
+    for (const address of addresses) this.#desiredAddresses.set(keyOf(address), address);
+    for (const key of this.#reported.keys()) if (!this.#desiredAddresses.has(key)) this.#reported.delete(key);
     for (const [key, close] of this.#requested) {
-      if (this.#wanted.has(key) || close === undefined) continue;
+      if (this.#desiredAddresses.has(key) || close === undefined) continue;
       close();
       this.#requested.delete(key);
     }
-    for (const [key, address] of this.#wanted) {
+    for (const [key, address] of this.#desiredAddresses) {
       if (this.#requested.has(key)) continue;
       this.#requested.set(key, undefined);
       this.#options.publish(address);

@@ -88,9 +88,9 @@ export class User {
 
   /** Gives the dashboard a stream that a replay has opened. Returns undefined if there is none. */
   attach({ component, method, head }: OpenStream, reader: Replier): number | undefined {
-    const wanted = JSON.stringify({ component, method, head });
+    const requestJson = JSON.stringify({ component, method, head });
     for (const [id, stream] of this.#streams) {
-      if (stream.reader !== undefined || JSON.stringify(stream.about) !== wanted) continue;
+      if (stream.reader !== undefined || JSON.stringify(stream.about) !== requestJson) continue;
       stream.reader = reader;
       for (const reply of stream.replies) reader(reply);
       return id;

@@ -18,8 +18,8 @@ export class LocalPorts {
    * Listens until the task ends, and returns the port. Port 0 selects a free port. An earlier listener on the
    * same port is stopped, because tutorials assume that the user has stopped it in its own terminal.
    */
-  listen({ signal }: Task, wanted: number, listener: Listener): number {
-    const port = wanted || Math.max(firstFreePort, ...this.#listeners.keys()) + 1;
+  listen({ signal }: Task, requestedPort: number, listener: Listener): number {
+    const port = requestedPort || Math.max(firstFreePort, ...this.#listeners.keys()) + 1;
     this.#listeners.get(port)?.stop();
     this.#listeners.set(port, listener);
     onAbort(signal, () => this.#listeners.get(port) === listener && this.#listeners.delete(port));

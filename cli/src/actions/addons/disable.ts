@@ -24,8 +24,8 @@ export async function disable(
         `${title} to be deleted`,
         removeAll(host, client, { dataDirectory, name, objects, timeoutMs }),
       );
-    const wanted = await readAddonObjects(host.world.disk, host.root, name);
-    const present = (await fetchExisting(client, wanted)).filter((object) => belongsTo(name, object));
+    const addonObjects = await readAddonObjects(host.world.disk, host.root, name);
+    const present = (await fetchExisting(client, addonObjects)).filter((object) => belongsTo(name, object));
     await remove(`the objects of ${name}`, present.toReversed());
     const { items: crds } = await client.for(crdKind).list({ labelSelector: `${addonLabel}=${name}` });
     // Keeps CRDs that are in use, because deleting a CRD also deletes all its objects.

@@ -33,19 +33,19 @@ export async function enable(
   await withApi(host, dataDirectory, async (client, inContainers) => {
     const refusal = whyNoImages((await client.for<Node>(nodeKind).list()).items, inContainers);
     if (refusal !== undefined) throw new UsageError(refusal);
-    const wanted = await readAddonObjects(host.world.disk, host.root, name);
-    const conflicting = (await fetchExisting(client, wanted)).find((object) => !belongsTo(name, object));
+    const addonObjects = await readAddonObjects(host.world.disk, host.root, name);
+    const conflicting = (await fetchExisting(client, addonObjects)).find((object) => !belongsTo(name, object));
     if (conflicting !== undefined)
       throw new UsageError(
         `${titleOf(conflicting)} already exists and is not part of the add-on. Delete it, or label it ${addonLabel}=${name}`,
       );
     const crds = usesGatewayApi ? await loadMissingCrds(host, client, options.definitions) : [];
-    const objects = [...crds.map((crd) => withAddonLabel(crd, name)), ...wanted];
+    const objects = [...crds.map((crd) => withAddonLabel(crd, name)), ...addonObjects];
     await withAddonLock(host, dataDirectory, () => apply(host, client, objects));
     if (ranWith === undefined) host.terminal.progress(`note: the ${name} add-on is untested`);
     if (!options.wait)
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);
-    await untilReady(host, client, { name, wanted, timeoutMs: options.timeout });
+    await untilReady(host, client, { name, addonObjects, timeoutMs: options.timeout });
     host.terminal.print(`${name} is ready: ${await urlOrHint(host, client, name, inContainers)}`);
     host.terminal.print(firstStep);
   });

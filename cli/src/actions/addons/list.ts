@@ -31,13 +31,13 @@ export function list(host: CommandHost, dataDirectory: string, output: 'table' |
 
 async function describe({ world, root }: CommandHost, client: Client, name: AddonName) {
   const { description, ranWith = null } = catalogue[name];
-  const wanted = await readAddonObjects(world.disk, root, name);
-  const present = (await fetchExisting(client, wanted)).filter((object) => belongsTo(name, object));
-  const containers = wanted.filter(isWorkload).flatMap(({ spec }) => spec?.template.spec?.containers ?? []);
+  const addonObjects = await readAddonObjects(world.disk, root, name);
+  const present = (await fetchExisting(client, addonObjects)).filter((object) => belongsTo(name, object));
+  const containers = addonObjects.filter(isWorkload).flatMap(({ spec }) => spec?.template.spec?.containers ?? []);
   return {
     name,
     description,
-    ...stateOf({ wanted, present, pods: await podsOf(client, name) }),
+    ...stateOf({ addonObjects, present, pods: await podsOf(client, name) }),
     images: containers.map(({ image }) => image),
     everRun: ranWith !== null,
     ranWith,

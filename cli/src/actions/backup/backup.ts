@@ -69,10 +69,10 @@ async function save(
   const { world, terminal } = host;
   const { member, revision, ...snapshot } = await openSnapshot(source, options.member);
   const all = await listVolumes(source, { member, revision });
-  const wanted = options.volumes ? all : [];
+  const volumesToSave = options.volumes ? all : [];
   const saver = new VolumeSaver({
     nodes: namesIn(known.cluster, 'kubelet'),
-    respondingNodes: wanted.length === 0 ? [] : await respondingNodes(source),
+    respondingNodes: volumesToSave.length === 0 ? [] : await respondingNodes(source),
     isFolderShared: known.cluster.containers !== true,
     read: (node, head) => calls.download(node, volumeMethods.read, head),
     present: () => listVolumes(source, { member: options.member, revision: 0 }),
@@ -83,7 +83,7 @@ async function save(
   const gaps = () => saver.gaps.all();
   const bytes = await writeAtomically(
     path,
-    writeArchive({ manifest, snapshot, volumes: saver.entries(wanted), gaps }),
+    writeArchive({ manifest, snapshot, volumes: saver.entries(volumesToSave), gaps }),
   );
   for (const note of saver.notes.all()) terminal.progress(`note: ${note}`);
   for (const gap of gaps()) terminal.progress(`warning: ${gap}`);

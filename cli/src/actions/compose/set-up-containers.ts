@@ -116,13 +116,13 @@ async function versionOf(
   dataDirectory: string,
   options: ContainerOptions,
 ) {
-  const wanted = readVersion(versionVariable, env[versionVariable]);
+  const requestedVersion = readVersion(versionVariable, env[versionVariable]);
   const before = await readCluster(world, dataDirectory);
   // Applies no default version here: with Docker Swarm, the volumes may hold an older cluster although this
   // folder is new, and Compose files of kubelab 0.12 and earlier do not pass a version.
-  if (before === undefined && (options.anyAddress || env[versionVariable] === undefined)) return wanted;
+  if (before === undefined && (options.anyAddress || env[versionVariable] === undefined)) return requestedVersion;
   const deletion = options.anyAddress ? "'s volumes and folder" : " with 'docker compose down --volumes'";
-  return chooseVersion(wanted, before, {
+  return chooseVersion(requestedVersion, before, {
     remedy: `Unset ${versionVariable}, or delete the cluster${deletion}`,
     printNote: (line) => terminal.print(line),
   });

@@ -61,8 +61,8 @@ export async function applyFlags(
   { only, report }: FailoverFlags,
 ): Promise<FailoverTest> {
   const caseNames: readonly string[] = [...new Set(test.cases.flatMap(({ name, id }) => [name, id]))];
-  const wanted = only?.split(',') ?? caseNames;
-  const unknown = wanted.find((name) => !caseNames.includes(name));
+  const selectedNames = only?.split(',') ?? caseNames;
+  const unknown = selectedNames.find((name) => !caseNames.includes(name));
   if (unknown !== undefined)
     throw new UsageError(
       `--only: this test has no '${unknown}'; it has ${caseNames.join(', ')}`,
@@ -71,7 +71,7 @@ export async function applyFlags(
   if (report !== undefined) await host.world.disk.makeDirectory(host.resolvePath(report));
   return {
     ...test,
-    cases: test.cases.filter(({ name, id }) => wanted.includes(name) || wanted.includes(id)),
+    cases: test.cases.filter(({ name, id }) => selectedNames.includes(name) || selectedNames.includes(id)),
   };
 }
 

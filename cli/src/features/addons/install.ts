@@ -52,19 +52,19 @@ export function apply(host: CommandHost, client: Client, objects: readonly KubeO
 export async function untilReady(
   host: CommandHost,
   client: Client,
-  addon: { readonly name: AddonName; readonly wanted: readonly KubeObject[]; readonly timeoutMs: number },
+  addon: { readonly name: AddonName; readonly addonObjects: readonly KubeObject[]; readonly timeoutMs: number },
 ): Promise<void> {
   const { name, timeoutMs } = addon;
   const { clock } = host.world;
   // Polls only the workloads. The other objects were just applied, and custom kinds are slow to look up.
-  const wanted = addon.wanted.filter(({ apiVersion }) => apiVersion === 'apps/v1');
+  const addonObjects = addon.addonObjects.filter(({ apiVersion }) => apiVersion === 'apps/v1');
   const reportFromMs = clock.monotonicMs() + reportAfterMs;
   const reported = new Set<string>();
   let reasons: readonly string[] = [];
   const isReady = await pollUntil(host, timeoutMs, async () => {
     const state = stateOf({
-      wanted,
-      present: await fetchExisting(client, wanted),
+      addonObjects,
+      present: await fetchExisting(client, addonObjects),
       pods: await podsOf(client, name),
     });
     if (state.state === 'disabled') throw new UsageError(`${name} was disabled while it was starting`);

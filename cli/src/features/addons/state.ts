@@ -28,14 +28,14 @@ export interface AddonState {
 
 /** Compares the objects of an add-on's manifest with its objects and pods in the cluster. */
 export function stateOf(cluster: {
-  readonly wanted: readonly KubeObject[];
+  readonly addonObjects: readonly KubeObject[];
   readonly present: readonly KubeObject[];
   readonly pods: readonly Pod[];
 }): AddonState {
-  const { wanted, present, pods } = cluster;
+  const { addonObjects, present, pods } = cluster;
   if (present.length === 0) return { state: 'disabled', reasons: [] };
   const titles = new Set(present.map(titleOf));
-  const missing = wanted.map(titleOf).filter((title) => !titles.has(title));
+  const missing = addonObjects.map(titleOf).filter((title) => !titles.has(title));
   const reasons = [
     ...missing.map((title) => `${title} is missing`),
     ...present.filter(isWorkload).flatMap((workload) => whyNotReady(workload, pods)),

@@ -100,9 +100,9 @@ export class RunningClusterDriver implements RestoreDriver {
     };
   }
 
-  volumes(wanted: string | undefined): ReturnType<RestoreDriver['volumes']> {
+  volumes(requestedNode: string | undefined): ReturnType<RestoreDriver['volumes']> {
     const calls = this.#calls;
-    const node = wanted ?? this.#nodes[0] ?? '';
+    const node = requestedNode ?? this.#nodes[0] ?? '';
     return {
       stage: async (volume, entries) =>
         Number(propertiesOf(await calls.upload(node, volumeMethods.stage, { volume }, entries)).notOwned),

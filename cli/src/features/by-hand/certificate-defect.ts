@@ -11,10 +11,10 @@ export type PkiFiles = ReadonlyMap<string, string>;
  */
 export function certificateDefect(
   files: PkiFiles,
-  wanted: CertificateRequest & { readonly sharedKeys?: readonly string[] | undefined },
+  request: CertificateRequest & { readonly sharedKeys?: readonly string[] | undefined },
   nowMs: number,
 ): string | undefined {
-  const { name, commonName, sharedKeys = [] } = wanted;
+  const { name, commonName, sharedKeys = [] } = request;
   const missing = ['ca.crt', `${name}.crt`, `${name}.key`, ...sharedKeys].find((file) => !files.has(file));
   if (missing !== undefined) return `pki/${missing} is missing`;
   const authority = tryParse(() => new X509Certificate(files.get('ca.crt') ?? ''));
@@ -27,7 +27,7 @@ export function certificateDefect(
   const identity = identityOf(certificate.toString());
   if (identity.commonName !== commonName)
     return `pki/${name}.crt is for the user ${identity.commonName} instead of ${commonName}`;
-  const group = wanted.organizations.find((needed) => !identity.organizations.includes(needed));
+  const group = request.organizations.find((needed) => !identity.organizations.includes(needed));
   if (group !== undefined) return `pki/${name}.crt lacks the group ${group}`;
   if (certificate.checkHost(name) === undefined) return `pki/${name}.crt is not valid for the host ${name}`;
   const key = tryParse(() => createPrivateKey(files.get(`${name}.key`) ?? ''));

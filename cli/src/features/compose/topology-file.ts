@@ -52,8 +52,8 @@ export function topologyFile(file: FileTopology, cluster: Instances, before: Top
   const founders = asInitialInstances(cluster);
   const topology = topologyOfFile({ ...founders, nodePorts: file.nodePorts });
   const base = new Map(componentServices(topologyOfFile(file)).map((service) => [service.name, service]));
-  const wanted = componentServices(topology);
-  const active = wanted.map(({ name }) => name);
+  const desiredServices = componentServices(topology);
+  const active = desiredServices.map(({ name }) => name);
   const allNames = [...new Set([...base.keys(), ...before.active, ...before.removed, ...active])].sort();
   const removed = allNames.filter((name) => !active.includes(name));
   // Compose recreates the supervisor's container when its mounts change. Volumes of removed instances stay
@@ -67,7 +67,7 @@ export function topologyFile(file: FileTopology, cluster: Instances, before: Top
       fields: { environment: { [changedTopologyVariable]: topologyText(founders) }, volumes },
     },
     { name: 'supervisor', fields: { volumes } },
-    ...wanted.flatMap((service) => differenceOf(service, base.get(service.name))),
+    ...desiredServices.flatMap((service) => differenceOf(service, base.get(service.name))),
     ...removed.map((name) => removedService(name, base.has(name))),
   ];
   return `${head}
@@ -83,12 +83,12 @@ ${servicesText(services)}${volumesText(['state', ...volumeNames(services)])}`;
  * Returns what the topology file must add to the compose file's service, `base`. Only the command and the
  * volumes can differ, when an instance was added again with another size or program.
  */
-function differenceOf(wanted: ComposeService, base: ComposeService | undefined): ComposeService[] {
-  if (base === undefined) return [wanted];
-  const { command, volumes } = wanted.fields;
+function differenceOf(desiredService: ComposeService, base: ComposeService | undefined): ComposeService[] {
+  if (base === undefined) return [desiredService];
+  const { command, volumes } = desiredService.fields;
   return String(command) === String(base.fields.command)
     ? []
-    : [{ name: wanted.name, fields: { command, volumes } }];
+    : [{ name: desiredService.name, fields: { command, volumes } }];
 }
 
 function removedService(name: string, isInBaseFile: boolean): ComposeService {

@@ -35,9 +35,9 @@ export function readPlugins(flags: GoFlags<ApiserverFlag>, warn: Warn): Map<stri
     if (enabled.includes(name) && disabled.includes(name))
       throw new UsageError(`the admission plugin ${name} is both enabled and disabled`, 2);
   }
-  const wanted = only.length > 0 ? only : [...onByDefault, ...enabled];
-  for (const name of wanted)
+  const requestedPlugins = only.length > 0 ? only : [...onByDefault, ...enabled];
+  for (const name of requestedPlugins)
     if (missingInKubelab.includes(name)) warn(`the admission plugin ${name} has no effect in kubelab`);
-  const plugins = new Map(available.map((name) => [name, wanted.includes(name) && !disabled.includes(name)]));
+  const plugins = new Map(available.map((name) => [name, requestedPlugins.includes(name) && !disabled.includes(name)]));
   return plugins.set('DenyPrivileged', !flags.boolean('allow-privileged', false));
 }

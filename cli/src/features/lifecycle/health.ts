@@ -101,16 +101,16 @@ export function healthOf(
   { ready, components }: { readonly ready: boolean; readonly components: readonly Component[] },
   responds: boolean,
 ): Health {
-  const ofKind = (wanted: Component['kind']) => components.filter(({ kind }) => kind === wanted);
+  const ofKind = (wantedKind: Component['kind']) => components.filter(({ kind }) => kind === wantedKind);
   const notServing = (reason: string): Health => ({
     health: 'notServing',
     text: `is not serving: ${reason}`,
   });
   const { voters, absent, needed, isLost } = quorumOf(components);
   if (!responds && isLost) {
-    const commands = Object.entries({ stopped: 'start', paused: 'resume' }).flatMap(([wanted, verb]) => {
+    const commands = Object.entries({ stopped: 'start', paused: 'resume' }).flatMap(([wantedState, verb]) => {
       const names = absent
-        .filter(({ state, needsDocker }) => state === wanted && needsDocker === undefined)
+        .filter(({ state, needsDocker }) => state === wantedState && needsDocker === undefined)
         .map(({ name }) => name);
       return names.length === 0 ? [] : [`; 'kubelab ${verb} ${names.join(' ')}'`];
     });

@@ -55,8 +55,8 @@ export async function detectContainerSupport(
   );
 }
 
-function adviceFor(wanted: OciRuntimeName | undefined, installed: readonly OciRuntimeName[]): string {
-  if (wanted !== undefined) return 'omit --oci-runtime to try the other runtimes';
+function adviceFor(requestedRuntime: OciRuntimeName | undefined, installed: readonly OciRuntimeName[]): string {
+  if (requestedRuntime !== undefined) return 'omit --oci-runtime to try the other runtimes';
   const disk = 'try a directory on another disk with --data DIR';
   return installed.length === 1 ? `${ociRuntimeAdvice}, or ${disk}` : `${disk}, or update crun and runc`;
 }

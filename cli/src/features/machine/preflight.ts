@@ -119,11 +119,11 @@ export async function requireFreePorts(
   cluster: ClusterOptions,
   composeRuns: () => Promise<boolean>,
 ): Promise<void> {
-  const wanted = [
+  const requiredPorts = [
     ...components(cluster).flatMap((spec) => spec.ports.map((port) => ({ port, name: spec.name }))),
     { port: ports(cluster.port).supervisor.port, name: 'the supervisor' },
   ];
-  for (const { port, name } of wanted) {
+  for (const { port, name } of requiredPorts) {
     if (!(await isPortInUse({ host: '127.0.0.1', port }))) continue;
     const remedy = (await composeRuns())
       ? "The Docker Compose cluster is running; stop it with 'docker compose stop'"

@@ -51,10 +51,10 @@ export function parseClusterConfig(text: string, folder: string): ClusterConfig 
 }
 
 export function parseClusterNode(root: YamlNode, folder: string): ClusterConfig {
-  for (const [name, wanted] of Object.entries(header)) {
+  for (const [name, expectedValue] of Object.entries(header)) {
     const given = root.is === 'map' ? root.fields.get(name)?.node : undefined;
-    if (given !== undefined && textOf(given, name) !== wanted)
-      throw errorAt(given, `${name} must be ${wanted}; this file is for another program`);
+    if (given !== undefined && textOf(given, name) !== expectedValue)
+      throw errorAt(given, `${name} must be ${expectedValue}; this file is for another program`);
   }
   const known = [...scalableKinds.map(({ field }) => field), 'without', ...optionFields];
   const fields = fieldsOf(root, 'the cluster', [...Object.keys(header), ...known]);

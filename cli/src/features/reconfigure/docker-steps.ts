@@ -225,9 +225,9 @@ export class DockerSteps {
     const now = serviceNames(topologyOfFile({ ...this.#file, ...pickInstances(cluster) }));
     const { start, remove } = (await readPendingWork(world, machineCopy)) ?? noPendingWork;
     // Skips leaving instances: the user may be removing an instance whose container failed to start.
-    const wanted = start.filter((name) => !isLeaving(cluster, name));
+    const pendingStarts = start.filter((name) => !isLeaving(cluster, name));
     const pending = withDifference(
-      { start: [...wanted, ...toStart(cluster)], remove },
+      { start: [...pendingStarts, ...toStart(cluster)], remove },
       { before: before.active, now },
     );
     await this.#writePendingWork(pending);

@@ -26,8 +26,8 @@ export function withConfig<T extends TopologyOptions>(cluster: T, config: Cluste
     .filter((kind) => !scalableKinds.some((scaling) => scaling.kind === kind))
     .reduce(withKind, cluster);
   for (const { kind } of scalableKinds) {
-    const wanted = config.instances[kind] ?? instanceNumbers(defaults, kind).map(() => ({}));
-    next = withInstances(next, kind, { wanted, hasRun });
+    const desiredInstances = config.instances[kind] ?? instanceNumbers(defaults, kind).map(() => ({}));
+    next = withInstances(next, kind, { desiredInstances, hasRun });
   }
   return withoutKinds(next, config.without);
 }
@@ -35,17 +35,17 @@ export function withConfig<T extends TopologyOptions>(cluster: T, config: Cluste
 function withInstances<T extends TopologyOptions>(
   cluster: T,
   kind: string,
-  { wanted, hasRun }: { readonly wanted: readonly InstanceSettings[]; readonly hasRun: boolean },
+  { desiredInstances, hasRun }: { readonly desiredInstances: readonly InstanceSettings[]; readonly hasRun: boolean },
 ): T {
   const before = hasRun ? instanceNumbers(cluster, kind) : [];
-  const numbers = resizedNumbers(cluster, kind, wanted.length).sort((a, b) => a - b);
+  const numbers = resizedNumbers(cluster, kind, desiredInstances.length).sort((a, b) => a - b);
   const hasState = kind === 'etcd-raft' || kind === 'kubelet';
   const leaving = hasState ? before.filter((number) => !numbers.includes(number)) : [];
   const instanceName = (number: number) => nameOf(descriptionOf(kind), number);
   let next = withNumbers(cluster, kind, [...numbers, ...leaving]);
   for (const number of leaving) next = withPhase(next, instanceName(number), 'leaving');
   for (const [index, number] of numbers.entries()) {
-    const [old = {}, settings = {}] = [cluster.own?.[instanceName(number)], wanted[index]];
+    const [old = {}, settings = {}] = [cluster.own?.[instanceName(number)], desiredInstances[index]];
     const joins =
       kind === 'kubelet'
         ? [old, settings].some(({ labels, taints }) => labels !== undefined || taints !== undefined)

@@ -29,20 +29,20 @@ export function readVersion(source: string, text = ''): KubernetesVersion | unde
  * get a new cluster instead.
  */
 export function chooseVersion(
-  wanted: KubernetesVersion | undefined,
+  requestedVersion: KubernetesVersion | undefined,
   before: Versioned | undefined,
   { remedy, printNote }: { readonly remedy: string; readonly printNote: (line: string) => void },
 ): KubernetesVersion | undefined {
-  if (before === undefined) return wanted ?? newestVersion;
-  if (wanted === undefined) return before.kubernetesVersion;
+  if (before === undefined) return requestedVersion ?? newestVersion;
+  if (requestedVersion === undefined) return before.kubernetesVersion;
   const stored = minorOf(before);
-  const reason = downgradeReason({ stored, wanted: wanted.minor });
+  const reason = downgradeReason({ stored, wanted: requestedVersion.minor });
   if (reason !== undefined) throw new UsageError(`${reason}. ${remedy}`);
-  if (wanted.minor > stored) printNote(`note: upgrading Kubernetes from 1.${stored} to 1.${wanted.minor}`);
+  if (requestedVersion.minor > stored) printNote(`note: upgrading Kubernetes from 1.${stored} to 1.${requestedVersion.minor}`);
   // A cluster created with lenient API validation never switches to strict validation, because its stored pod
   // templates must still be able to create pods.
-  const isStrict = wanted.isStrict && before.kubernetesVersion?.isStrict === true;
-  if (wanted.isStrict && !isStrict)
+  const isStrict = requestedVersion.isStrict && before.kubernetesVersion?.isStrict === true;
+  if (requestedVersion.isStrict && !isStrict)
     printNote('note: this cluster keeps lenient validation; strict validation needs a new cluster');
-  return { ...wanted, isStrict };
+  return { ...requestedVersion, isStrict };
 }

@@ -52,22 +52,22 @@ export function compare(references: readonly Checkpoint[], actual: Checkpoint): 
 function compareCounts(expected: readonly State[], actual: State, object: string): Difference[] {
   for (const name of countNames) {
     const counts = expected.map((state) => state.counts(object)[name]);
-    const [wanted, actualCount] = [counts[0] ?? 0, actual.counts(object)[name]];
-    if (!isConstant(counts) || actualCount === wanted) continue;
-    return [{ in: name, object, path: '', text: `${object} ${countText(name, { wanted, actualCount })}` }];
+    const [expectedCount, actualCount] = [counts[0] ?? 0, actual.counts(object)[name]];
+    if (!isConstant(counts) || actualCount === expectedCount) continue;
+    return [{ in: name, object, path: '', text: `${object} ${countText(name, { expectedCount, actualCount })}` }];
   }
   return [];
 }
 
 function countText(
   name: (typeof countNames)[number],
-  { wanted, actualCount }: { wanted: number; actualCount: number },
+  { expectedCount, actualCount }: { expectedCount: number; actualCount: number },
 ): string {
   const times = (count: number) => (count === 1 ? 'once' : `${count} times`);
   if (name === 'existence' && actualCount === 0) return 'is missing';
-  if (name === 'existence' && wanted === 0) return 'exists only with faults';
+  if (name === 'existence' && expectedCount === 0) return 'exists only with faults';
   const verb = { existence: 'exists', creations: 'was created', deletions: 'was deleted' }[name];
-  return `${verb} ${times(actualCount)} instead of ${times(wanted)}`;
+  return `${verb} ${times(actualCount)} instead of ${times(expectedCount)}`;
 }
 
 function compareFields(expected: readonly State[], actual: State, object: string): Difference[] {

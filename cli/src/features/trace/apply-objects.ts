@@ -45,10 +45,10 @@ export async function targetOf(
   defaultNamespace: string,
 ): Promise<Target> {
   const [version = '', group = ''] = (object.apiVersion ?? '').split('/').reverse();
-  const wanted = { group, version, kind: object.kind ?? '' };
-  const isWanted = (kind: KindInfo) =>
-    kind.group === group && kind.version === version && kind.kind === wanted.kind;
-  const kind = findKind(wanted) ?? (await findCustomKind(client, isWanted));
+  const requestedKind = { group, version, kind: object.kind ?? '' };
+  const isRequestedKind = (kind: KindInfo) =>
+    kind.group === group && kind.version === version && kind.kind === requestedKind.kind;
+  const kind = findKind(requestedKind) ?? (await findCustomKind(client, isRequestedKind));
   if (kind === undefined)
     throw new UsageError(
       `no kind ${object.kind} of ${object.apiVersion} is known; apply its CustomResourceDefinition first`,
@@ -151,7 +151,7 @@ async function isServed(
  */
 export function isReady(object: KubeObject): boolean {
   const { kind, metadata, spec, status } = object;
-  const wanted = isObject(spec) ? spec : {};
+  const specFields = isObject(spec) ? spec : {};
   const seen = isObject(status) ? status : {};
   const number = (value: unknown, fallback: number) => (typeof value === 'number' ? value : fallback);
   const observed = number(seen.observedGeneration, 0) >= (metadata.generation ?? 0);
@@ -161,7 +161,7 @@ export function isReady(object: KubeObject): boolean {
     case 'DaemonSet':
       return rolloutStage(object) === 'complete';
     case 'ReplicaSet':
-      return observed && number(seen.readyReplicas, 0) >= number(wanted.replicas, 1);
+      return observed && number(seen.readyReplicas, 0) >= number(specFields.replicas, 1);
     case 'Pod': {
       const conditions = Array.isArray(seen.conditions) ? seen.conditions : [];
       return conditions.some(

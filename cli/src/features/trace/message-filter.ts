@@ -59,18 +59,18 @@ export function hidesRoutine({ all, kind, about }: Pick<TraceFilter, 'all' | 'ki
  */
 const otherSenders = ['client', 'kubectl', 'supervisor'];
 
-/** Throws if `wanted` cannot name a sender or receiver. Pods and their clients are named by address. */
+/** Throws if `requestedName` cannot name a sender or receiver. Pods and their clients are named by address. */
 export function requireKnown(
-  wanted: string | undefined,
+  requestedName: string | undefined,
   components: readonly { readonly name: string }[],
 ): void {
-  if (wanted === undefined || /^kubelab|[.:/]/.test(wanted)) return;
+  if (requestedName === undefined || /^kubelab|[.:/]/.test(requestedName)) return;
   const names = components.map(({ name }) => name);
   const kinds = [...new Set(names.map((name) => name.replace(/-\d+$/, '')))];
-  if ([...names, ...kinds, ...otherSenders].includes(wanted)) return;
+  if ([...names, ...kinds, ...otherSenders].includes(requestedName)) return;
   const known = [...kinds, ...otherSenders].join(', ');
   throw new UsageError(
-    `unknown component '${wanted}'. Choose from: ${known}; add a number for one instance, such as etcd-raft-0`,
+    `unknown component '${requestedName}'. Choose from: ${known}; add a number for one instance, such as etcd-raft-0`,
     2,
   );
 }

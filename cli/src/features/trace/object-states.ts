@@ -162,8 +162,8 @@ async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[
   const reported = [...links];
   await insert(current, links.findLastIndex(({ revision }) => revision < (current?.modRevision ?? 0)) + 1);
   for (const [index, link] of [...reported.entries()].reverse()) {
-    const isWanted = index > 0 ? !follows(link, reported[index - 1]) : !kept.hasOlder;
-    if (isWanted && typeof link.previous === 'number' && link.previous > 0)
+    const hasGapBefore = index > 0 ? !follows(link, reported[index - 1]) : !kept.hasOlder;
+    if (hasGapBefore && typeof link.previous === 'number' && link.previous > 0)
       await insert(await store.read(link.previous), links.indexOf(link));
   }
   return links;

@@ -10,15 +10,15 @@ import type { PodState, Session } from '../../contract.js';
 export async function reach(
   session: Session,
   target: string,
-  wanted: Readonly<Record<string, number | string>>,
+  expectedStatus: Readonly<Record<string, number | string>>,
 ): Promise<void> {
-  await session.until(`${target} has ${JSON.stringify(wanted)}`, async () => {
+  await session.until(`${target} has ${JSON.stringify(expectedStatus)}`, async () => {
     const object = await session.get(target);
     if (object === undefined) return false;
     const { metadata, status } = object;
     if (!isObject(status) || (status.observedGeneration ?? metadata.generation) !== metadata.generation)
       return false;
-    return Object.entries(wanted).every(([field, value]) => (status[field] ?? 0) === value);
+    return Object.entries(expectedStatus).every(([field, value]) => (status[field] ?? 0) === value);
   });
   await session.settle();
 }
@@ -32,8 +32,8 @@ export function condition(session: Session, target: string, typeOrReason: string
   );
 }
 
-export function count(session: Session, resource: string, wanted: number): Promise<void> {
-  return session.until(`${wanted} ${resource}`, async () => (await session.list(resource)).length === wanted);
+export function count(session: Session, resource: string, expectedCount: number): Promise<void> {
+  return session.until(`${expectedCount} ${resource}`, async () => (await session.list(resource)).length === expectedCount);
 }
 
 export async function setSpec(session: Session, target: string, spec: object): Promise<void> {

@@ -20,9 +20,9 @@ export class TypeBindings {
   /**
    * Whether each actual type is assignable to its expected type. Type parameters are bound only on success.
    */
-  assign(given: readonly Type[], wanted: readonly Type[]): boolean {
+  assign(given: readonly Type[], expected: readonly Type[]): boolean {
     const before = new Map(this.#bindings);
-    const isAssignable = this.#areAssignable(given, wanted);
+    const isAssignable = this.#areAssignable(given, expected);
     if (!isAssignable) this.#bindings = before;
     return isAssignable;
   }
@@ -41,26 +41,26 @@ export class TypeBindings {
     return type.kind === 'param' ? this.#bindings.get(type.name) : undefined;
   }
 
-  #areAssignable(given: readonly Type[], wanted: readonly Type[]): boolean {
+  #areAssignable(given: readonly Type[], expected: readonly Type[]): boolean {
     return (
-      given.length === wanted.length &&
-      given.every((type, at) => this.#isAssignable(type, wanted[at] ?? types.error))
+      given.length === expected.length &&
+      given.every((type, at) => this.#isAssignable(type, expected[at] ?? types.error))
     );
   }
 
-  #isAssignable(given: Type, wanted: Type): boolean {
-    if (wanted.kind === 'param') {
-      const hadType = this.#find(wanted) !== undefined;
-      if (this.#substitute(given, wanted)) return true;
+  #isAssignable(given: Type, expected: Type): boolean {
+    if (expected.kind === 'param') {
+      const hadType = this.#find(expected) !== undefined;
+      if (this.#substitute(given, expected)) return true;
       if (hadType) return false;
     }
-    if (given.kind === 'param') return this.#substitute(wanted, given);
-    if (wildcards.has(given.kind) || wildcards.has(wanted.kind)) return true;
-    if (given.kind === 'null') return isNullable(wanted);
-    if (wanted.kind === 'null') return isNullable(given);
-    if (given.kind !== wanted.kind) return false;
+    if (given.kind === 'param') return this.#substitute(expected, given);
+    if (wildcards.has(given.kind) || wildcards.has(expected.kind)) return true;
+    if (given.kind === 'null') return isNullable(expected);
+    if (expected.kind === 'null') return isNullable(given);
+    if (given.kind !== expected.kind) return false;
     if (given.kind === 'type') return true;
-    return given.name === wanted.name && this.#areAssignable(given.params, wanted.params);
+    return given.name === expected.name && this.#areAssignable(given.params, expected.params);
   }
 
   /**

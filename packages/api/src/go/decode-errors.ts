@@ -41,15 +41,15 @@ export class MismatchError extends Error {
   readonly #type: FieldType;
   readonly #given: string;
   readonly #path: string[] = [];
-  #wanted: string;
+  #expectedType: string;
   #struct = '';
 
   constructor(type: FieldType, value: unknown) {
     super('a value has the wrong type');
     this.#type = type;
-    this.#wanted = goTypeName(type).replace(/^v1\.(Micro)?Time$/, 'string');
+    this.#expectedType = goTypeName(type).replace(/^v1\.(Micro)?Time$/, 'string');
     this.#given =
-      typeof value === 'number' && this.#wanted.startsWith('int') ? `number ${value}` : jsonTypeOf(value);
+      typeof value === 'number' && this.#expectedType.startsWith('int') ? `number ${value}` : jsonTypeOf(value);
   }
 
   addField(typeName: string, field: Field): void {
@@ -59,14 +59,14 @@ export class MismatchError extends Error {
       ?.split(' ')
       .find((text) => text.startsWith(`${field.name}=`));
     const named = entry?.slice(field.name.length + 1);
-    if (field.type.is === this.#type.is) this.#wanted = named ?? this.#wanted;
+    if (field.type.is === this.#type.is) this.#expectedType = named ?? this.#expectedType;
     else if ('of' in field.type && field.type.of.is === this.#type.is)
-      this.#wanted = named?.split(']')[1] || this.#wanted;
+      this.#expectedType = named?.split(']')[1] || this.#expectedType;
   }
 
   get text(): string {
     const place = this.#struct === '' ? 'value' : `struct field ${this.#struct}.${this.#path.join('.')}`;
-    return `json: cannot unmarshal ${this.#given} into Go ${place} of type ${this.#wanted}`;
+    return `json: cannot unmarshal ${this.#given} into Go ${place} of type ${this.#expectedType}`;
   }
 }
 

@@ -93,7 +93,7 @@ export function abandonedFields(
 ): FieldSet {
   const { kind } = context;
   const kindOf = ({ apiVersion }: VersionedSet) => otherVersion(kind, apiVersion) ?? kind;
-  const noOwners = { owned: emptySet, wanted: emptySet };
+  const noOwners = { owned: emptySet, intentFields: emptySet };
   let from = kindOf(last);
   const [first = merged] = convertObjects(context, [merged], { from: kind, to: from });
   let remaining = deepClone(first);
@@ -141,7 +141,7 @@ function reducedTo({ schema }: KindInfo, object: KubeObject, retained: FieldSet)
   const copy = deepClone(object);
   removePaths(schema, copy, difference(fieldsOf(schema, object), retained), {
     owned: retained,
-    wanted: emptySet,
+    intentFields: emptySet,
   });
   return copy;
 }

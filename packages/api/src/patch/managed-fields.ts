@@ -150,7 +150,7 @@ export function applyIntent(
   const { kind, sent } = context;
   const repeated = repeatedItem(kind.schema, intent);
   if (repeated !== undefined) throw untypedIntentError(kind, intent, repeated);
-  const wanted = fieldsOf(kind.schema, intent, 'applied');
+  const intentFields = fieldsOf(kind.schema, intent, 'applied');
   const start: KubeObject =
     live === undefined
       ? { apiVersion: intent.apiVersion, kind: intent.kind, metadata: { name: intent.metadata.name } }
@@ -184,7 +184,7 @@ export function applyIntent(
     );
   }
   const abandoned =
-    mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others, wanted });
+    mine === undefined ? emptySet : removeAbandoned(context, result, { mine, others, wanted: intentFields });
   if (context.manager === kubectlManager) updateLastApplied(result, sent ?? intent);
   const removed = isEmpty(abandoned) ? emptySet : compareObjects(kind.schema, start, result).removed;
   const remainingEntries = conflicts.map(({ entry, set }) => {
@@ -196,7 +196,7 @@ export function applyIntent(
     live !== undefined && isEmpty(changed) && sameContent(start, result)
       ? (mine?.time ?? '')
       : timestamp(context.nowMs);
-  const set = sent === undefined ? wanted : fieldsOf(kind.schema, sent, 'applied');
+  const set = sent === undefined ? intentFields : fieldsOf(kind.schema, sent, 'applied');
   writeEntries(result, [...remainingEntries, { time, set, ...entryIdentity(context, 'Apply') }]);
   return result;
 }
@@ -208,7 +208,7 @@ function removeAbandoned(
   {
     mine,
     others,
-    wanted,
+    wanted: intentFields,
   }: { readonly mine: Entry; readonly others: readonly Entry[]; readonly wanted: FieldSet },
 ): FieldSet {
   const { kind } = context;
@@ -217,15 +217,15 @@ function removeAbandoned(
     ({ apiVersion }) => otherVersion(kind, apiVersion) !== undefined,
   );
   const abandoned = hasMixedVersions
-    ? abandonedFields(context, merged, mine, [...others, { apiVersion: groupVersionOf(kind), set: wanted }])
-    : others.reduce((rest, { set }) => difference(rest, set), difference(mine.set, wanted));
+    ? abandonedFields(context, merged, mine, [...others, { apiVersion: groupVersionOf(kind), set: intentFields }])
+    : others.reduce((rest, { set }) => difference(rest, set), difference(mine.set, intentFields));
   if (isEmpty(abandoned)) return abandoned;
   // Entries of other versions use other paths, so every field that is not abandoned counts as owned.
   const owned = hasMixedVersions ? difference(fieldsOf(kind.schema, merged), abandoned) : ownedBy(others);
   const applied = ownedBy(others.filter(({ operation }) => operation === 'Apply'));
   removePaths(kind.schema, merged, abandoned, {
     owned,
-    wanted,
+    intentFields,
     applied,
     isCustom: kind.custom !== undefined,
   });

@@ -8,7 +8,7 @@ interface RemovalOptions {
   /** The fields that other managers own. */
   readonly owned: FieldSet;
   /** The fields that the current apply sets. */
-  readonly wanted: FieldSet;
+  readonly intentFields: FieldSet;
   /** The subset of `owned` that managers own through an apply, not an update. Defaults to the whole set. */
   readonly applied?: FieldSet;
   /** In a custom resource, an owned field that loses its last member becomes null. */
@@ -26,15 +26,15 @@ export function removePaths(
   typeName: string,
   object: JsonObject,
   abandoned: FieldSet,
-  { owned, wanted, applied = owned, isCustom = false }: RemovalOptions,
+  { owned, intentFields, applied = owned, isCustom = false }: RemovalOptions,
 ): void {
   const root: FieldType = { is: 'object', name: typeName };
-  const retained = union(owned, wanted);
+  const retained = union(owned, intentFields);
   const isKept = (outer: readonly string[]) => subtree(retained, outer) !== undefined;
   const removal: Removal = { typeName, known: new Map(), sizes: new Map(), isKept, isCustom };
   for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
-    const isApplied = (subtree(applied, path) ?? subtree(wanted, path)) !== undefined;
+    const isApplied = (subtree(applied, path) ?? subtree(intentFields, path)) !== undefined;
     const shouldKeep = isKept(path) ? isApplied || !isMapEntry(root, path) : isKeyOfRetained(owned, path);
     if (isItem || !shouldKeep) removePath(removal, object, path);
   }

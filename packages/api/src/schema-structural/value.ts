@@ -85,12 +85,12 @@ const goFormats: Readonly<Record<string, string>> = {
   object: '',
 };
 
-function typeInvalid(path: string, wanted: string, given: string): FieldError {
+function typeInvalid(path: string, expected: string, given: string): FieldError {
   const quoted = JSON.stringify(given);
   return {
     reason: 'FieldValueTypeInvalid',
     field: displayPath(path),
-    message: `Invalid value: ${quoted}: ${path} in body must be of type ${wanted}: ${quoted}`,
+    message: `Invalid value: ${quoted}: ${path} in body must be of type ${expected}: ${quoted}`,
   };
 }
 

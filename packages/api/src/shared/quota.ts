@@ -211,19 +211,19 @@ function pvcUsage({ metadata, spec, status }: PersistentVolumeClaim): Resources 
 /** Whether a quota applies to an object. All of its scopes must match. */
 export function matchesQuotaScopes(quota: ResourceQuota, kind: KindInfo, object: KubeObject): boolean {
   const { scopes = [], scopeSelector } = quota.spec ?? {};
-  const wanted: ScopedResourceSelectorRequirement[] = [
+  const requirements: ScopedResourceSelectorRequirement[] = [
     ...scopes.map((scopeName) => ({ scopeName, operator: 'Exists' })),
     ...(scopeSelector?.matchExpressions ?? []),
   ];
-  if (wanted.length === 0) return true;
+  if (requirements.length === 0) return true;
   if (qualifiedResource(kind) === 'persistentvolumeclaims')
-    return wanted.every(
+    return requirements.every(
       (scope) =>
         scope.scopeName === 'VolumeAttributesClass' && selectsClass(scope, attributesClassesOf(object)),
     );
   if (kind.group !== '' || kind.resource !== 'pods') return false;
   const { spec } = object as Pod;
-  return spec !== undefined && wanted.every((requirement) => podInScope(requirement, spec));
+  return spec !== undefined && requirements.every((requirement) => podInScope(requirement, spec));
 }
 
 /** Returns the fields by which an update can move an object from one quota's scope to another's. */

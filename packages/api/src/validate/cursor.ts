@@ -267,8 +267,8 @@ export class Cursor<T> {
     this.mustEqual(old, detail);
   }
 
-  mustEqual(wanted: unknown, detail: string): void {
-    if (!deepEqual(this.value, wanted)) this.invalid(detail);
+  mustEqual(expected: unknown, detail: string): void {
+    if (!deepEqual(this.value, expected)) this.invalid(detail);
   }
 }
 

@@ -9,23 +9,23 @@ export interface ConditionLike {
 }
 
 /**
- * Returns a copy of the status conditions with `wanted` added or updated. The condition's lastTransitionTime
+ * Returns a copy of the status conditions with `newCondition` added or updated. The condition's lastTransitionTime
  * changes only if its status changes.
  */
 export function withCondition<T extends ConditionLike>(
   conditions: readonly T[] | undefined,
-  wanted: T,
+  newCondition: T,
   nowMs: number,
 ): T[] {
-  const existing = (conditions ?? []).find((condition) => condition.type === wanted.type);
+  const existing = (conditions ?? []).find((condition) => condition.type === newCondition.type);
   const lastTransitionTime =
-    existing?.status === wanted.status
+    existing?.status === newCondition.status
       ? (existing?.lastTransitionTime ?? timestamp(nowMs))
       : timestamp(nowMs);
-  const next = { ...existing, ...wanted, lastTransitionTime };
+  const next = { ...existing, ...newCondition, lastTransitionTime };
   return existing === undefined
     ? [...(conditions ?? []), next]
-    : (conditions ?? []).map((condition) => (condition.type === wanted.type ? next : condition));
+    : (conditions ?? []).map((condition) => (condition.type === newCondition.type ? next : condition));
 }
 
 /**
@@ -34,12 +34,12 @@ export function withCondition<T extends ConditionLike>(
  */
 export function conditionPatch<T extends ConditionLike>(
   existing: readonly T[] | undefined,
-  wanted: T,
+  newCondition: T,
   nowMs: number,
 ) {
-  const all = withCondition(existing, wanted, nowMs);
+  const all = withCondition(existing, newCondition, nowMs);
   return {
-    conditions: all.filter(({ type }) => type === wanted.type),
+    conditions: all.filter(({ type }) => type === newCondition.type),
     '$setElementOrder/conditions': all.map(({ type }) => ({ type })),
   };
 }

@@ -42,7 +42,7 @@ t.test('operations on field sets give the same results as on sets of paths', asy
     const [left, right] = [randomMembers(int), randomMembers(int)];
     const [a, b] = [setOf(left), setOf(right)];
     const [inA, inB] = [uniqueSortedPaths(left), uniqueSortedPaths(right)];
-    const wanted = {
+    const expected = {
       itself: inA,
       union: [...new Set([...inA, ...inB])].sort(),
       difference: inA.filter((path) => !inB.includes(path)),
@@ -54,7 +54,7 @@ t.test('operations on field sets give the same results as on sets of paths', asy
       difference: members(difference(a, b)),
       intersection: members(intersection(a, b)),
     };
-    if (JSON.stringify(actual) !== JSON.stringify(wanted)) t.strictSame(actual, wanted, `seed ${seed}`);
+    if (JSON.stringify(actual) !== JSON.stringify(expected)) t.strictSame(actual, expected, `seed ${seed}`);
   }
 });
 

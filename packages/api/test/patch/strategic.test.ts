@@ -200,10 +200,10 @@ t.test('for an invalid value, the error names the problem', async (t) => {
     [{ containers: [{ $patch: 'delete' }] }, /does not contain declared merge key: name/],
   ];
   const target = { spec: { containers: named('a') } };
-  for (const [spec, wanted] of rows) {
+  for (const [spec, expectedError] of rows) {
     const text = patchError({ spec }, target);
     t.match(text, /^400 |^500 .* declared merge key/, JSON.stringify(spec));
-    t.match(text, wanted);
+    t.match(text, expectedError);
   }
 });
 

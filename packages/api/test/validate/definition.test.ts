@@ -166,9 +166,9 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
       ['spec.versions[0].deprecationWarning: Invalid value: "x": can only be set for deprecated versions'],
     ],
   ];
-  for (const [description, crd, wanted] of cases) t.match(validationErrors(crd), wanted, description);
-  for (const [description, crd, wanted] of cases)
-    t.equal(validationErrors(crd).length, wanted.length, description);
+  for (const [description, crd, expectedErrors] of cases) t.match(validationErrors(crd), expectedErrors, description);
+  for (const [description, crd, expectedErrors] of cases)
+    t.equal(validationErrors(crd).length, expectedErrors.length, description);
 });
 
 t.test('an established CRD cannot change its scope or kind, or drop a stored version', async (t) => {
@@ -347,9 +347,9 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
 ];
 
 t.test('schemas must be structural', async (t) => {
-  for (const [schema, wanted] of schemas) {
+  for (const [schema, expectedErrors] of schemas) {
     const crd = crdWith({}, { schema: { openAPIV3Schema: object({ spec: schema }) } });
-    t.strictSame(validationErrors(crd), wanted, JSON.stringify(schema));
+    t.strictSame(validationErrors(crd), expectedErrors, JSON.stringify(schema));
   }
   const roots: readonly (readonly [Schema, readonly string[]])[] = [
     [{ type: 'string' }, [`${root}.type: Invalid value: "string": must be object at the root`]],
@@ -367,10 +367,10 @@ t.test('schemas must be structural', async (t) => {
     ],
     [{ ...object({}), nullable: true }, [`${root}.nullable: Forbidden: nullable cannot be true at the root`]],
   ];
-  for (const [schema, wanted] of roots)
+  for (const [schema, expectedErrors] of roots)
     t.strictSame(
       validationErrors(crdWith({}, { schema: { openAPIV3Schema: schema } })),
-      wanted,
+      expectedErrors,
       JSON.stringify(schema),
     );
 });

@@ -29,8 +29,8 @@ const map = (additionalProperties: Schema, more: Schema = {}): Schema => ({
 });
 const intOrString: Schema = { 'x-kubernetes-int-or-string': true };
 const preserveUnknown: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
-const wrongType = (wanted: string, given: string) =>
-  `x: Invalid value: "${given}": x in body must be of type ${wanted}: "${given}"`;
+const wrongType = (expectedType: string, given: string) =>
+  `x: Invalid value: "${given}": x in body must be of type ${expectedType}: "${given}"`;
 const shouldError = (value: unknown, what: string) =>
   `x: Invalid value: ${JSON.stringify(value)}: x in body should ${what}`;
 const compositeError = (what: string) => `<nil>: Invalid value: "": "x" must ${what}`;
@@ -157,11 +157,11 @@ const values: readonly (readonly [schema: Schema, value: unknown, findings: read
 ];
 
 t.test("values are validated with Kubernetes' error messages", async (t) => {
-  for (const [schema, value, wanted] of values) {
+  for (const [schema, value, expectedErrors] of values) {
     const errors = schemaValueErrors(object({ x: schema }), { x: value });
     t.strictSame(
       errors.map(({ field, message }) => `${field}: ${message}`),
-      wanted,
+      expectedErrors,
       `${JSON.stringify(schema)} ${JSON.stringify(value)?.slice(0, 60)}`,
     );
   }
@@ -376,12 +376,12 @@ t.test('items of sets and map lists are unique', async (t) => {
       ['x[k][1]: Duplicate value: "a"'],
     ],
   ];
-  for (const [schema, value, wanted] of cases)
+  for (const [schema, value, expectedErrors] of cases)
     t.strictSame(
       listTypeErrors(object({ x: schema }), { x: value }, '').map(
         ({ field, message }) => `${field}: ${message}`,
       ),
-      wanted,
+      expectedErrors,
     );
 });
 

@@ -440,7 +440,7 @@ t.test('a Secret has the keys that its type requires', async (t) => {
     ],
     ['example.com/own', []],
   ];
-  for (const [type, wanted] of rows) t.strictSame(errorsOf(secretKind, { type }), wanted, type);
+  for (const [type, expectedErrors] of rows) t.strictSame(errorsOf(secretKind, { type }), expectedErrors, type);
   t.strictSame(errorsOf(secretKind, { type: 'kubernetes.io/basic-auth', stringData: { password: 'x' } }), []);
   t.strictSame(errorsOf(secretKind, { type: 'a' }, { type: 'b' }), [
     'type: Invalid value: "a": field is immutable',

@@ -187,11 +187,11 @@ const containerRows: readonly (readonly [string, object, readonly string[]])[] =
   ],
 ];
 
-for (const [what, container, wanted] of containerRows) {
+for (const [what, container, expectedErrors] of containerRows) {
   t.test(`container: ${what}`, async (t) => {
     t.strictSame(
       containerErrors(container),
-      wanted.map((text) => `spec.containers[0].${text}`),
+      expectedErrors.map((text) => `spec.containers[0].${text}`),
     );
   });
 }
@@ -311,10 +311,10 @@ t.test('validation of tolerations', async (t) => {
       ['effect: Unsupported value: "Never": supported values: "NoSchedule", "PreferNoSchedule", "NoExecute"'],
     ],
   ];
-  for (const [toleration, wanted] of rows)
+  for (const [toleration, expectedErrors] of rows)
     t.strictSame(
       podErrors({ tolerations: [toleration] }),
-      wanted.map((text) => `spec.tolerations[0].${text.replaceAll('\\"', '"')}`),
+      expectedErrors.map((text) => `spec.tolerations[0].${text.replaceAll('\\"', '"')}`),
       JSON.stringify(toleration),
     );
 });

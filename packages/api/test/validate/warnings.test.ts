@@ -98,8 +98,8 @@ const rows: readonly (readonly [kind: string, body: object, warnings: readonly s
 ];
 
 t.test('deprecated and questionable values produce warnings', async (t) => {
-  for (const [kind, body, wanted] of rows)
-    t.strictSame(warningsOf(kind, body), wanted, `${kind} ${JSON.stringify(body)}`);
+  for (const [kind, body, expectedWarnings] of rows)
+    t.strictSame(warningsOf(kind, body), expectedWarnings, `${kind} ${JSON.stringify(body)}`);
 });
 
 t.test('an update of a pod does not repeat its warnings', async (t) => {

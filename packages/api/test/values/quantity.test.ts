@@ -34,7 +34,7 @@ t.test('a quantity is converted to its canonical form with a decimal or binary s
     ['1u', '1u'],
     ['100Ki', '100Ki'],
   ];
-  for (const [input, wanted] of rows) t.equal(canonical(input), wanted, input);
+  for (const [input, expected] of rows) t.equal(canonical(input), expected, input);
 });
 
 t.test('exponent notation is preserved, with the exponent normalized to a multiple of three', async (t) => {

@@ -46,8 +46,8 @@ t.test('an object matches a label selector if it matches all requirements', asyn
     ['a>9007199254740992', { a: '9007199254740993' }, true],
     ['in in (notin)', { in: 'notin' }, true],
   ];
-  for (const [selector, labels, wanted] of rows)
-    t.equal(selects(selector, labels), wanted, `${selector} of ${JSON.stringify(labels)}`);
+  for (const [selector, labels, expected] of rows)
+    t.equal(selects(selector, labels), expected, `${selector} of ${JSON.stringify(labels)}`);
 });
 
 t.test('Gt and Lt compare integers only', async (t) => {

@@ -24,9 +24,9 @@ export const partition: FaultType<PartitionFault> = {
   parse(fields) {
     const path = fields.path('groups');
     const groups = fields.take('groups');
-    const wanted = `must be 2 to ${faultLimits.groupsMax} lists of components: [[etcd-raft-0], [etcd-raft-1, etcd-raft-2]]`;
+    const formatError = `must be 2 to ${faultLimits.groupsMax} lists of components: [[etcd-raft-0], [etcd-raft-1, etcd-raft-2]]`;
     if (!Array.isArray(groups) || groups.length < 2 || groups.length > faultLimits.groupsMax)
-      throw new FaultError(path, wanted);
+      throw new FaultError(path, formatError);
     const named = groups.map((group: unknown, index) => {
       if (!Array.isArray(group) || group.length === 0 || group.length > faultLimits.namesMax)
         throw new FaultError(`${path}[${index}]`, `must have 1 to ${faultLimits.namesMax} components`);

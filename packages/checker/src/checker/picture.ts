@@ -136,12 +136,12 @@ function columnEdges(bars: readonly Bar[], left: number): number[] {
   const count = Math.max(...bars.map((bar) => bar.to)) + 1;
   const widths = Array.from({ length: count - 1 }, () => columnMin);
   for (const bar of [...bars].sort((a, b) => a.to - a.from - (b.to - b.from))) {
-    const wanted = Math.max(bar.call.length, bar.answer.length + 3, 6) * characterWidth + 26;
+    const neededWidth = Math.max(bar.call.length, bar.answer.length + 3, 6) * characterWidth + 26;
     const currentWidth = widths.slice(bar.from, bar.to).reduce((all, width) => all + width, 0);
     const columns = bar.to - bar.from;
-    if (columns === 0 || currentWidth >= wanted) continue;
+    if (columns === 0 || currentWidth >= neededWidth) continue;
     for (let column = bar.from; column < bar.to; column += 1)
-      widths[column] = (widths[column] ?? columnMin) + (wanted - currentWidth) / columns;
+      widths[column] = (widths[column] ?? columnMin) + (neededWidth - currentWidth) / columns;
   }
   const edges = [left + 10];
   for (const width of widths) edges.push((edges.at(-1) ?? left) + width);

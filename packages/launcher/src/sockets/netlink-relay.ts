@@ -110,7 +110,7 @@ function flush(plan: Plan, file: Variable): void {
   rewind();
 }
 
-function exitUnlessAll(plan: Plan, transferred: Variable, wanted: Value): void {
-  const missing = plan.compute('add', wanted, plan.compute('multiply', transferred, -1));
+function exitUnlessAll(plan: Plan, transferred: Variable, expectedBytes: Value): void {
+  const missing = plan.compute('add', expectedBytes, plan.compute('multiply', transferred, -1));
   plan.when(missing, 'nonzero', () => plan.exit(0));
 }

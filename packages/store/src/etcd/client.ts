@@ -150,7 +150,7 @@ class EtcdStore implements Store {
    */
   leaseKeepAlive(id: LeaseId, options?: StoreCallOptions): Promise<LeaseKeepAliveResponse> {
     return this.#withRetries({ ...options, write: false }, async (channel, call) => {
-      const options = { method: leaseKeepAliveMethod, request: { id }, call, wanted: () => true };
+      const options = { method: leaseKeepAliveMethod, request: { id }, call, matches: () => true };
       const response = await firstResponse(this.#world, channel, options);
       return { ...response, header: headerOf(response) };
     });

@@ -4,7 +4,7 @@ import type { CallOptions, GrpcChannel } from './channel.adapter.js';
 import type { Method } from './services.js';
 
 /**
- * Sends one request on a new stream and returns the first response for which `wanted` returns true, within
+ * Sends one request on a new stream and returns the first response for which `matches` returns true, within
  * the call's deadline. For calls that etcd offers only as streams.
  */
 export async function firstResponse<Request, RequestInput, Response, ResponseInput>(
@@ -14,10 +14,10 @@ export async function firstResponse<Request, RequestInput, Response, ResponseInp
     readonly method: Method<Request, RequestInput, Response, ResponseInput>;
     readonly request: RequestInput;
     readonly call: CallOptions;
-    readonly wanted: (response: Response) => boolean;
+    readonly matches: (response: Response) => boolean;
   },
 ): Promise<Response> {
-  const { method, request, call, wanted } = options;
+  const { method, request, call, matches } = options;
   const stream = await channel.stream(method);
   const cancel = () => stream.cancel();
   const deadlineTimer = timers.setTimeout(cancel, call.deadlineMs);
@@ -25,7 +25,7 @@ export async function firstResponse<Request, RequestInput, Response, ResponseInp
   if (call.signal?.aborted === true) cancel();
   try {
     stream.send(request);
-    for await (const response of stream.responses) if (wanted(response)) return response;
+    for await (const response of stream.responses) if (matches(response)) return response;
     throw storeError('unavailable', { detail: `${method.path} ended without an answer` });
   } finally {
     deadlineTimer.cancel();

@@ -62,7 +62,7 @@ async function fetchCompactRevision(
     method: watchMethod,
     request: { create: { key: anyKey, startRevision: 1 } },
     call,
-    wanted: (response) => response.compactRevision > 0,
+    matches: (response) => response.compactRevision > 0,
   });
   return reply.compactRevision;
 }

@@ -32,18 +32,18 @@ async function readAll(
   request: RangeRequest,
   read: (request: RangeRequest) => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
-  const wanted = (request.limit ?? 0) === 0 ? Number.POSITIVE_INFINITY : (request.limit ?? 0);
-  const limit = Math.min(wanted, pageKeys);
+  const keysMax = (request.limit ?? 0) === 0 ? Number.POSITIVE_INFINITY : (request.limit ?? 0);
+  const limit = Math.min(keysMax, pageKeys);
   const first = await read({ ...request, limit });
   const revision = (request.revision ?? 0) === 0 ? first.header.revision : request.revision;
   const pages: (readonly KeyValue[])[] = [first.kvs];
   let received = first.kvs.length;
   let { more } = first;
-  while (more && received < wanted) {
+  while (more && received < keysMax) {
     const last = pages.at(-1)?.at(-1);
     if (last === undefined) break;
     const key = keyAfter(last.key);
-    const page = await read({ ...request, key, revision, limit: Math.min(wanted - received, pageKeys) });
+    const page = await read({ ...request, key, revision, limit: Math.min(keysMax - received, pageKeys) });
     pages.push(page.kvs);
     received += page.kvs.length;
     more = page.more;

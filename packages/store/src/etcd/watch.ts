@@ -49,7 +49,7 @@ export class EtcdWatch implements StoreWatch {
   #stream: Stream | undefined;
   /** The server has created the watch. Progress requests are held back until then. */
   #created = false;
-  #progressWanted = false;
+  #hasPendingProgressRequest = false;
   #closed = false;
 
   constructor(world: Pick<World, 'timers' | 'random'>, request: WatchRequest, source: EtcdWatchSource) {
@@ -63,7 +63,7 @@ export class EtcdWatch implements StoreWatch {
 
   requestProgress(): void {
     if (this.#created) this.#stream?.send({ progress: {} });
-    else this.#progressWanted = true;
+    else this.#hasPendingProgressRequest = true;
   }
 
   /** Moves the watch to another member, because its member seems to hang. */
@@ -127,8 +127,8 @@ export class EtcdWatch implements StoreWatch {
   #handleCreated(header: ResponseHeader): WatchResponse | undefined {
     this.#skip = this.#deliveredOfNext;
     this.#created = true;
-    if (this.#progressWanted) this.requestProgress();
-    this.#progressWanted = false;
+    if (this.#hasPendingProgressRequest) this.requestProgress();
+    this.#hasPendingProgressRequest = false;
     if (this.#nextRevision > 0) return undefined;
     this.#nextRevision = header.revision + 1;
     return { header, events: [] };

@@ -116,8 +116,8 @@ function single<Out, In>(id: number, kind: Kind<Out, In>): Omit<Field<Out, In>, 
   };
 }
 
-function expectWire(id: number, given: number, wanted: number): void {
-  if (given !== wanted) throw new ProtobufError(`field ${id} has wire type ${given}, not ${wanted}`);
+function expectWire(id: number, given: number, expectedWireType: number): void {
+  if (given !== expectedWireType) throw new ProtobufError(`field ${id} has wire type ${given}, not ${expectedWireType}`);
 }
 
 const bytesKind: Kind<Uint8Array> = {

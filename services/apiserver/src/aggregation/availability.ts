@@ -40,11 +40,11 @@ export function checkService(
   });
   if (service === undefined) return unavailable('ServiceNotFound', `${where} is not present`);
   if ((service.spec?.type ?? 'ClusterIP') !== 'ClusterIP') return undefined;
-  const wanted = (service.spec?.ports ?? []).find((servicePort) => servicePort.port === port);
-  if (wanted === undefined)
+  const matchingPort = (service.spec?.ports ?? []).find((servicePort) => servicePort.port === port);
+  if (matchingPort === undefined)
     return unavailable('ServicePortError', `${where} is not listening on port ${port}`);
   if (slices.length === 0) return unavailable('EndpointsNotFound', `cannot find endpointslices for ${where}`);
-  const portName = wanted.name ?? '';
+  const portName = matchingPort.name ?? '';
   if (slices.some((slice) => hasEndpoint(slice, portName))) return undefined;
   return unavailable(
     'MissingEndpoints',

@@ -76,17 +76,17 @@ function checkBinding(
     name: roleRef.name,
   };
   if (authorizer.allows(user, attributes)) return;
-  const wanted = authorizer.rulesOf(roleRef, kind === roleBindingKind ? namespace : '');
-  if (wanted === undefined) throw statusErrors.notFound(kind, roleRef.name);
-  assertHeld(authorizer.rulesFor(user, namespace), wanted, { user, kind, name });
+  const requestedRules = authorizer.rulesOf(roleRef, kind === roleBindingKind ? namespace : '');
+  if (requestedRules === undefined) throw statusErrors.notFound(kind, roleRef.name);
+  assertHeld(authorizer.rulesFor(user, namespace), requestedRules, { user, kind, name });
 }
 
 function assertHeld(
   held: readonly PolicyRule[],
-  wanted: readonly PolicyRule[],
+  requestedRules: readonly PolicyRule[],
   { user, kind, name }: { readonly user: UserInfo; readonly kind: KindInfo; readonly name: string },
 ): void {
-  const missing = uncovered(held, wanted);
+  const missing = uncovered(held, requestedRules);
   if (missing.length === 0) return;
   const who = `user ${JSON.stringify(user.name)} (groups=${quoted(user.groups)})`;
   const lines = [...new Set(compacted(missing).map(ruleText))].sort();
@@ -103,8 +103,8 @@ function grantingFields({ rules, aggregationRule, roleRef, subjects }: KubeObjec
 }
 
 /** Splits the wanted rules into single permissions, and returns those that no held rule contains. */
-export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
-  return wanted.flatMap(splitRule).filter((needed) => !held.some((rule) => covers(rule, needed)));
+export function uncovered(held: readonly PolicyRule[], requestedRules: readonly PolicyRule[]): PolicyRule[] {
+  return requestedRules.flatMap(splitRule).filter((needed) => !held.some((rule) => covers(rule, needed)));
 }
 
 /** Splits a rule into rules with one verb, group, resource and name (or path) each. */
@@ -127,8 +127,8 @@ function splitRule(rule: PolicyRule): PolicyRule[] {
 }
 
 function covers(held: PolicyRule, needed: PolicyRule): boolean {
-  const within = (list: readonly string[] | undefined, wanted: readonly string[] | undefined) =>
-    (wanted ?? []).every((value) => list?.includes('*') === true || list?.includes(value) === true);
+  const within = (list: readonly string[] | undefined, requestedValues: readonly string[] | undefined) =>
+    (requestedValues ?? []).every((value) => list?.includes('*') === true || list?.includes(value) === true);
   if (!within(held.verbs, needed.verbs)) return false;
   const [url] = needed.nonResourceURLs ?? [];
   if (url !== undefined) {

@@ -106,8 +106,8 @@ function isGranted(
   );
 }
 
-function assertMayImpersonate(authorizer: Authorizer, user: UserInfo, wanted: IdentityPart): void {
-  const { group = '', resource, subresource = '', namespace = '', name } = wanted;
+function assertMayImpersonate(authorizer: Authorizer, user: UserInfo, part: IdentityPart): void {
+  const { group = '', resource, subresource = '', namespace = '', name } = part;
   const attributes = { verb: 'impersonate', group, resource, subresource, namespace, name };
   const { allowed, reason } = authorizer.authorize(user, attributes);
   if (allowed) return;

@@ -53,13 +53,13 @@ export class NodeGraph {
       const request = this.#lookUp('certificates.k8s.io', 'PodCertificateRequest', namespace, name);
       return (request as PodCertificateRequest | undefined)?.spec.nodeName === node;
     }
-    const wanted = `${vertex}/${namespace}/${name}`;
+    const targetKey = `${vertex}/${namespace}/${name}`;
     for (const stored of this.#storage.cache(podKind).values()) {
       const pod = stored.object as Pod;
       if (pod.spec?.nodeName !== node) continue;
       // Pods of all namespaces count: volumes are cluster-scoped, and their secrets may be in any namespace.
       const references = this.#referencesOf(stored, pod);
-      if (references.has(wanted)) return true;
+      if (references.has(targetKey)) return true;
       if (vertex === 'persistentvolumes' || vertex === 'secrets')
         for (const claim of references)
           if (claim.startsWith('persistentvolumeclaims/') && this.#claimReferences(claim, to)) return true;

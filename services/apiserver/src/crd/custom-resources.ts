@@ -294,10 +294,10 @@ export class CustomResources {
 
   async #updateStatus(definition: CustomResourceDefinition): Promise<void> {
     const { clock } = this.#world;
-    const wanted = decideNames(definition, this.#definitions(), clock.nowMs());
+    const desiredStatus = decideNames(definition, this.#definitions(), clock.nowMs());
     const isTracked = hasFeature(this.#world, 'CRDObservedGenerationTracking');
     const isObserved = !isTracked || definition.status?.observedGeneration === definition.metadata.generation;
-    if (isObserved && sameStatus(wanted, definition.status)) return;
+    if (isObserved && sameStatus(desiredStatus, definition.status)) return;
     // The decision must take all existing definitions into account.
     await this.#cache.waitFor(await this.#apiObjects.storage.currentRevision());
     const { name } = definition.metadata;

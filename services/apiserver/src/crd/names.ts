@@ -20,7 +20,7 @@ export function decideNames(
   others: readonly CustomResourceDefinition[],
   nowMs: number,
 ): Status {
-  const wanted = definition.spec?.names ?? { kind: '', plural: '' };
+  const requestedNames = definition.spec?.names ?? { kind: '', plural: '' };
   const group = definition.spec?.group;
   const competingCrds = others.filter(
     (rival) => rival.spec?.group === group && rival.metadata.name !== definition.metadata.name,
@@ -37,15 +37,15 @@ export function decideNames(
     return texts.length === 0;
   };
   const accepted: Names = { plural: '', kind: '', ...definition.status?.acceptedNames };
-  if (checkAvailable(wanted.plural, taken.resources, 'PluralConflict')) accepted.plural = wanted.plural;
-  const singular = wanted.singular ?? wanted.kind.toLowerCase();
+  if (checkAvailable(requestedNames.plural, taken.resources, 'PluralConflict')) accepted.plural = requestedNames.plural;
+  const singular = requestedNames.singular ?? requestedNames.kind.toLowerCase();
   if (checkAvailable(singular, taken.resources, 'SingularConflict')) accepted.singular = singular;
-  if (checkAvailable(wanted.shortNames ?? [], taken.resources, 'ShortNamesConflict'))
-    accepted.shortNames = wanted.shortNames;
-  if (checkAvailable(wanted.kind, taken.kinds, 'KindConflict')) accepted.kind = wanted.kind;
-  const listKind = wanted.listKind ?? `${wanted.kind}List`;
+  if (checkAvailable(requestedNames.shortNames ?? [], taken.resources, 'ShortNamesConflict'))
+    accepted.shortNames = requestedNames.shortNames;
+  if (checkAvailable(requestedNames.kind, taken.kinds, 'KindConflict')) accepted.kind = requestedNames.kind;
+  const listKind = requestedNames.listKind ?? `${requestedNames.kind}List`;
   if (checkAvailable(listKind, taken.kinds, 'ListKindConflict')) accepted.listKind = listKind;
-  accepted.categories = wanted.categories;
+  accepted.categories = requestedNames.categories;
   const last = conflicts.at(-1);
   const namesCondition: Condition =
     last === undefined

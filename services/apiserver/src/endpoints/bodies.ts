@@ -157,8 +157,8 @@ function decodeDeclared(kind: KindInfo, intent: unknown, cluster: Versioned): Ku
 
 function checkPatchShape(type: Patch['type'], patch: unknown): void {
   if (type === 'json' ? Array.isArray(patch) : isObject(patch)) return;
-  const wanted = type === 'json' ? '[]handlers.jsonPatchOp' : 'map[string]interface {}';
-  const text = `json: cannot unmarshal ${jsonKindOf(patch)} into Go value of type ${wanted}`;
+  const expectedType = type === 'json' ? '[]handlers.jsonPatchOp' : 'map[string]interface {}';
+  const text = `json: cannot unmarshal ${jsonKindOf(patch)} into Go value of type ${expectedType}`;
   throw statusErrors.badRequest(type === 'strategic' ? text : `error decoding patch: ${text}`);
 }
 

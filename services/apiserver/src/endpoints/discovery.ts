@@ -33,12 +33,12 @@ export function discovery(call: ApiCall, path: string, all: readonly ServedVersi
 
 function topLevel(call: ApiCall, root: 'api' | 'apis', all: readonly ServedVersion[]): ApiReply {
   const requested = preferences(call.headers.accept).map(({ values }) => values);
-  const wanted = aggregated.find((version) =>
+  const requestedVersion = aggregated.find((version) =>
     requested.some(
       ({ g, v, as }) => g === 'apidiscovery.k8s.io' && v === version && as === 'APIGroupDiscoveryList',
     ),
   );
-  if (wanted !== undefined) return aggregatedList(call, root, all, wanted);
+  if (requestedVersion !== undefined) return aggregatedList(call, root, all, requestedVersion);
   if (root === 'api') {
     const serverAddressByClientCIDRs = [{ clientCIDR: '0.0.0.0/0', serverAddress: call.headers.host ?? '' }];
     return reply(call, 200, { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs }, jsonForm);

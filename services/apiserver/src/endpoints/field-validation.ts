@@ -47,13 +47,13 @@ export function strategicPatchErrorText(decodingError: string): string {
   const match = /cannot unmarshal (\w+) .*into Go struct field .* of type (\S+)$/.exec(decodingError);
   if (match === null) return decodingError;
   const [, type = '', goTypeName = ''] = match;
-  const wanted = goKindOf(goTypeName);
+  const expectedKind = goKindOf(goTypeName);
   const given = { array: 'slice', object: 'map', number: 'int64' }[type] ?? type;
-  if (wanted === 'slice' || wanted === 'map') return `cannot restore ${wanted} from ${given}`;
-  if (wanted === 'struct') return `cannot restore struct from: ${given}`;
-  return wanted === 'string' && type === 'number'
+  if (expectedKind === 'slice' || expectedKind === 'map') return `cannot restore ${expectedKind} from ${given}`;
+  if (expectedKind === 'struct') return `cannot restore struct from: ${given}`;
+  return expectedKind === 'string' && type === 'number'
     ? 'cannot convert int64 to string'
-    : `unrecognized type: ${wanted}`;
+    : `unrecognized type: ${expectedKind}`;
 }
 
 /**

@@ -53,9 +53,9 @@ export interface AcceptedForm {
  */
 export function acceptedForm(accept: string | undefined, kind?: KindInfo, hasTable = true): AcceptedForm {
   if (accept === jsonType) return jsonForm;
-  const wanted = preferences(accept);
-  if (wanted.length === 0) return jsonForm;
-  for (const { type, values } of wanted) {
+  const acceptedRanges = preferences(accept);
+  if (acceptedRanges.length === 0) return jsonForm;
+  for (const { type, values } of acceptedRanges) {
     const { as = '', v = 'v1', g } = values;
     if (type === '*/*' || type === 'application/*') return jsonForm;
     if (type === yamlType && as === '') return { ...jsonForm, type: yamlType };
@@ -69,7 +69,7 @@ export function acceptedForm(accept: string | undefined, kind?: KindInfo, hasTab
   }
   if (kind?.custom !== undefined) throw statusErrors.notAcceptable(accepted);
   const types = [...accepted, protobufType];
-  if (wanted.some(({ type }) => types.includes(type))) throw statusErrors.notAcceptable(types);
+  if (acceptedRanges.some(({ type }) => types.includes(type))) throw statusErrors.notAcceptable(types);
   throw apiError('NotAcceptable', `406: Not Acceptable\n\nAvailable representations: ${types.join(', ')}`, {
     details: {},
   });
@@ -137,12 +137,12 @@ function parsedPreference(text: string): Preference {
  * invalid value.
  */
 export function includeObjectOf(call: ApiCall): string {
-  const wanted = call.query.includeObject?.[0] ?? '';
-  if (wanted === '') return 'Metadata';
-  if (['None', 'Metadata', 'Object'].includes(wanted)) return wanted;
+  const includeObject = call.query.includeObject?.[0] ?? '';
+  if (includeObject === '') return 'Metadata';
+  if (['None', 'Metadata', 'Object'].includes(includeObject)) return includeObject;
   const detail = "must be 'Metadata', 'Object', 'None', or empty";
   throw statusErrors.badRequest(
-    `Unable to convert to Table as requested: includeObject: Invalid value: ${JSON.stringify(wanted)}: ${detail}`,
+    `Unable to convert to Table as requested: includeObject: Invalid value: ${JSON.stringify(includeObject)}: ${detail}`,
   );
 }
 

@@ -22,14 +22,14 @@ export async function openApi(
   const document = await documents.v3(path.slice('/openapi/v3/'.length), turn);
   if (document === undefined) return undefined;
   const { hash, body } = document;
-  const wanted = call.query.hash?.[0];
-  if (wanted !== undefined && wanted !== hash) {
+  const requestedHash = call.query.hash?.[0];
+  if (requestedHash !== undefined && requestedHash !== hash) {
     const location = `${path}?hash=${hash}`;
     return { code: 301, headers: { location }, body: new Uint8Array(0) };
   }
   // A document with a hash in its URL never changes.
   const cache: Record<string, string> =
-    wanted === undefined
+    requestedHash === undefined
       ? { 'cache-control': 'no-cache, private' }
       : { 'cache-control': 'public, immutable', expires: 'Fri, 01 Jan 2100 00:00:00 GMT' };
   const headers = { 'content-type': 'application/json', vary: 'Accept', ...cache };

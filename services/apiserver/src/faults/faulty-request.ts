@@ -62,13 +62,13 @@ export class FaultyRequest {
   /** Returns the earlier revision that a list shows, or undefined for the current one. */
   staleRevision(cache: WatchCache): number | undefined {
     if (this.#stale === undefined) return undefined;
-    const wanted = Math.max(this.#stale.staleRevision, Number(this.request.resourceVersion));
+    const targetRevision = Math.max(this.#stale.staleRevision, Number(this.request.resourceVersion));
     // The list cannot be older than the watch cache's history, or the watch that follows would expire.
-    if (wanted < cache.earliestRevision)
+    if (targetRevision < cache.earliestRevision)
       this.#stale.warnings.add(
         `lists of ${cache.kind.resource} showed a later revision than ${this.#stale.staleRevision}: the earliest in the watch cache`,
       );
-    return Math.min(Math.max(wanted, cache.earliestRevision), cache.revision);
+    return Math.min(Math.max(targetRevision, cache.earliestRevision), cache.revision);
   }
 
   /** Called with the response before it is sent. Returns the reply for the transport. */

@@ -30,10 +30,10 @@ export function selectsResource(
   { group, resource, subresource }: Pick<ObservedRequest, 'group' | 'resource' | 'subresource'>,
 ): boolean {
   if (fault.resource === undefined) return true;
-  const [wanted, wantedSubresource = ''] = fault.resource.split('/');
+  const [faultResource, faultSubresource = ''] = fault.resource.split('/');
   return (
-    (wanted === resource || wanted === `${resource}.${group}`) &&
-    (wantedSubresource === '*' || wantedSubresource === subresource)
+    (faultResource === resource || faultResource === `${resource}.${group}`) &&
+    (faultSubresource === '*' || faultSubresource === subresource)
   );
 }
 

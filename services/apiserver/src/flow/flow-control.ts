@@ -216,7 +216,7 @@ export class FlowControl {
       const { peak } = level;
       level.smoothed = Math.max(peak, level.smoothed * demandDecay);
       if (!level.isExempt) demands.set(name, { ...this.limitsOf(name), peak, smoothed: level.smoothed });
-      level.peak = level.wantedSeats;
+      level.peak = level.demandedSeats;
     }
     for (const [name, limit] of borrowedLimits(demands, seatsTotal)) {
       const level = this.#levels.get(name);

@@ -79,7 +79,7 @@ export class PriorityLevel {
     return this.#executing;
   }
 
-  get wantedSeats(): number {
+  get demandedSeats(): number {
     return this.#executing + this.#waiting;
   }
 
@@ -97,7 +97,7 @@ export class PriorityLevel {
    */
   acquire(request: SeatRequest): Release | Promise<Release> {
     const { seats } = request;
-    this.peak = Math.max(this.peak, this.wantedSeats + seats);
+    this.peak = Math.max(this.peak, this.demandedSeats + seats);
     if (this.isExempt) return this.#take(seats, undefined);
     if (this.#waiting > 0 || !this.#fits(seats)) return this.#enqueue(request);
     this.#observer.waited(request.schema, 0, true);

@@ -16,10 +16,10 @@ interface Session {
 }
 
 /** Runs exec or attach with the protocol v4.channel.k8s.io: one SPDY stream for each channel. */
-export function commandStream(transport: Promise<ByteTransport>, wanted: CommandStreamsWanted): WireStream {
+export function commandStream(transport: Promise<ByteTransport>, requestedStreams: CommandStreamsWanted): WireStream {
   return new SessionStream(transport, async (connection) => {
     const streams = new Map<number, ClientStream>();
-    const isOpened = { error: true, resize: wanted.tty, ...wanted };
+    const isOpened = { error: true, resize: requestedStreams.tty, ...requestedStreams };
     for (const name of ['error', 'stdin', 'stdout', 'stderr', 'resize'] as const)
       if (isOpened[name]) streams.set(channels[name], await connection.open(new Map([['streamtype', name]])));
     const received = async function* (): AsyncGenerator<Message> {

@@ -130,11 +130,11 @@ export class ApiObjects {
     sent: KubeObject,
     aspect: Aspect,
   ): Promise<{ object: KubeObject; created: boolean }> {
-    const wanted = sent.metadata.resourceVersion;
+    const expectedVersion = sent.metadata.resourceVersion;
     try {
       const object = await this.#change(scope, ref, aspect, (old) => {
         checkConditional(ref, sent);
-        checkPreconditions(ref, old, { uid: sent.metadata.uid, resourceVersion: wanted });
+        checkPreconditions(ref, old, { uid: sent.metadata.uid, resourceVersion: expectedVersion });
         const next = deepClone(sent);
         dropRepeatedOwners(scope, next);
         return next;
@@ -209,13 +209,13 @@ export class ApiObjects {
         created: true,
       };
     }
-    const wanted = intent.metadata.resourceVersion;
+    const expectedVersion = intent.metadata.resourceVersion;
     const object = await this.#change(
       scope,
       ref,
       aspect,
       (old) => {
-        checkPreconditions(ref, old, { resourceVersion: wanted });
+        checkPreconditions(ref, old, { resourceVersion: expectedVersion });
         // Clones the intent for each attempt: the result shares parts with it, and admission changes those.
         const copy = deepClone(intent);
         return withVersions(kind, (convert) => applyIntent({ ...context, convert }, old, copy));

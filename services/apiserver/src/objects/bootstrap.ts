@@ -249,7 +249,7 @@ export class Bootstrap {
       // permissions too.
       [clusterRoleBindingKind, bootstrapBindings(world)],
     ] as const;
-    for (const [kind, wanted] of roles) await this.#objects.ensureAll(kind, wanted.filter(isWanted));
+    for (const [kind, desiredObjects] of roles) await this.#objects.ensureAll(kind, desiredObjects.filter(isWanted));
     await this.#objects.withdrawSubjects();
     await this.#objects.createMissing([
       ...admissionObjects,
@@ -292,8 +292,8 @@ export class Bootstrap {
     };
     if ([...flowControlObjects, ...defaultServiceCidr(serviceCidrs)].some(isMissing))
       await this.#createDeferredObjects();
-    const wanted: DesiredObjects = [...namespaces, ...admissionObjects, [serviceKind, this.#service()]];
-    await this.#objects.createMissing(wanted.filter(isMissing));
+    const desiredObjects: DesiredObjects = [...namespaces, ...admissionObjects, [serviceKind, this.#service()]];
+    await this.#objects.createMissing(desiredObjects.filter(isMissing));
   }
 
   /** Creates the objects that are not needed for the apiserver to become ready. */

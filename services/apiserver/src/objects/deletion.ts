@@ -54,9 +54,9 @@ function finalizersFor(
 ): string[] {
   const isPolicy = (finalizer: string) => Object.values(policyFinalizers).includes(finalizer);
   const policyFinalizer = propagationPolicy === undefined ? finalizers.find(isPolicy) : undefined;
-  const wanted = policyFinalizer ?? policyFinalizers[propagationPolicy ?? defaultPropagation ?? 'Background'];
-  const remaining = finalizers.filter((finalizer) => finalizer === wanted || !isPolicy(finalizer));
-  return wanted === undefined || remaining.includes(wanted) ? remaining : [...remaining, wanted];
+  const requiredFinalizer = policyFinalizer ?? policyFinalizers[propagationPolicy ?? defaultPropagation ?? 'Background'];
+  const remaining = finalizers.filter((finalizer) => finalizer === requiredFinalizer || !isPolicy(finalizer));
+  return requiredFinalizer === undefined || remaining.includes(requiredFinalizer) ? remaining : [...remaining, requiredFinalizer];
 }
 
 function withDeletionTime(scope: RequestScope, old: KubeObject, graceSeconds: number): KubeObject {

@@ -102,14 +102,14 @@ export class Instances {
     await this.#dropDeadSlices(new Set([...byPort.keys()].map((port) => `kubernetes-${port}`)));
   }
 
-  async #dropDeadSlices(wanted: ReadonlySet<string>): Promise<void> {
+  async #dropDeadSlices(liveNames: ReadonlySet<string>): Promise<void> {
     const { apiObjects } = this.#dependencies;
     const slices = apiObjects.storage
       .cache(endpointSliceKind)
       .all()
       .map((stored) => stored.object.metadata);
     const dead = slices.filter(
-      ({ namespace, name }) => namespace === 'default' && /^kubernetes-\d+$/.test(name) && !wanted.has(name),
+      ({ namespace, name }) => namespace === 'default' && /^kubernetes-\d+$/.test(name) && !liveNames.has(name),
     );
     for (const { name } of dead)
       await this.#objects.delete({ kind: endpointSliceKind, namespace: 'default', name });

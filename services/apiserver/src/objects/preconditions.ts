@@ -42,14 +42,14 @@ export function checkNamespace({ kind, namespace }: Omit<ObjectRef, 'name'>, { m
  * The actual UID is empty if the object does not exist. The error message includes the etcd key, as in
  * Kubernetes.
  */
-export function checkUid({ kind, namespace, name }: ObjectRef, actual: string, wanted = ''): void {
-  if (wanted === '' || wanted === actual) return;
+export function checkUid({ kind, namespace, name }: ObjectRef, actual: string, expected = ''): void {
+  if (expected === '' || expected === actual) return;
   const key = ['/registry', kind.custom && kind.group, kind.resource, namespace, name]
     .filter(Boolean)
     .join('/');
   const why =
     `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ` +
-    `Precondition failed: UID in precondition: ${wanted}, UID in object meta: ${actual}`;
+    `Precondition failed: UID in precondition: ${expected}, UID in object meta: ${actual}`;
   throw statusErrors.conflict(kind, name, why);
 }
 
@@ -64,12 +64,12 @@ export function checkNoUid({ kind, name }: ObjectRef, { metadata: { uid = '' } }
 export function checkPreconditions(
   ref: ObjectRef,
   old: KubeObject,
-  wanted: { uid?: string | undefined; resourceVersion?: string | undefined },
+  expected: { uid?: string | undefined; resourceVersion?: string | undefined },
 ): void {
-  checkUid(ref, old.metadata.uid ?? '', wanted.uid);
-  if (/\D/.test(wanted.resourceVersion ?? ''))
-    throw apiError('', `strconv.ParseUint: parsing "${wanted.resourceVersion}": invalid syntax`);
-  if (isVersion(wanted.resourceVersion) && Number(wanted.resourceVersion) !== revisionOf(old))
+  checkUid(ref, old.metadata.uid ?? '', expected.uid);
+  if (/\D/.test(expected.resourceVersion ?? ''))
+    throw apiError('', `strconv.ParseUint: parsing "${expected.resourceVersion}": invalid syntax`);
+  if (isVersion(expected.resourceVersion) && Number(expected.resourceVersion) !== revisionOf(old))
     throw statusErrors.modified(ref.kind, ref.name);
 }
 
@@ -92,17 +92,17 @@ export function checkConditional(ref: ObjectRef, sent: KubeObject): void {
 export function checkDeletePreconditions(ref: ObjectRef, old: KubeObject, options: DeleteOptions): void {
   const { uid, resourceVersion } = options.preconditions ?? {};
   const { uid: ownUid = '', resourceVersion: actual = '' } = old.metadata;
-  const conflictError = (what: string, wanted: string, record: string, likelyCause: string) =>
+  const conflictError = (what: string, expected: string, record: string, likelyCause: string) =>
     ref.kind === namespaceKind || ref.kind === crdKind
       ? statusErrors.conflict(
           ref.kind,
           ref.name,
-          `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${record}`,
+          `Precondition failed: ${what} in precondition: ${expected}, ${what} in object meta: ${record}`,
         )
       : statusErrors.conflict(
           { group: ref.kind.group, resource: ref.kind.kind },
           ref.name,
-          `the ${what} in the precondition (${wanted}) does not match the ${what} in record (${record}). The object might have been ${likelyCause}`,
+          `the ${what} in the precondition (${expected}) does not match the ${what} in record (${record}). The object might have been ${likelyCause}`,
         );
   if (uid !== undefined && uid !== ownUid)
     throw conflictError('UID', uid, ownUid, 'deleted and then recreated');

@@ -18,20 +18,20 @@ const autoupdate = 'rbac.authorization.kubernetes.io/autoupdate';
  */
 export function reconciledRole(
   existing: ClusterRole,
-  wanted: ClusterRole,
+  desired: ClusterRole,
   withdrawn: readonly PolicyRule[] = [],
 ): ClusterRole {
   if (isProtected(existing)) return existing;
-  const next: ClusterRole = { ...existing, metadata: mergedMetadata(existing, wanted) };
-  if (wanted.aggregationRule === undefined) {
+  const next: ClusterRole = { ...existing, metadata: mergedMetadata(existing, desired) };
+  if (desired.aggregationRule === undefined) {
     const retained = without(existing.rules ?? [], withdrawn);
-    const missing = missingRules(retained, wanted.rules ?? []);
+    const missing = missingRules(retained, desired.rules ?? []);
     if (missing.length > 0 || retained.length < (existing.rules ?? []).length)
       next.rules = [...retained, ...missing];
   } else {
     // The aggregation controller writes the rules of this role.
     const known = existing.aggregationRule?.clusterRoleSelectors ?? [];
-    const selectors = wanted.aggregationRule.clusterRoleSelectors ?? [];
+    const selectors = desired.aggregationRule.clusterRoleSelectors ?? [];
     const missing = selectors.filter((selector) => !known.some((other) => deepEqual(selector, other)));
     if (missing.length > 0) next.aggregationRule = { clusterRoleSelectors: [...known, ...missing] };
   }
@@ -44,15 +44,15 @@ export function reconciledRole(
  */
 export function reconciledBinding(
   existing: ClusterRoleBinding,
-  wanted: ClusterRoleBinding,
+  desired: ClusterRoleBinding,
 ): ClusterRoleBinding | undefined {
   if (isProtected(existing)) return existing;
-  if (!deepEqual(existing.roleRef, wanted.roleRef)) return undefined;
+  if (!deepEqual(existing.roleRef, desired.roleRef)) return undefined;
   const known = existing.subjects ?? [];
-  const missing = (wanted.subjects ?? []).filter(
+  const missing = (desired.subjects ?? []).filter(
     (subject) => !known.some((other) => deepEqual(subject, other)),
   );
-  const next: ClusterRoleBinding = { ...existing, metadata: mergedMetadata(existing, wanted) };
+  const next: ClusterRoleBinding = { ...existing, metadata: mergedMetadata(existing, desired) };
   if (missing.length > 0) next.subjects = [...known, ...missing];
   return deepEqual(next, existing) ? existing : next;
 }
@@ -79,13 +79,13 @@ function isProtected({ metadata }: KubeObject): boolean {
   return metadata.annotations?.[autoupdate] === 'false';
 }
 
-function missingRules(known: readonly PolicyRule[], wanted: readonly PolicyRule[]): PolicyRule[] {
-  if (deepEqual(known, wanted)) return [];
-  return wanted.filter((rule) => uncovered(known, [rule]).length > 0);
+function missingRules(known: readonly PolicyRule[], desired: readonly PolicyRule[]): PolicyRule[] {
+  if (deepEqual(known, desired)) return [];
+  return desired.filter((rule) => uncovered(known, [rule]).length > 0);
 }
 
-function mergedMetadata(existing: KubeObject, wanted: KubeObject): KubeObject['metadata'] {
-  const { labels, annotations } = wanted.metadata;
+function mergedMetadata(existing: KubeObject, desired: KubeObject): KubeObject['metadata'] {
+  const { labels, annotations } = desired.metadata;
   return {
     ...existing.metadata,
     labels: { ...existing.metadata.labels, ...labels },

@@ -41,9 +41,9 @@ export class SystemObjects {
   }
 
   /** Creates missing objects in parallel. */
-  async createMissing(wanted: DesiredObjects): Promise<void> {
+  async createMissing(desired: DesiredObjects): Promise<void> {
     await Promise.all(
-      wanted.map(async ([kind, object]) => {
+      desired.map(async ([kind, object]) => {
         const { namespace = '', name } = object.metadata;
         if ((await this.find(kind, namespace, name)) === undefined) await this.#create(kind, object);
       }),
@@ -51,11 +51,11 @@ export class SystemObjects {
   }
 
   /** Like ensure() for each object, in parallel and with one read of the store. */
-  async ensureAll(kind: KindInfo, wanted: readonly KubeObject[]): Promise<void> {
+  async ensureAll(kind: KindInfo, desired: readonly KubeObject[]): Promise<void> {
     const cache = await this.#dependencies.apiObjects.storage.fresh(kind);
     const isDamaged = cache.undecodable.length > 0;
     await Promise.all(
-      wanted.map(async (object) => {
+      desired.map(async (object) => {
         const { namespace = '', name } = object.metadata;
         const existing = cache.get(objectKeyText(kind, namespace, name))?.copy();
         if (existing !== undefined) await this.#update(kind, existing, object);
@@ -95,35 +95,35 @@ export class SystemObjects {
   }
 
   /** Creates the object if it is missing. Existing roles, bindings and endpoints are updated. */
-  async ensure(kind: KindInfo, wanted: KubeObject): Promise<void> {
-    const { namespace = '', name } = wanted.metadata;
+  async ensure(kind: KindInfo, desired: KubeObject): Promise<void> {
+    const { namespace = '', name } = desired.metadata;
     const existing = await this.find(kind, namespace, name);
-    if (existing === undefined) await this.#create(kind, wanted);
-    else if (existing !== 'undecodable') await this.#update(kind, existing, wanted);
+    if (existing === undefined) await this.#create(kind, desired);
+    else if (existing !== 'undecodable') await this.#update(kind, existing, desired);
   }
 
-  async #create(kind: KindInfo, wanted: KubeObject): Promise<void> {
+  async #create(kind: KindInfo, desired: KubeObject): Promise<void> {
     const manager = kind.group === flowSchemaKind.group ? { fieldManager: flowManager } : {};
     const scope = { ...this.#scope(), ...manager };
-    const { namespace = '' } = wanted.metadata;
+    const { namespace = '' } = desired.metadata;
     try {
-      await this.#dependencies.apiObjects.create(scope, kind, namespace, structuredClone(wanted));
+      await this.#dependencies.apiObjects.create(scope, kind, namespace, structuredClone(desired));
     } catch (error) {
       // Another instance has created it.
       if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;
     }
   }
 
-  async #update(kind: KindInfo, existing: KubeObject, wanted: KubeObject): Promise<void> {
+  async #update(kind: KindInfo, existing: KubeObject, desired: KubeObject): Promise<void> {
     if (kind === namespaceKind || kind === serviceKind) return;
-    if (grantsPermissions(kind)) return this.#reconcilePermissions(kind, existing, wanted);
-    if (hasDesiredContent(existing, wanted)) return;
-    const { namespace = '', name } = wanted.metadata;
+    if (grantsPermissions(kind)) return this.#reconcilePermissions(kind, existing, desired);
+    if (hasDesiredContent(existing, desired)) return;
+    const { namespace = '', name } = desired.metadata;
     await this.#dependencies.apiObjects.mutate(
       this.#scope(),
       { kind, namespace, name },
       '',
-      (object) => void Object.assign(object, Object.fromEntries(contents(wanted))),
+      (object) => void Object.assign(object, Object.fromEntries(contents(desired))),
     );
   }
 
@@ -131,22 +131,22 @@ export class SystemObjects {
    * For objects that are checked often: reads the cache, and reads the store
    * only if the cached object differs.
    */
-  async keep(kind: KindInfo, wanted: KubeObject): Promise<void> {
-    const { namespace = '', name } = wanted.metadata;
+  async keep(kind: KindInfo, desired: KubeObject): Promise<void> {
+    const { namespace = '', name } = desired.metadata;
     const key = objectKeyText(kind, namespace, name);
     const existing = this.#dependencies.apiObjects.storage.cache(kind).get(key)?.object;
-    if (existing === undefined || !hasDesiredContent(existing, wanted)) await this.ensure(kind, wanted);
+    if (existing === undefined || !hasDesiredContent(existing, desired)) await this.ensure(kind, desired);
   }
 
   /** Adds missing rules or subjects. A binding to another role is deleted and created again. */
-  async #reconcilePermissions(kind: KindInfo, existing: KubeObject, wanted: KubeObject): Promise<void> {
-    const { namespace = '', name } = wanted.metadata;
+  async #reconcilePermissions(kind: KindInfo, existing: KubeObject, desired: KubeObject): Promise<void> {
+    const { namespace = '', name } = desired.metadata;
     const next = kind.kind.endsWith('Binding')
-      ? reconciledBinding(existing as ClusterRoleBinding, wanted as ClusterRoleBinding)
-      : reconciledRole(existing as ClusterRole, wanted as ClusterRole, withdrawnRules[name]);
+      ? reconciledBinding(existing as ClusterRoleBinding, desired as ClusterRoleBinding)
+      : reconciledRole(existing as ClusterRole, desired as ClusterRole, withdrawnRules[name]);
     if (next === existing) return;
     await this.#replace({ kind, namespace, name }, next);
-    if (next === undefined) await this.ensure(kind, wanted);
+    if (next === undefined) await this.ensure(kind, desired);
   }
 
   /** Removes the binding subjects that an earlier release added by mistake. */
@@ -188,6 +188,6 @@ function contents(object: KubeObject): [string, unknown][] {
   return Object.entries(object).filter(([field]) => !['apiVersion', 'kind', 'metadata'].includes(field));
 }
 
-function hasDesiredContent(existing: KubeObject, wanted: KubeObject): boolean {
-  return contents(wanted).every(([field, value]) => deepEqual(existing[field], value));
+function hasDesiredContent(existing: KubeObject, desired: KubeObject): boolean {
+  return contents(desired).every(([field, value]) => deepEqual(existing[field], value));
 }

@@ -246,6 +246,6 @@ export function requireObject(value: unknown, name: string): Readonly<Record<str
   throw mismatch(name, 'an object');
 }
 
-function mismatch(name: string, wanted: string): ProtobufError {
-  return new ProtobufError(`the field ${name} is not ${wanted}`);
+function mismatch(name: string, expectedType: string): ProtobufError {
+  return new ProtobufError(`the field ${name} is not ${expectedType}`);
 }

@@ -102,7 +102,7 @@ export interface ApiReply {
 export type Upgrade =
   | {
       readonly type: 'command';
-      readonly wanted: CommandStreamsWanted;
+      readonly requestedStreams: CommandStreamsWanted;
       /** Messages with their channel, in the format of streams.ts in packages/api. */
       readonly stream: WireStream;
       close(): void;

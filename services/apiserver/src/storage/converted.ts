@@ -25,15 +25,15 @@ export async function convertValues(
 ): Promise<readonly ConvertedValue[]> {
   const convert = kind.custom?.convert;
   if (convert === undefined) return values;
-  const wanted = groupVersionOf(kind);
+  const targetVersion = groupVersionOf(kind);
   const toConvert = values.flatMap((value, valueIndex) => {
     const object = tryParseObject(value);
-    return object === undefined || object.apiVersion === wanted ? [] : [{ valueIndex, object }];
+    return object === undefined || object.apiVersion === targetVersion ? [] : [{ valueIndex, object }];
   });
   if (toConvert.length === 0) return values;
   const converted = await convert(
     toConvert.map(({ object }) => object),
-    wanted,
+    targetVersion,
   );
   const all: ConvertedValue[] = [...values];
   for (const [index, { valueIndex }] of toConvert.entries()) {

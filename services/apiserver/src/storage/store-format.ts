@@ -12,17 +12,17 @@ export class DowngradeError extends Error {}
  * NewerFormatError if a newer release of kubelab has written to the store, and with DowngradeError if the
  * store has a higher version.
  */
-export async function claimStoreFormat(store: Store, wanted: number, revision = 0): Promise<boolean> {
+export async function claimStoreFormat(store: Store, serverMinor: number, revision = 0): Promise<boolean> {
   const { succeeded, responses } = await store.txn({
     compare: [{ key, target: 'modRevision', result: 'equal', number: revision }],
-    success: [{ type: 'put', key, value: bytesOf(storeRecord(wanted)) }],
+    success: [{ type: 'put', key, value: bytesOf(storeRecord(serverMinor)) }],
     failure: [{ type: 'range', key }],
   });
   const [response] = responses;
   const record = response?.type === 'range' ? response.kvs[0] : undefined;
   if (succeeded || record === undefined) return succeeded;
   const stored = minorInRecord('the store', record.value);
-  const reason = downgradeReason({ stored, wanted });
+  const reason = downgradeReason({ stored, wanted: serverMinor });
   if (reason !== undefined) throw new DowngradeError(reason);
-  return stored < wanted && claimStoreFormat(store, wanted, record.modRevision);
+  return stored < serverMinor && claimStoreFormat(store, serverMinor, record.modRevision);
 }

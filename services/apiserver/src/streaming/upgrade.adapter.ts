@@ -28,8 +28,8 @@ const lingerMs = 5_000;
 
 /** Returns the protocol that the client requests. */
 export function upgradeProtocol(request: IncomingMessage): UpgradeRequest['protocol'] {
-  const wanted = (request.headers.upgrade ?? '').toLowerCase();
-  return wanted === 'websocket' ? 'websocket' : wanted === 'spdy/3.1' ? 'spdy' : 'other';
+  const upgradeHeader = (request.headers.upgrade ?? '').toLowerCase();
+  return upgradeHeader === 'websocket' ? 'websocket' : upgradeHeader === 'spdy/3.1' ? 'spdy' : 'other';
 }
 
 /** Upgrades the connection, or returns an error response. It closes `upgrade` at the end in either case. */

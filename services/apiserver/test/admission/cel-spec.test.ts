@@ -122,14 +122,14 @@ function problemOf(test: Json): string | undefined {
   }
   const fails = test.evalError !== undefined || test.anyEvalErrors !== undefined;
   const result = test.value ?? pick(test, 'typedResult.result');
-  const wanted = result === undefined ? true : valueFrom(result);
+  const expectedValue = result === undefined ? true : valueFrom(result);
   try {
     const program = new CelEnvironment({ variables, allowsMixed: true }).compile(String(test.expr));
     if (test.checkOnly === true) return undefined;
     const value = program.evaluate((name) => bindings.get(name), { limit: 1_000_000 });
     if (fails) return 'expected an error';
-    const isNan = Number.isNaN(wanted) && Number.isNaN(value);
-    const isSame = isEqual(value, wanted) && typeNameOf(value) === typeNameOf(wanted);
+    const isNan = Number.isNaN(expectedValue) && Number.isNaN(value);
+    const isSame = isEqual(value, expectedValue) && typeNameOf(value) === typeNameOf(expectedValue);
     return isSame || isNan ? undefined : `another result: ${String(value)}`;
   } catch (error) {
     const isExpected = error instanceof Error && ['CompileError', 'EvaluationError'].includes(error.name);

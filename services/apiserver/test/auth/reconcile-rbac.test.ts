@@ -49,15 +49,15 @@ t.test('a line of a role table is parsed into a rule', (t) => {
 });
 
 t.test('missing rules are added, additional ones kept, and protected roles not changed', (t) => {
-  const wanted = role(['read | - | pods', 'get | - | nodes']);
+  const defaultRole = role(['read | - | pods', 'get | - | nodes']);
   const partial = role(['get | - | pods', 'get | - | secrets']);
-  t.strictSame(reconciledRole(partial, wanted).rules, [
+  t.strictSame(reconciledRole(partial, defaultRole).rules, [
     ...(role(['get | - | pods', 'get | - | secrets', 'read | - | pods', 'get | - | nodes']).rules ?? []),
   ]);
   const wider = role(['* | - | *']);
-  t.equal(reconciledRole(wider, wanted), wider, 'a wider rule covers the wanted rules');
+  t.equal(reconciledRole(wider, defaultRole), wider, 'a wider rule covers the wanted rules');
   const guarded = role([], { [autoupdate]: 'false' });
-  t.equal(reconciledRole(guarded, wanted), guarded);
+  t.equal(reconciledRole(guarded, defaultRole), guarded);
   t.strictSame(
     reconciledBinding(binding('view', ['ann']), binding('view', ['bob']))?.subjects?.map(({ name }) => name),
     ['ann', 'bob'],
@@ -74,14 +74,14 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
 
 t.test('permissions that an earlier release granted are revoked, and no others', async (t) => {
   const old = role(['create get update | a | b', 'get | - | secrets']);
-  const wanted = role(['create | a | b']);
+  const defaultRole = role(['create | a | b']);
   const withdrawn = ['create get update | a | b'].map(parseRule);
   t.strictSame(
-    reconciledRole(old, wanted, withdrawn).rules,
+    reconciledRole(old, defaultRole, withdrawn).rules,
     ['get | - | secrets', 'create | a | b'].map(parseRule),
   );
   const guarded = role(['create get update | a | b'], { [autoupdate]: 'false' });
-  t.equal(reconciledRole(guarded, wanted, withdrawn), guarded);
+  t.equal(reconciledRole(guarded, defaultRole, withdrawn), guarded);
 
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   const first = await readyServer(store);
@@ -126,9 +126,9 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
     await first.stop();
   });
   const get = async (path: string) => second.call('GET', `${rbac}/${path}`);
-  const wanted =
+  const defaultRules =
     bootstrapRoles({}).find(({ metadata }) => metadata.name === 'system:node-proxier')?.rules ?? [];
-  t.strictSame((await get('clusterroles/system:node-proxier')).at('rules'), [extra, ...wanted]);
+  t.strictSame((await get('clusterroles/system:node-proxier')).at('rules'), [extra, ...defaultRules]);
   t.strictSame((await get('clusterroles/system:kube-dns')).at('rules') ?? [], []);
   t.equal((await get('clusterrolebindings/system:discovery')).code, 200);
   t.match((await get('clusterrolebindings/system:basic-user')).at('subjects'), [

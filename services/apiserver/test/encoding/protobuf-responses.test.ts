@@ -52,11 +52,11 @@ function sampleOf(kind: KindInfo): Record<string, unknown> {
  */
 const emptyMetadata = '0a10 0a00 1200 1a00 2200 2a00 3200 3800 4200';
 
-const rows: readonly { readonly what: string; readonly object: object; readonly wanted: string }[] = [
+const rows: readonly { readonly what: string; readonly object: object; readonly expectedHex: string }[] = [
   {
     what: 'non-pointer fields are written even if zero; maps are sorted',
     object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: { b: '', a: 'é' } },
-    wanted:
+    expectedHex:
       '0a11 0a01 78 1200 1a00 2200 2a00 3200 3800 4200 ' + '1207 0a01 61 1202 c3a9 ' + '1205 0a01 62 1200',
   },
   {
@@ -67,14 +67,14 @@ const rows: readonly { readonly what: string; readonly object: object; readonly 
       metadata: { creationTimestamp: '2026-01-01T00:00:00Z' },
       spec: { leaseDurationSeconds: 0, renewTime: '2026-01-01T00:00:00.000002Z' },
     },
-    wanted:
+    expectedHex:
       '0a18 0a00 1200 1a00 2200 2a00 3200 3800 4208 08 80f2d6ca06 10 00 ' +
       '120d 10 00 2209 08 80f2d6ca06 10 d00f',
   },
   {
     what: 'negative numbers take ten bytes',
     object: { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', metadata: {}, value: -1 },
-    wanted: `${emptyMetadata} 10 ffffffffffffffffff01 18 00 2200`,
+    expectedHex: `${emptyMetadata} 10 ffffffffffffffffff01 18 00 2200`,
   },
   {
     what: 'quantities are messages',
@@ -85,13 +85,13 @@ const rows: readonly { readonly what: string; readonly object: object; readonly 
       storageClassName: 's',
       capacity: '1Gi',
     },
-    wanted: `${emptyMetadata} 1a01 73 2205 0a03 314769`,
+    expectedHex: `${emptyMetadata} 1a01 73 2205 0a03 314769`,
   },
 ];
 
 t.test('objects are written as Go writes them', async (t) => {
-  for (const { what, object, wanted } of rows)
-    t.equal(hex(encodeMessage(object)), wanted.replaceAll(' ', ''), what);
+  for (const { what, object, expectedHex } of rows)
+    t.equal(hex(encodeMessage(object)), expectedHex.replaceAll(' ', ''), what);
 });
 
 t.test('a protobuf body is the k8s magic prefix followed by a runtime.Unknown envelope', async (t) => {

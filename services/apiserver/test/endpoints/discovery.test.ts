@@ -110,12 +110,12 @@ t.test('discovery and schema', async (t) => {
             ),
           );
           const actionOfVerb = { create: 'post', update: 'put' };
-          const wanted = kind.verbs
+          const expectedActions = kind.verbs
             .filter((verb) => verb !== 'watch')
             .map((verb) => propertiesOf(actionOfVerb)[verb] ?? verb);
           t.strictSame(
             actions.filter((action) => action !== undefined).sort(),
-            wanted.sort(),
+            expectedActions.sort(),
             `${name} ${kind.kind}`,
           );
         }

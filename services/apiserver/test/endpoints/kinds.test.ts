@@ -70,7 +70,7 @@ t.test('every kind', async (t) => {
       const sample = samples[keyOf(kind)] ?? samples[kind.kind];
       if (sample === undefined) throw new Error(`no sample of ${keyOf(kind)}`);
       const namespace = kind.namespaced ? 'default' : undefined;
-      const { name = 'sample', headers, cells, status: wanted, ...body } = sample;
+      const { name = 'sample', headers, cells, status: sampleStatus, ...body } = sample;
       const collection = objectPath(kind, namespace);
       const path = objectPath(kind, namespace, name);
 
@@ -117,15 +117,15 @@ t.test('every kind', async (t) => {
         'a new generation only for the annotations of a Deployment or the labels of an EndpointSlice',
       );
 
-      if (kind.hasStatus && wanted !== undefined) {
+      if (kind.hasStatus && sampleStatus !== undefined) {
         const status = await call('PATCH', `${path}/status`, {
-          body: { status: wanted },
+          body: { status: sampleStatus },
           headers: merge,
         });
         t.equal(failure(status), '', 'status');
-        t.match(status.at('status'), wanted);
+        t.match(status.at('status'), sampleStatus);
         const ignored = await call('PATCH', path, { body: { status: null }, headers: merge });
-        t.match(ignored.at('status'), wanted, 'status is written through /status alone');
+        t.match(ignored.at('status'), sampleStatus, 'status is written through /status alone');
       }
 
       const listed = await call('GET', collection, { query: { labelSelector: 'patched=yes' } });

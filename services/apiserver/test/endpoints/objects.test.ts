@@ -60,10 +60,10 @@ t.test('objects', async (t) => {
     const before = await call('GET', `${configMaps}/a`);
     const put = await call('PUT', `${configMaps}/a`, { body: before.json });
     const patched = await call('PATCH', `${configMaps}/a`, { body: { data: { x: '1' } }, headers: merge });
-    const wanted = before.at('metadata.resourceVersion');
+    const originalVersion = before.at('metadata.resourceVersion');
     t.strictSame(
       [put, patched].map((response) => response.at('metadata.resourceVersion')),
-      [wanted, wanted],
+      [originalVersion, originalVersion],
     );
   });
 

@@ -55,13 +55,13 @@ t.test('transcoding JSON gives the same message or error as encoding the object'
     .map(({ kind, value }) => {
       const json = jsonText(servedForm(kind, value));
       const actualHex = outcomeOf(() => transcodeMessage(kind, Buffer.from(json)));
-      return { json, actualHex, wanted: outcomeOf(() => encodeMessage(value)) };
+      return { json, actualHex, expectedHex: outcomeOf(() => encodeMessage(value)) };
     });
   t.strictSame(
-    outcomes.find(({ actualHex, wanted }) => actualHex !== wanted),
+    outcomes.find(({ actualHex, expectedHex }) => actualHex !== expectedHex),
     undefined,
   );
-  const errors = outcomes.filter(({ wanted }) => wanted.startsWith('error')).length;
+  const errors = outcomes.filter(({ expectedHex }) => expectedHex.startsWith('error')).length;
   t.ok(errors > 0 && errors < outcomes.length / 4, `${errors} of ${outcomes.length} objects are mistyped`);
 });
 

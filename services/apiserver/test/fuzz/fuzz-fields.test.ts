@@ -114,10 +114,10 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
 
   t.test(`${groupVersionOf(kind)} ${kind.kind}: a protobuf round trip keeps every field`, async (t) => {
     const assertRoundTrip = (body: Record<string, unknown>) => {
-      const { object: wanted } = tryDecode(kind, body);
-      if (wanted === undefined) return;
-      const roundTripped = decodeObject(kind, decodeProtobuf(encodeProtobuf(wanted))).object;
-      const losses = lostFields(wanted, roundTripped, '').filter(
+      const { object: expectedObject } = tryDecode(kind, body);
+      if (expectedObject === undefined) return;
+      const roundTripped = decodeObject(kind, decodeProtobuf(encodeProtobuf(expectedObject))).object;
+      const losses = lostFields(expectedObject, roundTripped, '').filter(
         (loss) => !/: (""|0|false) became undefined$/.test(loss),
       );
       if (losses.length > 0) throw new Error(losses.join('\n'));

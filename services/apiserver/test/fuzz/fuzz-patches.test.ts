@@ -122,8 +122,8 @@ async function patchAndVerify(
   const headers = { 'content-type': type };
   const response = await send(server, { method: 'PATCH', path, body: bytes, headers, query });
   const after = await send(server, { method: 'GET', path });
-  const wanted = response.code < 300 && query.dryRun === undefined ? response : before;
-  if (!deepEqual(after.json, wanted.json))
+  const expectedState = response.code < 300 && query.dryRun === undefined ? response : before;
+  if (!deepEqual(after.json, expectedState.json))
     throw new Error(
       `answered ${response.code} ${response.text}\n stored ${after.text}\n before ${before.text}`,
     );

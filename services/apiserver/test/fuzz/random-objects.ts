@@ -82,9 +82,9 @@ export function object(draw: Draw, typeName: string, depth: number): Record<stri
   const result: Record<string, unknown> = {};
   for (const [name, field] of objectType(typeName)) {
     if (['apiVersion', 'kind'].includes(name) || (depth === 0 && name === 'metadata')) continue;
-    const wanted = field.required || name === 'spec';
+    const isRequired = field.required || name === 'spec';
     const chance = draw(fc.nat, { max: 9 });
-    if (wanted ? chance > 1 : chance > 5 + Math.min(depth, 2))
+    if (isRequired ? chance > 1 : chance > 5 + Math.min(depth, 2))
       result[name] = randomValue(draw, field.type, depth + 1, enums[name] ?? []);
   }
   return result;

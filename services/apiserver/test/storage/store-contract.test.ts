@@ -189,11 +189,11 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
     for (let step = 0; step < stepsPerSeed; step += 1) {
       generator.revision = (await memory.status()).header.revision;
       const request = generator.yes(4) ? generator.rangeRequest() : generator.txn();
-      const [memoryResult, wanted] = await runOnBoth((store) =>
+      const [memoryResult, etcdResult] = await runOnBoth((store) =>
         'compare' in request ? store.txn(request) : store.range(request),
       );
-      if (wanted === memoryResult) continue;
-      t.equal(memoryResult, wanted, `seed ${seed}, step ${step}: ${canonicalJson(request)}`);
+      if (etcdResult === memoryResult) continue;
+      t.equal(memoryResult, etcdResult, `seed ${seed}, step ${step}: ${canonicalJson(request)}`);
       return;
     }
     for (const filters of [[], ['noPut'], ['noDelete']] as const) {
@@ -208,13 +208,13 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       const through = (await memory.status()).header.revision;
       const range = { key: bytes(prefix), rangeEnd: prefixEnd(bytes(prefix)) };
       const request = { ...range, startRevision: first + 1, prevKv: true, filters };
-      const [memoryResult, wanted] = await runOnBoth((store) => eventsOf(store, request, through));
-      t.equal(memoryResult, wanted, `seed ${seed}: events ${filters}`);
+      const [memoryResult, etcdResult] = await runOnBoth((store) => eventsOf(store, request, through));
+      t.equal(memoryResult, etcdResult, `seed ${seed}: events ${filters}`);
     }
     const through = (await memory.status()).header.revision;
     for (const revision of [through - 20, through - 30, through - 20, through + 100]) {
-      const [memoryResult, wanted] = await runOnBoth((store) => store.compact(revision));
-      t.equal(memoryResult, wanted, `seed ${seed}: compaction`);
+      const [memoryResult, etcdResult] = await runOnBoth((store) => store.compact(revision));
+      t.equal(memoryResult, etcdResult, `seed ${seed}: compaction`);
     }
     const attached = async (store: Store) =>
       (await store.leaseTimeToLive(lease, { keys: true })).keys.map(String).sort();

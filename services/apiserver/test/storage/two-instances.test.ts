@@ -85,10 +85,10 @@ t.test('two apiservers that share a store', async (t) => {
     const nodePort = Array.from({ length: 41 }, (_, index) => 31_700 + index).find(
       (port) => !allocatedPorts.has(port),
     );
-    const wanted = { ...spec, ports: [{ port: 80, nodePort }] };
+    const fixedPortSpec = { ...spec, ports: [{ port: 80, nodePort }] };
     const raced = await Promise.all(
       Array.from({ length: 10 }, (_, index) =>
-        instance(index).call('POST', services, { body: { metadata: { name: `r${index}` }, spec: wanted } }),
+        instance(index).call('POST', services, { body: { metadata: { name: `r${index}` }, spec: fixedPortSpec } }),
       ),
     );
     t.equal(raced.filter(({ code }) => code === 201).length, 1);

@@ -141,13 +141,13 @@ t.test('header blocks share one compressed stream with the dictionary of SPDY/3'
 t.test('exec: each channel is a stream, and the last message a Status', async (t) => {
   const client = new Client();
   const { stream, incoming, sent } = fakeWireStream();
-  const wanted = { stdin: true, stdout: true, stderr: true, tty: false };
+  const requestedStreams = { stdin: true, stdout: true, stderr: true, tty: false };
   let closed = 0;
   const close = () => {
     closed += 1;
   };
   incoming.put({ head: { channel: channels.stdout }, payload: bytes('early ') });
-  const served = commandOverSpdy(world, client.transport, { type: 'command', wanted, stream, close });
+  const served = commandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
   await client.open(1, { streamtype: 'error' }, true);
   await client.open(3, { streamtype: 'stdin' });
   t.equal(client.received(5), '', 'nothing is sent before every stream is open');
@@ -173,9 +173,9 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
 t.test('a lost kubelet connection is reported on the error stream', async (t) => {
   const client = new Client();
   const { stream, incoming } = fakeWireStream();
-  const wanted = { stdin: false, stdout: true, stderr: false, tty: false };
+  const requestedStreams = { stdin: false, stdout: true, stderr: false, tty: false };
   const close = () => {};
-  const served = commandOverSpdy(world, client.transport, { type: 'command', wanted, stream, close });
+  const served = commandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
   await client.open(1, { streamtype: 'error' });
   await client.open(3, { streamtype: 'stdout' });
   incoming.end(new WireError('unavailable', 'the connection closed'));

@@ -34,7 +34,7 @@ export interface ReportSpan {
    */
   readonly judgedToMs: number | undefined;
   /** The number of pods that each workload currently wants. */
-  readonly wanted: ReadonlyMap<string, number>;
+  readonly desiredReplicas: ReadonlyMap<string, number>;
 }
 
 /**
@@ -154,9 +154,9 @@ function watchMetrics({ watches }: Measurements, { fromMs, toMs }: ReportSpan): 
 
 function podMetrics(
   { readiness }: Measurements,
-  { fromMs, toMs, wanted }: ReportSpan,
+  { fromMs, toMs, desiredReplicas }: ReportSpan,
 ): Metrics<'rescheduleMs'> {
-  const losses = readiness.losses(fromMs, wanted, toMs);
+  const losses = readiness.losses(fromMs, desiredReplicas, toMs);
   if (losses.length === 0) return { rescheduleMs: 0, text: ['the number of ready pods did not drop'] };
   const unrecovered = losses.filter(({ wholeAtMs }) => wholeAtMs === Number.POSITIVE_INFINITY);
   if (unrecovered.length === 0) {

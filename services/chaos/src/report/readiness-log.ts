@@ -40,14 +40,14 @@ export class ReadinessLog {
 
   /**
    * Returns the owners that had fewer ready pods between `fromMs` and `toMs` than at `fromMs`.
-   * `wanted` is the number that each owner wants now: an owner that was scaled down needs only that
+   * `desiredReplicas` is the number that each owner wants now: an owner that was scaled down needs only that
    * number, and a deleted owner lost nothing.
    */
-  losses(fromMs: number, wanted: ReadonlyMap<string, number>, toMs = Number.POSITIVE_INFINITY): Loss[] {
+  losses(fromMs: number, desiredReplicas: ReadonlyMap<string, number>, toMs = Number.POSITIVE_INFINITY): Loss[] {
     const before = new Map<string, number>();
     for (const { owner, atMs, ready } of this.#changes) if (atMs <= fromMs) before.set(owner, ready);
     return [...before].flatMap(([owner, readyBefore]) => {
-      const goal = Math.min(readyBefore, wanted.get(owner) ?? 0);
+      const goal = Math.min(readyBefore, desiredReplicas.get(owner) ?? 0);
       const later = this.#changes.filter(
         (change) => change.owner === owner && change.atMs > fromMs && change.atMs <= toMs,
       );

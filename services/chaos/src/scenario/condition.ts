@@ -244,18 +244,18 @@ export function describeMetric(metric: Metric, value: number): string {
   return durationMetrics.includes(metric) ? formatDuration(value) : `${value}`;
 }
 
-export function compare(value: number, comparison: Comparison, wanted: number): boolean {
+export function compare(value: number, comparison: Comparison, threshold: number): boolean {
   switch (comparison) {
     case '<':
-      return value < wanted;
+      return value < threshold;
     case '<=':
-      return value <= wanted;
+      return value <= threshold;
     case '==':
-      return value === wanted;
+      return value === threshold;
     case '>=':
-      return value >= wanted;
+      return value >= threshold;
     case '>':
-      return value > wanted;
+      return value > threshold;
     default:
       return comparison satisfies never;
   }

@@ -22,10 +22,10 @@ export async function checkDeployment(
 ): Promise<ConditionResult> {
   const deployment = await client.for<Deployment>(deploymentKind).get(namespace, name);
   const { metadata, spec, status } = deployment;
-  const wanted = spec?.replicas ?? 1;
+  const desiredReplicas = spec?.replicas ?? 1;
   const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {};
-  if (wanted < count)
-    return { holds: false, saw: `${name} is scaled to ${wanted}, but needs at least ${count}` };
+  if (desiredReplicas < count)
+    return { holds: false, saw: `${name} is scaled to ${desiredReplicas}, but needs at least ${count}` };
   if (
     image !== undefined &&
     !spec?.template.spec?.containers.some((container) => runsImage(container, image))
@@ -35,7 +35,7 @@ export async function checkDeployment(
     return { holds: false, saw: `the latest change to ${name} is not reconciled yet` };
   return {
     holds: isDeploymentSettled(deployment),
-    saw: `pods of ${name}: ${wanted} desired, ${replicas} total, ${updatedReplicas} up to date, ${availableReplicas} available`,
+    saw: `pods of ${name}: ${desiredReplicas} desired, ${replicas} total, ${updatedReplicas} up to date, ${availableReplicas} available`,
   };
 }
 
@@ -43,9 +43,9 @@ export async function checkDeployment(
  * If the expected image has no tag, any tag matches. A container with a `command` never matches, because it
  * overrides the image's entrypoint.
  */
-function runsImage({ image = '', command = [] }: Container, wanted: string): boolean {
+function runsImage({ image = '', command = [] }: Container, expectedImage: string): boolean {
   const name = image.replace(/^docker\.io\/(library\/)?/, '');
-  return command.length === 0 && [image, name, name.replace(/(:[^/]+|@.*)$/, '')].includes(wanted);
+  return command.length === 0 && [image, name, name.replace(/(:[^/]+|@.*)$/, '')].includes(expectedImage);
 }
 
 export async function checkVariable(

@@ -146,7 +146,7 @@ async function checkWrites(
   condition: Condition & { is: 'writes' },
   context: EvaluationContext,
 ): Promise<ConditionResult> {
-  const wanted = condition.what === 'go on';
+  const expectsWrites = condition.what === 'go on';
   const { through } = condition;
   if (through !== undefined) {
     const member = through === 'former leader' ? context.leaderBefore : through;
@@ -157,7 +157,7 @@ async function checkWrites(
       failure === undefined
         ? `a write through ${member} was acknowledged`
         : `a write through ${member} failed: ${failure}`;
-    return { holds: (failure === undefined) === wanted, saw };
+    return { holds: (failure === undefined) === expectsWrites, saw };
   }
   const nowMs = context.nowMs();
   const fromMs = Math.max(context.sinceMs, nowMs - writeWindowMs);
@@ -165,7 +165,7 @@ async function checkWrites(
   // At the beginning, the period is too short to conclude that no writes succeed.
   const isLong = nowMs - context.sinceMs >= writeWindowMs;
   const saw = `${wrote ? 'a' : 'no'} write sent in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
-  return { holds: wanted ? wrote : !wrote && isLong, saw };
+  return { holds: expectsWrites ? wrote : !wrote && isLong, saw };
 }
 
 export async function checkPods(
@@ -194,10 +194,10 @@ function podText(pod: Pod): string {
   return `${pod.metadata.name} ${place} is ${state}${owner}`;
 }
 
-async function checkNode(name: string, wanted: boolean, client: Client): Promise<ConditionResult> {
+async function checkNode(name: string, expectsReady: boolean, client: Client): Promise<ConditionResult> {
   const node = await client.for<Node>(nodeKind).get(undefined, name);
   const nodeIsReady = isNodeReady(node);
-  return { holds: nodeIsReady === wanted, saw: `${name} is ${nodeIsReady ? 'Ready' : 'NotReady'}` };
+  return { holds: nodeIsReady === expectsReady, saw: `${name} is ${nodeIsReady ? 'Ready' : 'NotReady'}` };
 }
 
 async function checkNodes({ taint }: Condition & { is: 'nodes' }, client: Client): Promise<ConditionResult> {
@@ -271,13 +271,13 @@ export function checkReport(
     const why = fault.state === 'healed' ? 'has no report yet' : `is ${fault.state}`;
     return { holds: false, saw: `${fault.text} ${why}` };
   }
-  const { metric, comparison, value: wanted } = condition;
+  const { metric, comparison, value: threshold } = condition;
   const value = metrics[metric](fault.report);
   if (value === null) {
     const why = fault.report.text.join('; ');
     return { holds: false, saw: `${metric} is unknown (${why})`, isFinal: true };
   }
-  const holds = compare(value, comparison, wanted);
+  const holds = compare(value, comparison, threshold);
   const subject = metricSubjects[metric] ?? '';
   return { holds, saw: `${metric} was ${describeMetric(metric, value)}${subject}`, isFinal: true };
 }

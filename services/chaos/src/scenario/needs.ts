@@ -12,9 +12,9 @@ export function componentsMissingFor({ steps }: Scenario, instanceNames: readonl
 }
 
 export function missingTargets(targets: readonly string[], instanceNames: readonly string[]): string[] {
-  const wanted = targets.map((target) => roleOf(target)?.kind ?? target);
+  const requiredComponents = targets.map((target) => roleOf(target)?.kind ?? target);
   const exists = (target: string) => instanceNames.some((name) => name === target || kindOf(name) === target);
-  return [...new Set(wanted)].filter((target) => target !== '*' && !exists(target));
+  return [...new Set(requiredComponents)].filter((target) => target !== '*' && !exists(target));
 }
 
 export function targetsOf(step: Step): readonly string[] {

@@ -27,8 +27,8 @@ export async function checkIngress(
   dependencies: Dependencies,
 ): Promise<ConditionResult> {
   const { spec } = await dependencies.client.for<Ingress>(ingressKind).get(namespace, name);
-  const rules = [host, host.replace(/^[^.]+/, '*'), undefined].flatMap((wanted) =>
-    (spec?.rules ?? []).filter((rule) => rule.host === wanted),
+  const rules = [host, host.replace(/^[^.]+/, '*'), undefined].flatMap((ruleHost) =>
+    (spec?.rules ?? []).filter((rule) => rule.host === ruleHost),
   );
   const route = rules.flatMap(({ http }) => http?.paths ?? []).find(({ path }) => !path || path === '/');
   const backend = (route?.backend ?? spec?.defaultBackend)?.service;
@@ -47,12 +47,12 @@ export async function checkIngress(
 async function probeService(
   dependencies: Dependencies,
   service: { readonly namespace: string; readonly name: string },
-  wanted?: string | number,
+  portNameOrNumber?: string | number,
 ): Promise<string | undefined> {
   const { client, get, calls } = dependencies;
   const { spec } = await client.for<Service>(serviceKind).get(service.namespace, service.name);
   const { port, nodePort } =
-    spec?.ports?.find((entry) => [undefined, entry.name, entry.port].includes(wanted)) ?? {};
+    spec?.ports?.find((entry) => [undefined, entry.name, entry.port].includes(portNameOrNumber)) ?? {};
   if (port === undefined) return `${service.name} has no such port`;
   const { items } = await client.for<Node>(nodeKind).list();
   const requests = items.filter(isNodeReady).flatMap(({ metadata: { name }, status }) => {

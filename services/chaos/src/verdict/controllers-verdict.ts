@@ -142,16 +142,16 @@ export class ControllersVerdict {
   }
 
   /** Returns the number of pods that each ReplicaSet, StatefulSet and DaemonSet should have. */
-  wantedPods(): Map<string, number> {
+  desiredPodCounts(): Map<string, number> {
     const { replicaSets, statefulSets, daemonSets } = this.#informers;
-    const wanted = new Map<string, number>();
+    const desiredCounts = new Map<string, number>();
     for (const replicaSet of replicaSets.list())
-      wanted.set(labelOf('ReplicaSet', replicaSet), replicaSet.spec?.replicas ?? 1);
+      desiredCounts.set(labelOf('ReplicaSet', replicaSet), replicaSet.spec?.replicas ?? 1);
     for (const statefulSet of statefulSets.list())
-      wanted.set(labelOf('StatefulSet', statefulSet), statefulSet.spec?.replicas ?? 1);
+      desiredCounts.set(labelOf('StatefulSet', statefulSet), statefulSet.spec?.replicas ?? 1);
     for (const daemonSet of daemonSets.list())
-      wanted.set(labelOf('DaemonSet', daemonSet), daemonSet.status?.desiredNumberScheduled ?? 0);
-    return wanted;
+      desiredCounts.set(labelOf('DaemonSet', daemonSet), daemonSet.status?.desiredNumberScheduled ?? 0);
+    return desiredCounts;
   }
 
   #checkConvergence(): void {

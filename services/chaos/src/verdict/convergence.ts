@@ -47,11 +47,11 @@ export function waitingFor(objects: ClusterObjects): string[] {
 function checkDeployment(object: Deployment): string[] {
   const { metadata, spec, status } = object;
   if (spec?.paused === true) return [];
-  const wanted = spec?.replicas ?? 1;
+  const desiredReplicas = spec?.replicas ?? 1;
   const { updatedReplicas = 0, availableReplicas = 0, replicas = 0 } = status ?? {};
   if (!isObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not reconciled yet`];
   if (isDeploymentSettled(object)) return [];
-  const counts = `${availableReplicas} of ${wanted} available, ${updatedReplicas} updated, ${replicas} total`;
+  const counts = `${availableReplicas} of ${desiredReplicas} available, ${updatedReplicas} updated, ${replicas} total`;
   return [`Deployment ${nameOf(metadata)}: ${counts}${stallReason(status?.conditions)}`];
 }
 
@@ -66,30 +66,30 @@ function checkReplicaSet(
   { metadata, spec, status }: ReplicaSet,
   podsOf: ReadonlyMap<string, Pod[]>,
 ): string[] {
-  const wanted = spec?.replicas ?? 1;
+  const desiredReplicas = spec?.replicas ?? 1;
   const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
   if (!isObserved(metadata, status)) return [`ReplicaSet ${nameOf(metadata)} is not reconciled yet`];
-  if (pods !== wanted) return [`ReplicaSet ${nameOf(metadata)} has ${pods} pods, not ${wanted}`];
+  if (pods !== desiredReplicas) return [`ReplicaSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
   if ((status?.replicas ?? 0) !== pods)
     return [
       `the status of ReplicaSet ${nameOf(metadata)} reports ${status?.replicas ?? 0} pods, not ${pods}`,
     ];
   const available = status?.availableReplicas ?? 0;
   // The availability of a Deployment's ReplicaSet is reported for the Deployment.
-  if (available === wanted || ownerOf(metadata) !== undefined) return [];
-  return [`ReplicaSet ${nameOf(metadata)}: ${available} of ${wanted} available`];
+  if (available === desiredReplicas || ownerOf(metadata) !== undefined) return [];
+  return [`ReplicaSet ${nameOf(metadata)}: ${available} of ${desiredReplicas} available`];
 }
 
 function checkStatefulSet(
   { metadata, spec, status }: StatefulSet,
   podsOf: ReadonlyMap<string, Pod[]>,
 ): string[] {
-  const wanted = spec?.replicas ?? 1;
+  const desiredReplicas = spec?.replicas ?? 1;
   const pods = podsOf.get(metadata.uid ?? '')?.length ?? 0;
   if (!isObserved(metadata, status)) return [`StatefulSet ${nameOf(metadata)} is not reconciled yet`];
-  if (pods !== wanted) return [`StatefulSet ${nameOf(metadata)} has ${pods} pods, not ${wanted}`];
+  if (pods !== desiredReplicas) return [`StatefulSet ${nameOf(metadata)} has ${pods} pods, not ${desiredReplicas}`];
   const ready = status?.readyReplicas ?? 0;
-  if (ready !== wanted) return [`StatefulSet ${nameOf(metadata)}: ${ready} of ${wanted} ready`];
+  if (ready !== desiredReplicas) return [`StatefulSet ${nameOf(metadata)}: ${ready} of ${desiredReplicas} ready`];
   const strategy = spec?.updateStrategy;
   const isPartial = strategy?.type === 'OnDelete' || (strategy?.rollingUpdate?.partition ?? 0) > 0;
   const { currentRevision, updateRevision } = status ?? {};
@@ -158,11 +158,11 @@ function addressesOf(pods: readonly Pod[], family: string): string[] {
     .filter((ip) => ipFamilyOf(ip) === family);
 }
 
-function describeMismatch(what: string, actualAddresses: readonly string[], wanted: readonly string[]): string[] {
+function describeMismatch(what: string, actualAddresses: readonly string[], expectedAddresses: readonly string[]): string[] {
   const text = (addresses: readonly string[]) => [...new Set(addresses)].sort().join(', ') || 'nothing';
-  return text(actualAddresses) === text(wanted)
+  return text(actualAddresses) === text(expectedAddresses)
     ? []
-    : [`${what} list ${text(actualAddresses)}, but the ready pods have ${text(wanted)}`];
+    : [`${what} list ${text(actualAddresses)}, but the ready pods have ${text(expectedAddresses)}`];
 }
 
 function isActive({ metadata, status }: Pod): boolean {

@@ -228,7 +228,7 @@ export class LiveVerdict {
     const healedMs = monotonic(record.healedAtMs ?? clock.nowMs());
     const running = this.#running;
     const measured = this.#measured;
-    const wanted = () => running?.controllers.wantedPods() ?? new Map<string, number>();
+    const getDesiredPods = () => running?.controllers.desiredPodCounts() ?? new Map<string, number>();
     const until = async (holds: () => boolean) => {
       while (!holds() && clock.monotonicMs() < healedMs + recoveryMaxMs && !this.#closed)
         await timers.sleep(pollIntervalMs);
@@ -236,8 +236,8 @@ export class LiveVerdict {
     };
     // Wait at least half a second after the healing, because the effects of a fault may appear late.
     const hasSettled = () => clock.monotonicMs() > healedMs + pollIntervalMs * 5;
-    const toMs = await until(() => hasSettled() && this.#hasRecovered(fromMs, healedMs, wanted()));
-    const span = { fromMs, toMs, healedMs, wanted: wanted() };
+    const toMs = await until(() => hasSettled() && this.#hasRecovered(fromMs, healedMs, getDesiredPods()));
+    const span = { fromMs, toMs, healedMs, desiredReplicas: getDesiredPods() };
     // A stopped verdict does not check any more operations.
     if (running !== undefined)
       await until(() => running !== this.#running || running.store.judgedToMs >= toMs);
@@ -256,12 +256,12 @@ export class LiveVerdict {
     await this.#poller.close();
   }
 
-  #hasRecovered(fromMs: number, healedMs: number, wanted: ReadonlyMap<string, number>): boolean {
+  #hasRecovered(fromMs: number, healedMs: number, desiredPods: ReadonlyMap<string, number>): boolean {
     const { raft, watches, readiness } = this.#measured;
     if (raft.leader === undefined) return false;
     if (this.#running === undefined) return true;
     const arePodsRecovered = readiness
-      .losses(fromMs, wanted)
+      .losses(fromMs, desiredPods)
       .every(({ wholeAtMs }) => wholeAtMs < Number.POSITIVE_INFINITY);
     return this.wroteAfter(healedMs) && !watches.isOpen() && arePodsRecovered;
   }

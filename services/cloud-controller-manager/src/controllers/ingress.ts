@@ -51,11 +51,11 @@ export function ingressController(options: IngressOptions): CloudController {
       const handlers = { changed: reconcileSoon, deleted: reconcileSoon };
       context.informer<Ingress>(ingressKind).handle(handlers);
       context.informer<IngressClass>(ingressClassKind).handle(handlers);
-      const wanted = [options.nodePorts?.http, options.nodePorts?.https];
+      const requiredNodePorts = [options.nodePorts?.http, options.nodePorts?.https];
       const isRelevant = (service: Service | undefined) =>
         service !== undefined &&
         (keyOf(service) === ingressServiceKey ||
-          service.spec?.ports?.some(({ nodePort = 0 }) => wanted.includes(nodePort)) === true);
+          service.spec?.ports?.some(({ nodePort = 0 }) => requiredNodePorts.includes(nodePort)) === true);
       context.informer<Service>(serviceKind).handle({
         changed: (service, old) => (isRelevant(service) || isRelevant(old)) && reconcileSoon(),
         deleted: (service) => isRelevant(service) && reconcileSoon(),
@@ -169,10 +169,10 @@ class IngressReconciler {
   }
 
   async #publishAddress(ingress: Ingress, address: string | undefined, call: CallContext): Promise<void> {
-    const wanted = address === undefined ? [] : [{ ip: address }];
-    if (deepEqual(ingress.status?.loadBalancer?.ingress ?? [], wanted)) return;
+    const desiredAddresses = address === undefined ? [] : [{ ip: address }];
+    if (deepEqual(ingress.status?.loadBalancer?.ingress ?? [], desiredAddresses)) return;
     const { namespace, name, resourceVersion } = ingress.metadata;
-    const patch = { metadata: { resourceVersion }, status: { loadBalancer: { ingress: wanted } } };
+    const patch = { metadata: { resourceVersion }, status: { loadBalancer: { ingress: desiredAddresses } } };
     const target = { namespace, name, subresource: 'status' };
     await this.#context.client.for<Ingress>(ingressKind).patch(target, 'merge', patch, call);
     if (address !== undefined) await this.#reportPorts(ingress, call);

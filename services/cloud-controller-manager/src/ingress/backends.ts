@@ -38,10 +38,10 @@ export interface Route {
 export function backendsOf(
   service: Service | undefined,
   slices: readonly EndpointSlice[],
-  wanted: ServiceBackendPort,
+  backendPort: ServiceBackendPort,
 ): Backend[] {
   const port = service?.spec?.ports?.find((servicePort) =>
-    wanted.name === undefined ? servicePort.port === wanted.number : servicePort.name === wanted.name,
+    backendPort.name === undefined ? servicePort.port === backendPort.number : servicePort.name === backendPort.name,
   );
   if (port === undefined) return [];
   const endpoints = slices.flatMap((slice) => {

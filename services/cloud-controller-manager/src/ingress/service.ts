@@ -50,16 +50,16 @@ export async function publishServer(
 ): Promise<void> {
   if (known === undefined) await client.for<Service>(serviceKind).create(service(), call);
   const slices = client.for<EndpointSlice>(endpointSliceKind);
-  const wanted = slice(server);
+  const desiredSlice = slice(server);
   try {
     const existingSlice = await slices.get(namespace, name, call);
     const { ports: existingPorts, endpoints } = existingSlice;
-    if (deepEqual({ ports: existingPorts, endpoints }, { ports: wanted.ports, endpoints: wanted.endpoints }))
+    if (deepEqual({ ports: existingPorts, endpoints }, { ports: desiredSlice.ports, endpoints: desiredSlice.endpoints }))
       return;
-    await slices.patch({ namespace, name }, 'merge', wanted, call);
+    await slices.patch({ namespace, name }, 'merge', desiredSlice, call);
   } catch (error) {
     if (!isNotFound(error)) throw error;
-    await slices.create(wanted, call);
+    await slices.create(desiredSlice, call);
   }
 }
 
@@ -78,12 +78,12 @@ export async function ensureNodePorts(
   nodePorts: IngressNodePorts,
   call: CallContext,
 ): Promise<string | undefined> {
-  const wanted = (spec?.ports ?? []).map((port) =>
+  const desiredPorts = (spec?.ports ?? []).map((port) =>
     port.name === 'http' || port.name === 'https' ? { ...port, nodePort: nodePorts[port.name] } : port,
   );
-  if (deepEqual(wanted, spec?.ports)) return undefined;
+  if (deepEqual(desiredPorts, spec?.ports)) return undefined;
   try {
-    const patch = { metadata: { resourceVersion }, spec: { ports: wanted } };
+    const patch = { metadata: { resourceVersion }, spec: { ports: desiredPorts } };
     await client.for<Service>(serviceKind).patch({ namespace, name }, 'merge', patch, call);
     return undefined;
   } catch (error) {

@@ -134,13 +134,13 @@ function explain(
 /** Reserves the Service's loadBalancerIP, or else any free address. Throws CloudError. */
 function allocateAddress(pool: AddressPool, service: Service): string {
   const { range } = pool;
-  const wanted = service.spec?.loadBalancerIP ?? '';
-  if (wanted !== '' && ipFamilyOf(wanted) === ipFamilyOf(range.split('/')[0] ?? '')) {
-    if (!pool.contains(wanted))
-      throw new CloudError(`loadBalancerIP ${wanted} is not one of the addresses in ${range}`);
-    if (!pool.reserve(holderOf(service), wanted))
-      throw new CloudError(`loadBalancerIP ${wanted} belongs to another Service`);
-    return wanted;
+  const requestedIp = service.spec?.loadBalancerIP ?? '';
+  if (requestedIp !== '' && ipFamilyOf(requestedIp) === ipFamilyOf(range.split('/')[0] ?? '')) {
+    if (!pool.contains(requestedIp))
+      throw new CloudError(`loadBalancerIP ${requestedIp} is not one of the addresses in ${range}`);
+    if (!pool.reserve(holderOf(service), requestedIp))
+      throw new CloudError(`loadBalancerIP ${requestedIp} belongs to another Service`);
+    return requestedIp;
   }
   const address = pool.take(holderOf(service));
   if (address === undefined)

@@ -43,10 +43,10 @@ export function capabilityOf(spec: {
  * Returns a patch of the metadata that adds or removes a finalizer. It fails with a conflict if the object
  * has changed.
  */
-export function finalizerPatch({ metadata }: KubeObject, finalizer: string, isWanted: boolean) {
+export function finalizerPatch({ metadata }: KubeObject, finalizer: string, shouldBePresent: boolean) {
   const others = (metadata.finalizers ?? []).filter((name) => name !== finalizer);
   return {
     resourceVersion: metadata.resourceVersion,
-    finalizers: isWanted ? [...others, finalizer] : others,
+    finalizers: shouldBePresent ? [...others, finalizer] : others,
   };
 }

@@ -19,12 +19,12 @@ export async function reclaim(
     return undefined;
   const client = context.client.for<PersistentVolume>(volumeKind);
   const { name, uid, deletionTimestamp, finalizers = [] } = metadata;
-  const setFinalizer = async (isWanted: boolean) => {
-    if (finalizers.includes(deletionFinalizer) === isWanted) return;
+  const setFinalizer = async (shouldBePresent: boolean) => {
+    if (finalizers.includes(deletionFinalizer) === shouldBePresent) return;
     await client.patch(
       { name },
       'merge',
-      { metadata: finalizerPatch(volume, deletionFinalizer, isWanted) },
+      { metadata: finalizerPatch(volume, deletionFinalizer, shouldBePresent) },
       call,
     );
   };

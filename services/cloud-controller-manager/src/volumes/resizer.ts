@@ -18,13 +18,13 @@ export async function resize(
   call: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const { client, csi } = context;
-  const wanted = claim.spec?.resources?.requests?.storage ?? '0';
+  const requestedSize = claim.spec?.resources?.requests?.storage ?? '0';
   const isBound = claim.status?.phase === 'Bound' && volume.spec?.claimRef?.uid === claim.metadata.uid;
-  if (!isBound || compareQuantities(wanted, claim.status?.capacity?.storage ?? wanted) <= 0) return undefined;
+  if (!isBound || compareQuantities(requestedSize, claim.status?.capacity?.storage ?? requestedSize) <= 0) return undefined;
   const record = recorderFor(context, claim, call);
   const { name } = volume.metadata;
   const currentSize = volume.spec?.capacity?.storage ?? '0';
-  const capacity = { storage: compareQuantities(wanted, currentSize) > 0 ? wanted : currentSize };
+  const capacity = { storage: compareQuantities(requestedSize, currentSize) > 0 ? requestedSize : currentSize };
   record('Normal', 'Resizing', `External resizer is resizing volume ${name}`);
   try {
     const capacityRange = { requiredBytes: Math.ceil(quantityValue(capacity.storage)) };

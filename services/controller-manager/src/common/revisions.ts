@@ -106,7 +106,7 @@ export async function syncRevisions(
 /** Returns undefined if the name belongs to another template. */
 async function createRevision(
   context: ControllerContext,
-  wanted: {
+  revisionSpec: {
     readonly owner: RevisionOwner;
     readonly ownerKind: KindInfo;
     readonly data: unknown;
@@ -115,7 +115,7 @@ async function createRevision(
   },
   call: CallContext,
 ): Promise<ControllerRevision | undefined> {
-  const { owner, ownerKind, data, collisionCount, revision } = wanted;
+  const { owner, ownerKind, data, collisionCount, revision } = revisionSpec;
   const { namespace } = owner.metadata;
   const hash = stableHash(owner.spec?.template, collisionCount);
   const name = `${owner.metadata.name}-${hash}`;

@@ -57,7 +57,7 @@ export function createLiveData(
     join: () => viewers.join(),
     joinApiHealth: () => api.join(),
     relay: (component, method, visitor) => relay(calls, component, method, visitor),
-    openMessage: (wanted) => feed.open(wanted),
+    openMessage: (messageRef) => feed.open(messageRef),
     stop: () => {
       polls.stop();
       viewers.stop();

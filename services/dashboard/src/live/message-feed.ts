@@ -61,13 +61,13 @@ export class MessageFeed {
    * Returns the details of the archived message that matches `{ from, to, kind, key, timeMs, id? }`. The ID
    * distinguishes identical messages within the same millisecond.
    */
-  open(wanted: unknown): OpenedMessage {
-    if (!isRecord(wanted)) throw new WireError('invalidArgument', 'expected { from, to, kind, key, timeMs }');
+  open(messageRef: unknown): OpenedMessage {
+    if (!isRecord(messageRef)) throw new WireError('invalidArgument', 'expected { from, to, kind, key, timeMs }');
     const [matchingMessage] = this.archive.select(
       (message) =>
-        Math.abs(message.timeMs - Number(wanted.timeMs)) < 1 &&
+        Math.abs(message.timeMs - Number(messageRef.timeMs)) < 1 &&
         (['from', 'to', 'kind', 'key', 'id'] as const).every(
-          (name) => (wanted[name] ?? message[name]) === message[name],
+          (name) => (messageRef[name] ?? message[name]) === message[name],
         ),
     );
     if (matchingMessage === undefined) throw new WireError('notFound', 'this message is no longer kept');

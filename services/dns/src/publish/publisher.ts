@@ -142,11 +142,11 @@ export class Publisher {
 
   async #createService(attempt = 1): Promise<void> {
     const { client, services, clusterIp, log } = this.#options;
-    const wanted = dnsService(clusterIp);
-    const known = services.get(`${dnsNamespace}/${wanted.metadata.name}`);
+    const desiredService = dnsService(clusterIp);
+    const known = services.get(`${dnsNamespace}/${desiredService.metadata.name}`);
     if (known !== undefined) return;
     try {
-      await client.for<Service>(serviceKind).create(wanted);
+      await client.for<Service>(serviceKind).create(desiredService);
     } catch (error) {
       if (reasonOf(error) === 'AlreadyExists') return; // Another DNS server created it.
       if (reasonOf(error) !== 'Invalid') throw error;
@@ -178,16 +178,16 @@ export class Publisher {
   }
 
   /** Writes the slice if it differs from the desired state. */
-  async #write(wanted: EndpointSlice): Promise<void> {
+  async #write(desiredSlice: EndpointSlice): Promise<void> {
     const { client, slices } = this.#options;
     const api = client.for<EndpointSlice>(endpointSliceKind);
     const context = this.#isReady ? {} : { deadlineMs: lastWriteMs };
-    const known = slices.get(`${dnsNamespace}/${wanted.metadata.name}`);
-    if (known !== undefined && isSame(known, wanted)) return;
+    const known = slices.get(`${dnsNamespace}/${desiredSlice.metadata.name}`);
+    if (known !== undefined && isSame(known, desiredSlice)) return;
     const { resourceVersion } = known?.metadata ?? {};
-    const metadata = { ...wanted.metadata, ...(resourceVersion === undefined ? {} : { resourceVersion }) };
-    if (known === undefined) await api.create(wanted, context);
-    else await api.update({ ...wanted, metadata }, context);
+    const metadata = { ...desiredSlice.metadata, ...(resourceVersion === undefined ? {} : { resourceVersion }) };
+    if (known === undefined) await api.create(desiredSlice, context);
+    else await api.update({ ...desiredSlice, metadata }, context);
   }
 }
 
@@ -200,8 +200,8 @@ function reasonOf(error: unknown): string | undefined {
   return error instanceof ApiError ? error.reason : undefined;
 }
 
-function isSame(known: EndpointSlice, wanted: EndpointSlice): boolean {
-  const [a, b] = [known, wanted].map(({ endpoints: [endpoint] = [], ports: [port] = [] }) =>
+function isSame(known: EndpointSlice, desiredSlice: EndpointSlice): boolean {
+  const [a, b] = [known, desiredSlice].map(({ endpoints: [endpoint] = [], ports: [port] = [] }) =>
     [endpoint?.addresses, endpoint?.conditions?.ready, port?.port].join(),
   );
   return a === b;

@@ -113,9 +113,9 @@ export class BoltReader {
   }
 
   async #bucket(name: string): Promise<Buffer | undefined> {
-    const wanted = Buffer.from(name);
+    const bucketKey = Buffer.from(name);
     for await (const elements of this.#elements(this.#meta.root, 0))
-      for (const { key, value, isBucket } of elements) if (isBucket && key.equals(wanted)) return value;
+      for (const { key, value, isBucket } of elements) if (isBucket && key.equals(bucketKey)) return value;
     return undefined;
   }
 

@@ -25,14 +25,14 @@ export function readRange(
   const limit = request.limit === undefined || request.limit <= 0 ? Number.POSITIVE_INFINITY : request.limit;
   const { sortTarget = 'key', sortOrder = 'none' } = request;
   const inKeyOrder = sortTarget === 'key' && sortOrder !== 'descend';
-  const isWanted = revisionFilter(request);
+  const matchesFilter = revisionFilter(request);
   // One key beyond the limit is enough to set `more`.
   const readMax = inKeyOrder ? limit + 1 : Number.POSITIVE_INFINITY;
   const matches: Version[] = [];
   let visited = 0;
   index.visit(range, revision, (version) => {
     visited += 1;
-    if (isWanted === undefined || isWanted(version)) matches.push(version);
+    if (matchesFilter === undefined || matchesFilter(version)) matches.push(version);
     return matches.length < readMax;
   });
   const count = matches.length < readMax ? visited : index.count(range, revision);

@@ -44,7 +44,7 @@ const pieceVersions = 4096;
 type WatchState = 'synced' | 'reading' | 'waiting' | 'future' | 'ended';
 
 interface Watcher {
-  readonly wanted: WatchFilter;
+  readonly filter: WatchFilter;
   readonly identity: string;
   readonly sink: WatchSink;
   readonly progressNotify: boolean;
@@ -106,10 +106,10 @@ export class WatchHub {
   watch(request: WatchRequest, sink: WatchSink): ServerWatch {
     const { startRevision = 0 } = request;
     const revision = this.#source.revision();
-    const wanted = watchFilterOf(request);
+    const filter = watchFilterOf(request);
     const watcher: Watcher = {
-      wanted,
-      identity: groupKeyOf(wanted),
+      filter,
+      identity: groupKeyOf(filter),
       sink,
       progressNotify: request.progressNotify === true,
       state: 'waiting',
@@ -210,12 +210,12 @@ export class WatchHub {
       }
   }
 
-  #responses(wanted: WatchFilter, versions: readonly Version[], through: number) {
+  #responses(filter: WatchFilter, versions: readonly Version[], through: number) {
     return toResponses(versions, {
       through,
-      fragment: wanted.fragment,
+      fragment: filter.fragment,
       header: this.#header,
-      toEvent: (version) => this.#source.toEvent(version, wanted.prevKv),
+      toEvent: (version) => this.#source.toEvent(version, filter.prevKv),
     });
   }
 
@@ -306,7 +306,7 @@ export class WatchHub {
       return 1;
     }
     const { versions, through, visited } = this.#history(watcher);
-    for (const { response, start } of this.#responses(watcher.wanted, versions, through)) {
+    for (const { response, start } of this.#responses(watcher.filter, versions, through)) {
       watcher.idle = false;
       if (!watcher.sink.deliver(response)) {
         if (watcher.state === 'reading') this.#waitUntilWritable(watcher, start);
@@ -325,7 +325,7 @@ export class WatchHub {
     readonly through: number;
     readonly visited: number;
   } {
-    const { wanted, position } = watcher;
+    const { filter, position } = watcher;
     const versions: Version[] = [];
     let through = this.#publishedRevision;
     let visited = 1;
@@ -340,22 +340,22 @@ export class WatchHub {
       main = version.main;
       visited += 1;
       if (main === position.main && version.sub < position.sub) return true;
-      if (!covers(wanted, version.name) || !acceptsEventType(wanted, version)) return true;
+      if (!covers(filter, version.name) || !acceptsEventType(filter, version)) return true;
       versions.push(version);
       bytes += version.bodyLength;
       return true;
     };
-    if (!wanted.isSingle) this.#source.visit(position.main, visit);
+    if (!filter.isSingle) this.#source.visit(position.main, visit);
     else
-      for (const version of this.#source.versionsOf(wanted.low))
+      for (const version of this.#source.versionsOf(filter.low))
         if (version.main >= position.main && !visit(version)) break;
     return { versions, through, visited };
   }
 
-  #groupOf({ identity, wanted }: Watcher): Group {
+  #groupOf({ identity, filter }: Watcher): Group {
     const known = this.#groups.get(identity);
     if (known !== undefined) return known;
-    const group: Group = { ...wanted, identity, members: new Set(), gathered: [] };
+    const group: Group = { ...filter, identity, members: new Set(), gathered: [] };
     this.#groups.set(identity, group);
     if (group.isSingle)
       this.#groupsByKey.set(group.low, [...(this.#groupsByKey.get(group.low) ?? []), group]);

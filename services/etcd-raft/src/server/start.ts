@@ -321,13 +321,13 @@ async function resolveIdentity(
     );
   // For a new cluster, the flags determine the ids. A member that joined or was restored uses its stored
   // record; a joining member without a record queries the cluster.
-  const wanted =
+  const expectedRecord =
     config.initialClusterState !== 'existing' && !isRestoredHere
       ? newCluster(config)
       : known === undefined
         ? await joinCluster(context, config, localAddress)
         : { ...known, name };
-  const record = await claimDataDirectory(world, dataDirectory, wanted);
+  const record = await claimDataDirectory(world, dataDirectory, expectedRecord);
   return { record, others: record.joined ?? record.initialMembers };
 }
 

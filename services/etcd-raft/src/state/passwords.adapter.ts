@@ -74,14 +74,14 @@ function hasherOf(parameters: Parameters, derive: Derive): PasswordHasher {
   return {
     hash: (password, salt) => format(password, salt),
     matches: async (password, hash, signal) => {
-      const [kind, N, r, p, salt, wanted] = hash.split('$');
-      if (kind !== 'scrypt' || salt === undefined || wanted === undefined) {
+      const [kind, N, r, p, salt, encodedKey] = hash.split('$');
+      if (kind !== 'scrypt' || salt === undefined || encodedKey === undefined) {
         await format(password, new Uint8Array(16), signal);
         return false;
       }
       const read = { N: Number(N), r: Number(r), p: Number(p) };
       const derived = await derive(password, Buffer.from(salt, 'base64url'), read, signal);
-      const expected = Buffer.from(wanted, 'base64url');
+      const expected = Buffer.from(encodedKey, 'base64url');
       return expected.byteLength === derived.byteLength && timingSafeEqual(expected, derived);
     },
   };

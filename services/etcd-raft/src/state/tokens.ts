@@ -62,8 +62,8 @@ export class Tokens {
     if (user === undefined || signature === undefined || more.length > 0) return undefined;
     const signed = `${user}.${passwordRevision}.${expiresAtMs}`;
     const given = Buffer.from(signature, 'base64url');
-    const wanted = this.#sign(signed);
-    if (given.byteLength !== wanted.byteLength || !timingSafeEqual(given, wanted)) return undefined;
+    const expectedSignature = this.#sign(signed);
+    if (given.byteLength !== expectedSignature.byteLength || !timingSafeEqual(given, expectedSignature)) return undefined;
     return {
       user: Buffer.from(user, 'base64url').toString(),
       passwordRevision: Number(passwordRevision),

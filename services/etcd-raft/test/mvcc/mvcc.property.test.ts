@@ -22,8 +22,8 @@ function normalize(value: unknown): unknown {
   return Object.fromEntries(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-function assertSame(actual: unknown, wanted: unknown, what: string): void {
-  const [a, b] = [actual, wanted].map((value) => JSON.stringify(normalize(value)));
+function assertSame(actual: unknown, expected: unknown, what: string): void {
+  const [a, b] = [actual, expected].map((value) => JSON.stringify(normalize(value)));
   if (a !== b) throw new Error(`${what}:\n  found  ${a}\n  wanted ${b}`);
 }
 

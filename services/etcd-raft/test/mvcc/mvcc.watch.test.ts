@@ -96,8 +96,8 @@ const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
           fc.subarray<'noPut' | 'noDelete'>(['noPut', 'noDelete'], { maxLength: 1 }),
         )
         .map(([{ key, rangeEnd }, prevKv, fragment, filters]): WatchRequest => {
-          const wanted = { key, prevKv, fragment, filters };
-          return rangeEnd === undefined ? wanted : { ...wanted, rangeEnd };
+          const watchRequest = { key, prevKv, fragment, filters };
+          return rangeEnd === undefined ? watchRequest : { ...watchRequest, rangeEnd };
         }),
     }),
   },
@@ -105,8 +105,8 @@ const watchStep: fc.Arbitrary<WatchStep> = fc.oneof(
   { weight: 2, arbitrary: fc.record({ turns: fc.integer({ min: 1, max: 3 }) }) },
 );
 
-function shouldReceive({ request: wanted, from }: TestWatch, event: ModelEvent): boolean {
-  const { key, rangeEnd, filters = [] } = wanted;
+function shouldReceive({ request: watchRequest, from }: TestWatch, event: ModelEvent): boolean {
+  const { key, rangeEnd, filters = [] } = watchRequest;
   if (event.revision < from || filters.includes(event.type === 'put' ? 'noPut' : 'noDelete')) return false;
   if (rangeEnd === undefined) return event.key === text(key);
   return event.key >= text(key) && (text(rangeEnd) === '\0' || event.key < text(rangeEnd));
@@ -115,10 +115,10 @@ function shouldReceive({ request: wanted, from }: TestWatch, event: ModelEvent):
 function startWatch(store: MvccStore, action: { readonly watch: WatchRequest; readonly back: number }) {
   const from = Math.max(0, store.revision + 1 - action.back);
   const reader = new Reader();
-  const wanted = { ...action.watch, startRevision: from };
+  const watchRequest = { ...action.watch, startRevision: from };
   try {
-    const watch = store.hub.watch(wanted, reader);
-    return { request: wanted, from: from === 0 ? store.revision + 1 : from, reader, watch };
+    const watch = store.hub.watch(watchRequest, reader);
+    return { request: watchRequest, from: from === 0 ? store.revision + 1 : from, reader, watch };
   } catch (error) {
     if (error instanceof StoreError && error.message === 'mvcc: watcher range is empty') return undefined;
     throw error;
@@ -164,15 +164,15 @@ t.test('each watch gets its events once and in order, however its reader pauses 
 
 function checkWatch(testWatch: TestWatch, model: Model): void {
   const { reader } = testWatch;
-  const wanted = model.events.filter((event) => shouldReceive(testWatch, event));
+  const expectedEvents = model.events.filter((event) => shouldReceive(testWatch, event));
   const received = reader.received.map((line) => line.replace(/ was .*/s, ''));
-  const all = wanted.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
+  const all = expectedEvents.map(({ type, key, value, revision }) => `${type} ${key}=${value} ${revision}`);
   // A canceled watch received everything up to some point, and a compaction removed the next event.
   const [reason] = reader.canceledWith;
   const expected = reason === undefined ? all : all.slice(0, received.length);
   if (JSON.stringify(received) !== JSON.stringify(expected))
     throw new Error(`received ${received.join(', ')}\nwanted ${expected.join(', ')}`);
-  const next = wanted[received.length];
+  const next = expectedEvents[received.length];
   if (reason !== undefined && reason.compactRevision > model.compactRevision)
     throw new Error(`canceled by a compaction that never happened: ${reason.compactRevision}`);
   if (
@@ -181,11 +181,11 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
     next.revision > reason.compactRevision &&
     received.length > 0
   )
-    for (const event of wanted.slice(0, received.length))
+    for (const event of expectedEvents.slice(0, received.length))
       if (event.revision > reason.compactRevision)
         throw new Error('canceled although it had passed the compacted revision');
   for (const [i, event] of reader.events.entries()) {
-    const before = wanted[i]?.prevValue;
+    const before = expectedEvents[i]?.prevValue;
     const hasPrevKv = event.prevKv !== undefined;
     if (hasPrevKv && (testWatch.request.prevKv !== true || text(event.prevKv.value) !== before))
       throw new Error(`prevKv ${text(event.prevKv.value)} instead of ${before}`);
@@ -417,8 +417,8 @@ t.test('an interval index finds the same intervals as a full scan', async (t) =>
       } else {
         const foundIntervals = new Set<Interval>();
         index.visit(action, (interval) => foundIntervals.add(interval));
-        const wanted = all.filter(({ low, high }) => low <= action && (high === undefined || action < high));
-        if (foundIntervals.size !== wanted.length || wanted.some((interval) => !foundIntervals.has(interval))) return false;
+        const expectedIntervals = all.filter(({ low, high }) => low <= action && (high === undefined || action < high));
+        if (foundIntervals.size !== expectedIntervals.length || expectedIntervals.some((interval) => !foundIntervals.has(interval))) return false;
       }
     }
     return true;

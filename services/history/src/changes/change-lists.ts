@@ -79,14 +79,14 @@ async function latestChanges(
   log: ChangeLog,
   query: Query,
   search: Partial<ChangeSearch>,
-  isWanted?: (change: Change) => boolean,
+  matchesFilter?: (change: Change) => boolean,
 ): Promise<Pick<ChangeList, 'changes' | 'more'>> {
   const latest = new Latest<Change>(readLimit(query.fields, changesMax));
   for await (const change of matchingChanges(
     log,
     query,
     { ...search, cutoffMs: () => latest.cutoffMs },
-    isWanted,
+    matchesFilter,
   ))
     latest.add(change, change.timeMs, JSON.stringify(change).length);
   return { changes: sortChanges(latest.finish()), more: latest.more };
@@ -100,7 +100,7 @@ async function* matchingChanges(
   log: ChangeLog,
   { fields, reader, signal }: Query,
   search: Partial<ChangeSearch>,
-  isWanted: (change: Change) => boolean = () => true,
+  matchesFilter: (change: Change) => boolean = () => true,
 ): AsyncGenerator<Change> {
   const filterFields = ['group', 'resource', 'namespace', 'name', 'kind'] as const;
   const [group, resource, namespace, name, kind] = filterFields.map((field) => readString(fields, field));
@@ -115,7 +115,7 @@ async function* matchingChanges(
   ].flat();
   const filter = { requiredTags, byPeople: fields.byPeople === true, ...readPeriod(fields) };
   for await (const { change } of log.search({ signal, ...filter, ...search })) {
-    if (change.heartbeats !== undefined || !isWanted(change)) continue;
+    if (change.heartbeats !== undefined || !matchesFilter(change)) continue;
     if (filterFields.some((field) => (requested[field] ?? change[field]) !== change[field])) continue;
     if (
       excludedResources.includes(change.group === '' ? change.resource : `${change.resource}.${change.group}`)

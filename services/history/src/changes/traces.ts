@@ -41,7 +41,7 @@ export async function listTraces(log: SpanLog, query: Query): Promise<TraceList>
 async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query, limit: number) {
   const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
   const matches = traceFilter(readString(fields, 'search') ?? '', fields.failed === true);
-  const isWanted = (trace: TraceSummary) =>
+  const matchesQuery = (trace: TraceSummary) =>
     trace.startMs >= sinceMs && trace.startMs <= untilMs && matches(trace);
   const summaries = new Map<string, TraceSummary>();
   // Holds only start times, to compute the cutoff before which the search can skip blocks.
@@ -50,12 +50,12 @@ async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query
   const search = { sinceMs: sinceMs - marginMs, untilMs: untilMs + marginMs, cutoffMs, signal };
   for await (const { head } of log.search(search)) {
     for (const part of head.traces) {
-      if (!summaries.has(part.traceId) && isWanted(part)) starts.add(undefined, part.startMs, 0);
+      if (!summaries.has(part.traceId) && matchesQuery(part)) starts.add(undefined, part.startMs, 0);
       addSummary(summaries, part);
     }
     if (summaries.size >= summariesMax) break;
   }
-  return [...summaries.values()].filter(isWanted);
+  return [...summaries.values()].filter(matchesQuery);
 }
 
 export async function listSpans(log: SpanLog, { fields, reader, signal }: Query): Promise<SpanList> {

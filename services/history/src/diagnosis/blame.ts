@@ -85,7 +85,7 @@ function isStillInEffect({ type, fields }: ObjectChange, last: ObjectChange): bo
 
 /** Returns the edits that match the suspect, latest first. */
 function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange[] {
-  const { fields: wanted = /./, only = () => true, did = () => true, isInferred = false } = suspect;
+  const { fields: fieldPattern = /./, only = () => true, did = () => true, isInferred = false } = suspect;
   const changes: ObjectChange[] = [];
   for (const edit of edits.toReversed()) {
     const { kind, namespace, name, type, user, manager, timeMs } = edit.change;
@@ -100,7 +100,7 @@ function matchingChanges(edits: readonly Edit[], suspect: Suspect): ObjectChange
     if (!isCleared && timeMs <= (suspect.untilMs ?? timeMs) && did(before, after)) {
       const hasFields = type === 'updated' || (type === 'created' && suspect.fields !== undefined);
       const fields = hasFields
-        ? changedFields(edit).filter((change) => wanted.test(change.field) && only(change))
+        ? changedFields(edit).filter((change) => fieldPattern.test(change.field) && only(change))
         : [];
       if (!hasFields || fields.length > 0)
         changes.push({

@@ -112,9 +112,9 @@ interface Condition {
 
 export function conditionOf(
   { status }: { readonly status?: { readonly conditions?: readonly Condition[] } },
-  wanted: string,
+  conditionType: string,
 ): Condition | undefined {
-  return status?.conditions?.find(({ type }) => type === wanted);
+  return status?.conditions?.find(({ type }) => type === conditionType);
 }
 
 /**

@@ -36,16 +36,16 @@ async function diagnoseClass(evidence: Evidence, ingress: Ingress): Promise<Find
     ingress.spec?.ingressClassName ?? ingress.metadata.annotations?.['kubernetes.io/ingress.class'];
   const classEdit = { ...ref, fields: /ingressClassName/ };
   if (!name) return finding('broken', ref, 'has no ingress class', await blame(evidence, classEdit));
-  const wanted = { kind: 'IngressClass', namespace: '', name };
-  const ingressClass = await get(evidence, 'IngressClass', wanted);
-  if (ingressClass === undefined) return diagnoseMissing(evidence, wanted, ref);
+  const classRef = { kind: 'IngressClass', namespace: '', name };
+  const ingressClass = await get(evidence, 'IngressClass', classRef);
+  if (ingressClass === undefined) return diagnoseMissing(evidence, classRef, ref);
   const { controller = '' } = ingressClass.spec ?? {};
   if (controller.startsWith('kubelab.dev/')) return undefined;
   // Some controllers never publish an address, so its absence matters only after a change of the class.
   const [change] = await blame(evidence, { ...classEdit, creation: 'never', isInferred: true });
   if (change === undefined) return undefined;
   const text = `names the controller ${controller}, which has not published an address for the Ingress`;
-  return finding(evidence.nowMs - change.timeMs > adoptionMs ? 'broken' : 'waiting', wanted, text, [change]);
+  return finding(evidence.nowMs - change.timeMs > adoptionMs ? 'broken' : 'waiting', classRef, text, [change]);
 }
 
 async function diagnoseCertificate(
@@ -70,15 +70,15 @@ async function diagnoseBackend(
   if (service === undefined)
     return [{ ...(await diagnoseMissing(evidence, ref, ingress)), symptom: 'noRoute' }];
   if (hasPort(service, backend)) return diagnoseService(evidence, service, portOf(service, backend));
-  const wanted = backend.port?.name || backend.port?.number;
+  const backendPort = backend.port?.name || backend.port?.number;
   const changes = await blame(
     evidence,
-    { ...ingress, fields: /service\.port/, only: (change) => change.new === JSON.stringify(wanted) },
+    { ...ingress, fields: /service\.port/, only: (change) => change.new === JSON.stringify(backendPort) },
     {
       ...ref,
       fields: /\.port$/,
-      only: ({ field, old }) => old === `${wanted}` || field.includes(`[${wanted}]`),
+      only: ({ field, old }) => old === `${backendPort}` || field.includes(`[${backendPort}]`),
     },
   );
-  return [{ ...finding('broken', ref, `has no port ${wanted}`, changes), symptom: 'noRoute' }];
+  return [{ ...finding('broken', ref, `has no port ${backendPort}`, changes), symptom: 'noRoute' }];
 }

@@ -35,9 +35,9 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
   if (isReady(pod)) return finding('works', ref, 'is ready');
   const source = refOf(await sourceOf(evidence, pod));
   if (spec?.nodeName) {
-    const wanted = { kind: 'Node', namespace: '', name: spec.nodeName };
-    const node = await get(evidence, 'Node', wanted);
-    const failure = node === undefined ? await diagnoseMissing(evidence, wanted, source) : nodeFailure(node);
+    const nodeRef = { kind: 'Node', namespace: '', name: spec.nodeName };
+    const node = await get(evidence, 'Node', nodeRef);
+    const failure = node === undefined ? await diagnoseMissing(evidence, nodeRef, source) : nodeFailure(node);
     const isMisnamed = failure?.changes.some(({ kind }) => kind !== 'Node');
     if (failure !== undefined)
       return because(ref, `is on ${spec.nodeName}`, isMisnamed ? failure : { ...failure, isFault: true });

@@ -17,7 +17,7 @@ export async function diagnoseRejectedPods(
       (pod) =>
         controllerOf(pod)?.uid === owner.metadata.uid && !pod.metadata.deletionTimestamp && !isFinished(pod),
     );
-    if (active.length >= wantedPods(owner)) continue;
+    if (active.length >= desiredPodCount(owner)) continue;
     const warning = await warningOf(evidence, owner, /^FailedCreate$/);
     const condition = conditionOf(owner, 'ReplicaFailure');
     const message = (warning ?? condition)?.message?.replace(/^.{0,40}Error creating: /, '');
@@ -79,7 +79,7 @@ async function rejectionFinding(
 }
 
 /** Returns the number of pods below which the controller tries to create another. */
-function wantedPods(owner: Workload): number {
+function desiredPodCount(owner: Workload): number {
   const object: KubeObject = owner;
   if (is('Job', object)) {
     const { parallelism = 1, completions } = object.spec ?? {};

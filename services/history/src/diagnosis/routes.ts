@@ -8,9 +8,9 @@ export function backendsOf({ spec: { defaultBackend, rules = [] } = {} }: Ingres
 }
 
 export function portOf({ spec }: Service, { port = {} }: IngressServiceBackend): ServicePort | undefined {
-  const wanted = port.name || port.number;
+  const nameOrNumber = port.name || port.number;
   const matching = (spec?.ports ?? []).filter(
-    (candidate) => candidate.name === wanted || candidate.port === wanted,
+    (candidate) => candidate.name === nameOrNumber || candidate.port === nameOrNumber,
   );
   return matching.find(({ protocol = 'TCP' }) => protocol === 'TCP') ?? matching[0];
 }

@@ -81,10 +81,10 @@ async function scan(
     if (histogram === undefined && !newest?.wants(segment)) continue;
     for (const block of (await log.read(segment, 0, selection.maySelect)).reverse()) {
       if (segment.number === end?.segment && block.start >= end.block) continue;
-      const isWanted = newest?.wants(block.head);
-      const hits = isWanted || histogram !== undefined ? await scanner.hits(block) : undefined;
+      const mayBeOnPage = newest?.wants(block.head);
+      const hits = mayBeOnPage || histogram !== undefined ? await scanner.hits(block) : undefined;
       if (hits === undefined) continue;
-      if (isWanted) newest?.offer(block, hits);
+      if (mayBeOnPage) newest?.offer(block, hits);
       if (histogram !== undefined) addToHistogram(histogram, block.body, hits.starts);
     }
   }

@@ -51,7 +51,7 @@ export async function selectionOf({ fields, reader }: Query): Promise<Selection>
   if (of === 'components') reader.requireOperator('the logs of components');
   if (namespace !== undefined) await reader.require(permissionOf({ namespace, name: pod }));
   const instance = component !== undefined && kindOf(component) !== component ? component : undefined;
-  const matches = (wanted: string | undefined, value: string) => wanted === undefined || wanted === value;
+  const matches = (filterValue: string | undefined, value: string) => filterValue === undefined || filterValue === value;
   return {
     of: reader.isOperator ? of : 'pods',
     sinceMs,

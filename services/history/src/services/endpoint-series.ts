@@ -70,8 +70,8 @@ export class EndpointSeries {
     for (const [service, { points }] of this.#entries) {
       const before = points.findLastIndex(({ timeMs }) => timeMs < sinceMs);
       const first = points[before]?.isDeleted ? before + 1 : Math.max(before, 0);
-      const wanted = points.slice(first).filter(({ timeMs }) => timeMs <= untilMs);
-      if (wanted.length > 0) pointsByService.set(service, wanted);
+      const pointsInPeriod = points.slice(first).filter(({ timeMs }) => timeMs <= untilMs);
+      if (pointsInPeriod.length > 0) pointsByService.set(service, pointsInPeriod);
     }
     return pointsByService;
   }

@@ -27,13 +27,13 @@ export class HealthCheckServer {
   }
 
   apply(checks: readonly HealthCheck[]): void {
-    const wanted = new Map(checks.map((check) => [check.port, check]));
+    const desiredChecks = new Map(checks.map((check) => [check.port, check]));
     for (const [port, listener] of this.#listeners) {
-      if (wanted.has(port)) continue;
+      if (desiredChecks.has(port)) continue;
       this.#listeners.delete(port);
       close(listener);
     }
-    for (const [port, check] of wanted) {
+    for (const [port, check] of desiredChecks) {
       const known = this.#listeners.get(port);
       if (known !== undefined) known.check = check;
       else this.#listeners.set(port, this.#open(check));

@@ -18,10 +18,10 @@ export async function requireListeningBackend({
   const [backend] = backends;
   if (afterBackend !== true || backend === undefined || !isLocalAddress(backend.host)) return;
   const table = await readFile(`/proc/net/${protocol.toLowerCase()}`, 'utf8');
-  const wanted = procNetAddress(backend);
+  const backendAddress = procNetAddress(backend);
   const isListening = table.split('\n').some((line) => {
     const [, local, , state] = line.trim().split(/\s+/);
-    return local === wanted && state === listeningStates[protocol];
+    return local === backendAddress && state === listeningStates[protocol];
   });
   if (!isListening) throw Object.assign(new Error('the pod does not listen yet'), { code: 'EAGAIN' });
 }

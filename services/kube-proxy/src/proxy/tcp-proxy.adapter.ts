@@ -100,15 +100,15 @@ export class TcpProxy {
   }
 
   apply(desired: readonly DesiredListener[]): void {
-    const wanted = new Map(desired.map((listener) => [listener.key, listener]));
+    const desiredByKey = new Map(desired.map((listener) => [listener.key, listener]));
     for (const [key, listener] of this.#listeners) {
-      if (wanted.has(key)) continue;
+      if (desiredByKey.has(key)) continue;
       this.#listeners.delete(key);
       listener.close(this.#options.drainMs);
       this.#draining.push(listener);
     }
     this.#draining = this.#draining.filter(({ isInUse }) => isInUse);
-    for (const [key, spec] of wanted) {
+    for (const [key, spec] of desiredByKey) {
       const existing = this.#listeners.get(key);
       if (existing !== undefined) existing.update(spec);
       else this.#listeners.set(key, new ProxyListener(spec, this.#options, this.#counts));
@@ -277,8 +277,8 @@ class ProxyListener {
     const choice = { client: client.remoteAddress().address, nowMs, refused };
     const usable = this.#options.health?.usable(this.#spec) ?? this.#spec;
     if (trace !== undefined && last === undefined)
-      for (const wanted of new Set(this.#spec.preferred?.backends))
-        if (!usable.preferred?.backends.includes(wanted)) trace.tried(wanted, 'unhealthy');
+      for (const preferredBackend of new Set(this.#spec.preferred?.backends))
+        if (!usable.preferred?.backends.includes(preferredBackend)) trace.tried(preferredBackend, 'unhealthy');
     const backend = this.#balancer.choose(usable, choice);
     return backend === undefined || this.#isPermitted(client, backend, trace) ? backend : 'denied';
   }

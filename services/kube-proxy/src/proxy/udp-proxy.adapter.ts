@@ -65,14 +65,14 @@ export class UdpProxy {
 
   apply(desired: readonly DesiredListener[]): void {
     const desiredKeys = new Set(desired.map(({ key }) => key));
-    const wanted = new Map(desired.filter(isServed).map((listener) => [listener.key, listener]));
+    const listenersWithBackends = new Map(desired.filter(isServed).map((listener) => [listener.key, listener]));
     for (const [key, listener] of this.#listeners) {
-      if (wanted.has(key)) continue;
+      if (listenersWithBackends.has(key)) continue;
       this.#listeners.delete(key);
       if (desiredKeys.has(key) && listener.binding.bound) this.#options.neighbours?.announce();
       listener.close();
     }
-    for (const [key, spec] of wanted) {
+    for (const [key, spec] of listenersWithBackends) {
       const existing = this.#listeners.get(key);
       if (existing !== undefined) existing.update(spec);
       else this.#listeners.set(key, new UdpListener(spec, this.#options));

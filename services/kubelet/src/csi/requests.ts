@@ -101,10 +101,10 @@ async function tokensOf(
   settings: CSIDriverSpec | undefined,
 ): Promise<Record<string, string>> {
   const tokens = new Map<string, object>();
-  for (const wanted of settings?.tokenRequests ?? []) {
-    const token = await request.token(wanted);
+  for (const tokenRequest of settings?.tokenRequests ?? []) {
+    const token = await request.token(tokenRequest);
     const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
-    tokens.set(wanted.audience, { token, expirationTimestamp: timestamp(exp * 1000) });
+    tokens.set(tokenRequest.audience, { token, expirationTimestamp: timestamp(exp * 1000) });
   }
   return tokens.size === 0
     ? {}

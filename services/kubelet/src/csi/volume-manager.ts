@@ -223,8 +223,8 @@ export class VolumeManager implements CsiVolumes {
   }
 
   #assertAttached(request: CsiRequest, node: Node | undefined): void {
-    const wanted = uniqueVolumeName(sourceOf(request));
-    if (!node?.status?.volumesAttached?.some(({ name }) => name === wanted))
+    const volumeName = uniqueVolumeName(sourceOf(request));
+    if (!node?.status?.volumesAttached?.some(({ name }) => name === volumeName))
       throw this.#pendingError(request);
   }
 

@@ -40,27 +40,27 @@ export interface ParsedRule {
 
 interface FieldType {
   /** Describes the valid values, for error messages. */
-  readonly wanted: string;
+  readonly expected: string;
   accepts(value: unknown): boolean;
 }
 
 const isScalar = (value: unknown) => typeof value === 'string' || typeof value === 'number';
 const duration: FieldType = {
-  wanted: 'a duration such as 500ms, 5s or 1m30s',
+  expected: 'a duration such as 500ms, 5s or 1m30s',
   accepts: (value) => isScalar(value) && periodMs(String(value)) !== undefined,
 };
 const quantity: FieldType = {
-  wanted: 'a quantity such as 250m or 64Mi',
+  expected: 'a quantity such as 250m or 64Mi',
   accepts: (value) =>
     isScalar(value) && !String(value).startsWith('-') && parseQuantity(String(value)) !== undefined,
 };
-const flag: FieldType = { wanted: 'true or false', accepts: (value) => typeof value === 'boolean' };
+const flag: FieldType = { expected: 'true or false', accepts: (value) => typeof value === 'boolean' };
 const numberUpTo = (max: number): FieldType => ({
-  wanted: `a whole number from 0 to ${max}`,
+  expected: `a whole number from 0 to ${max}`,
   accepts: (value) => typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max,
 });
 const textUpTo = (max: number): FieldType => ({
-  wanted: `a string of at most ${max} characters`,
+  expected: `a string of at most ${max} characters`,
   accepts: (value) => typeof value === 'string' && value.length <= max,
 });
 
@@ -68,7 +68,7 @@ const matchFields: Readonly<Record<keyof Match, FieldType>> = {
   namespace: textUpTo(patternLengthMax),
   name: textUpTo(patternLengthMax),
   labels: {
-    wanted: 'a map of strings',
+    expected: 'a map of strings',
     accepts: (value) => isObject(value) && Object.values(value).every((label) => typeof label === 'string'),
   },
   container: textUpTo(patternLengthMax),
@@ -76,13 +76,13 @@ const matchFields: Readonly<Record<keyof Match, FieldType>> = {
 };
 
 const ruleFields: Readonly<Record<string, FieldType>> = {
-  match: { wanted: 'a map', accepts: isObject },
+  match: { expected: 'a map', accepts: isObject },
   startDelay: duration,
   imagePullFails: flag,
   ready: flag,
   readyDelay: duration,
   runDuration: {
-    wanted: `${duration.wanted}, or forever`,
+    expected: `${duration.expected}, or forever`,
     accepts: (value) => value === 'forever' || duration.accepts(value),
   },
   exitCode: numberUpTo(255),
@@ -133,7 +133,7 @@ function checkFields(
         `unknown field '${field.slice(0, 80)}'; valid fields: ${Object.keys(types).join(', ')}`,
       );
     if (!type.accepts(value))
-      throw ruleError(field, `${field} must be ${type.wanted}, not ${JSON.stringify(value).slice(0, 80)}`);
+      throw ruleError(field, `${field} must be ${type.expected}, not ${JSON.stringify(value).slice(0, 80)}`);
   }
 }
 

@@ -91,19 +91,19 @@ export class NodeRoutes {
     const { world, nodeName, sharedRange } = this.#options;
     if (name === nodeName) return undefined;
     const node = this.#nodes.get(name);
-    const wanted =
+    const desiredRoute =
       sharedRange === undefined || isForeignNodeIn(node, sharedRange) ? routeOf(node) : undefined;
     const known = this.#installed.get(name);
-    const isSame = wanted?.cidr === known?.cidr && wanted?.via === known?.via;
+    const isSame = desiredRoute?.cidr === known?.cidr && desiredRoute?.via === known?.via;
     if (isSame && !this.#lost.has(name)) return undefined;
-    if (known !== undefined && known.cidr !== wanted?.cidr) {
+    if (known !== undefined && known.cidr !== desiredRoute?.cidr) {
       await removeRoute(world, known.cidr);
       this.#installed.delete(name);
       this.#lost.delete(name);
     }
-    if (wanted === undefined) return undefined;
-    await runIp(world, ['route', 'replace', wanted.cidr, 'via', wanted.via]);
-    this.#installed.set(name, wanted);
+    if (desiredRoute === undefined) return undefined;
+    await runIp(world, ['route', 'replace', desiredRoute.cidr, 'via', desiredRoute.via]);
+    this.#installed.set(name, desiredRoute);
     this.#lost.delete(name);
     return undefined;
   }

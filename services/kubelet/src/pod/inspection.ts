@@ -24,11 +24,11 @@ export function inspectionService(
     authorize: requireOperator,
     unary: {
       'debug.service.probe': async ({ head }) => {
-        const { namespace, name, port: wanted } = propertiesOf(head);
+        const { namespace, name, port: requestedPort } = propertiesOf(head);
         const { clusterIP: host = '', ports = [] } = serviceOf(`${namespace}/${name}`)?.spec ?? {};
-        const port = ports.find((entry) => entry.port === wanted)?.port;
+        const port = ports.find((entry) => entry.port === requestedPort)?.port;
         if (isIP(host) === 0 || port === undefined)
-          return toResponse({ failure: `${name} has no cluster IP with port ${wanted}` });
+          return toResponse({ failure: `${name} has no cluster IP with port ${requestedPort}` });
         const { ok, output } = await probeClient.http(
           { isSecure: false, host, port, path: '/', headers: {} },
           probeMsMax,

@@ -117,14 +117,14 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
   const sidecars: ResourceTotals = new Map();
   const peak: ResourceTotals = new Map();
   for (const container of spec?.initContainers ?? []) {
-    const wanted = containerRequests(pod, container, options.withDefaults && podLevel === undefined);
+    const initRequests = containerRequests(pod, container, options.withDefaults && podLevel === undefined);
     if (container.restartPolicy === 'Always') {
-      merge(total, wanted);
-      merge(sidecars, wanted);
+      merge(total, initRequests);
+      merge(sidecars, initRequests);
       raiseToMax(peak, sidecars);
     } else {
-      merge(wanted, sidecars);
-      raiseToMax(peak, wanted);
+      merge(initRequests, sidecars);
+      raiseToMax(peak, initRequests);
     }
   }
   raiseToMax(total, peak);

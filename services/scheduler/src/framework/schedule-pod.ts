@@ -52,11 +52,11 @@ export interface CycleContext {
  * (https://kubernetes.io/docs/concepts/scheduling-eviction/scheduler-perf-tuning/): 10 % of 5,000
  * nodes, 5 % of more than 5,600.
  */
-export function feasibleNodesWanted(nodes: number, percentage: number | undefined): number {
+export function feasibleNodesToFind(nodes: number, percentage: number | undefined): number {
   if (nodes < feasibleMin) return nodes;
   const adaptive = Math.max(percentageMin, 50 - Math.floor(nodes / 125));
-  const wanted = Math.floor((nodes * (percentage ?? adaptive)) / 100);
-  return Math.min(nodes, Math.max(feasibleMin, wanted));
+  const targetCount = Math.floor((nodes * (percentage ?? adaptive)) / 100);
+  return Math.min(nodes, Math.max(feasibleMin, targetCount));
 }
 
 /**
@@ -227,14 +227,14 @@ class NodeSearch {
             const node = snapshot.node(name);
             return node === undefined ? [] : [node];
           });
-    const wanted =
+    const targetCount =
       profile.plugins.score.length === 0
         ? 1
-        : feasibleNodesWanted(nodes.length, profile.percentageOfNodesToScore);
+        : feasibleNodesToFind(nodes.length, profile.percentageOfNodesToScore);
     const feasible: NodeInfo[] = [];
     const from = nodes.length === 0 ? 0 : start.index % nodes.length;
     let checked = 0;
-    while (checked < nodes.length && feasible.length < wanted) {
+    while (checked < nodes.length && feasible.length < targetCount) {
       const node = nodes[(from + checked) % nodes.length];
       checked += 1;
       if (node === undefined) continue;

@@ -120,13 +120,13 @@ function findCandidates(
   if (nodeNames.length === 0) return { candidates, refusals };
   const { minCandidateNodesPercentage = 10, minCandidateNodesAbsolute = 100 } = args;
   const share = Math.floor((nodeNames.length * minCandidateNodesPercentage) / 100);
-  const wanted = Math.min(nodeNames.length, Math.max(share, minCandidateNodesAbsolute));
+  const candidatesToFind = Math.min(nodeNames.length, Math.max(share, minCandidateNodesAbsolute));
   const offset = handle.random.int(nodeNames.length);
   const budgets = compileBudgets(handle.listers.disruptionBudgets.list());
   let withoutViolations = 0;
   for (let index = 0; index < nodeNames.length; index += 1) {
     // Continue until there is a candidate that violates no disruption budget.
-    if (candidates.length >= wanted && withoutViolations > 0) break;
+    if (candidates.length >= candidatesToFind && withoutViolations > 0) break;
     const node = failed.snapshot.node(nodeNames[(offset + index) % nodeNames.length] ?? '');
     if (node === undefined) continue;
     const victims = selectVictims(failed, node, budgets);

@@ -12,9 +12,9 @@ export function nodeName(): Plugin {
   return {
     name,
     preFilter: ({ pod }): PreFilterResult | undefined => {
-      const wanted = pod.spec?.nodeName ?? '';
-      if (wanted === '') return undefined;
-      return { filter: { filter: (node) => (node.name === wanted ? undefined : nameMismatch) } };
+      const requestedName = pod.spec?.nodeName ?? '';
+      if (requestedName === '') return undefined;
+      return { filter: { filter: (node) => (node.name === requestedName ? undefined : nameMismatch) } };
     },
     hints: [
       {

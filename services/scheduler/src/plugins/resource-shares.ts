@@ -68,9 +68,9 @@ export function resourceShares(
       share.capacity = node.allocatable.ephemeralBytes;
       share.requested = node.ephemeralBytes + podRequests.ephemeralBytes;
     } else {
-      const wanted = amountOf(podRequests, resource.name);
-      share.capacity = wanted === 0 ? 0 : amountOf(node.allocatable, resource.name);
-      share.requested = (node.scalars?.get(resource.name) ?? 0) + wanted;
+      const podRequest = amountOf(podRequests, resource.name);
+      share.capacity = podRequest === 0 ? 0 : amountOf(node.allocatable, resource.name);
+      share.requested = (node.scalars?.get(resource.name) ?? 0) + podRequest;
     }
   }
   return list;

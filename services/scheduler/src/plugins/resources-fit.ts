@@ -63,20 +63,20 @@ function cachedStatus(reasons: readonly string[], isUnresolvable: boolean): Stat
  * cannot help, so the status is `unresolvable`.
  */
 function checkResources(
-  wanted: Amounts,
+  requests: Amounts,
   node: NodeInfo,
   isIgnored: (resource: string) => boolean,
 ): Status | undefined {
   const noPodSlot = node.podCount + 1 > node.podsMax;
-  const noCpu = wanted.milliCpu > 0 && wanted.milliCpu > node.allocatableMilliCpu - node.milliCpu;
+  const noCpu = requests.milliCpu > 0 && requests.milliCpu > node.allocatableMilliCpu - node.milliCpu;
   const noMemory =
-    wanted.memoryBytes > 0 && wanted.memoryBytes > node.allocatableMemoryBytes - node.memoryBytes;
+    requests.memoryBytes > 0 && requests.memoryBytes > node.allocatableMemoryBytes - node.memoryBytes;
   const noDisk =
-    wanted.ephemeralBytes > 0 &&
-    wanted.ephemeralBytes > node.allocatable.ephemeralBytes - node.ephemeralBytes;
-  if (wanted.scalars === undefined && !noDisk && !noMemory && !noPodSlot) {
+    requests.ephemeralBytes > 0 &&
+    requests.ephemeralBytes > node.allocatable.ephemeralBytes - node.ephemeralBytes;
+  if (requests.scalars === undefined && !noDisk && !noMemory && !noPodSlot) {
     if (!noCpu) return undefined;
-    return wanted.milliCpu > node.allocatableMilliCpu ? cpuAboveCapacity : tooLittleCpu;
+    return requests.milliCpu > node.allocatableMilliCpu ? cpuAboveCapacity : tooLittleCpu;
   }
   const { allocatable } = node;
   const reasons: string[] = [];
@@ -86,10 +86,10 @@ function checkResources(
     isUnresolvable ||= amount > all;
   };
   if (noPodSlot) reasons.push('Too many pods');
-  if (noCpu) addShortage('cpu', wanted.milliCpu, allocatable.milliCpu);
-  if (noMemory) addShortage('memory', wanted.memoryBytes, allocatable.memoryBytes);
-  if (noDisk) addShortage('ephemeral-storage', wanted.ephemeralBytes, allocatable.ephemeralBytes);
-  for (const [resource, amount] of wanted.scalars ?? []) {
+  if (noCpu) addShortage('cpu', requests.milliCpu, allocatable.milliCpu);
+  if (noMemory) addShortage('memory', requests.memoryBytes, allocatable.memoryBytes);
+  if (noDisk) addShortage('ephemeral-storage', requests.ephemeralBytes, allocatable.ephemeralBytes);
+  for (const [resource, amount] of requests.scalars ?? []) {
     if (amount === 0 || isIgnored(resource)) continue;
     const all = allocatable.scalars?.get(resource) ?? 0;
     if (amount > all - (node.scalars?.get(resource) ?? 0)) addShortage(resource, amount, all);

@@ -63,11 +63,11 @@ export function defaultConstraints(
   action: string,
   listers: Listers,
 ): SpreadConstraint[] {
-  const wanted = defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action);
-  if (wanted.length === 0) return [];
+  const matchingDefaults = defaults.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === action);
+  if (matchingDefaults.length === 0) return [];
   const selector = defaultSelector(pod, listers);
   if (selector === undefined) return [];
-  return wanted.map(({ topologyKey, maxSkew }) => ({
+  return matchingDefaults.map(({ topologyKey, maxSkew }) => ({
     topologyKey,
     maxSkew,
     minDomains: 1,

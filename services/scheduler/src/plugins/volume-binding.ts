@@ -147,20 +147,20 @@ class Binder {
   utilizations(claims: readonly PersistentVolumeClaim[], node: Node): number[] {
     const plan = this.plan(claims, node);
     if ('code' in plan) return [];
-    const classes = new Map<string, { readonly wanted: number; readonly room: number }>();
+    const classes = new Map<string, { readonly requestedBytes: number; readonly room: number }>();
     const uses =
       plan.bind.length > 0 ? plan.bind : plan.provision.map((claim) => ({ claim, volume: undefined }));
     for (const { claim, volume } of uses) {
-      const { wanted = 0, room = 0 } = classes.get(storageClassOf(claim)) ?? {};
+      const { requestedBytes = 0, room = 0 } = classes.get(storageClassOf(claim)) ?? {};
       classes.set(storageClassOf(claim), {
-        wanted: wanted + quantityValue(claim.spec?.resources?.requests?.storage),
+        requestedBytes: requestedBytes + quantityValue(claim.spec?.resources?.requests?.storage),
         room: volume
           ? room + quantityValue(volume.spec?.capacity?.storage)
           : quantityValue(capacityFor(claim, node, this.#handle.listers)?.capacity),
       });
     }
-    return [...classes.values()].map(({ wanted, room }) =>
-      wanted < room ? Math.trunc((100 * wanted) / room) : 100,
+    return [...classes.values()].map(({ requestedBytes, room }) =>
+      requestedBytes < room ? Math.trunc((100 * requestedBytes) / room) : 100,
     );
   }
 

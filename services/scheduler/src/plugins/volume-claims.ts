@@ -88,7 +88,7 @@ export function findVolume(
   listers: VolumeListers,
   isReserved: (volume: string) => boolean,
 ): PersistentVolume | undefined {
-  const wanted = quantityValue(claim.spec?.resources?.requests?.storage);
+  const requestedBytes = quantityValue(claim.spec?.resources?.requests?.storage);
   const modes = claim.spec?.accessModes ?? [];
   const selector = claim.spec?.selector === undefined ? undefined : compileSelector(claim.spec.selector);
   let smallest: PersistentVolume | undefined;
@@ -101,7 +101,7 @@ export function findVolume(
     if ((spec?.volumeAttributesClassName ?? '') !== (claim.spec?.volumeAttributesClassName ?? '')) continue;
     if ((spec?.volumeMode ?? 'Filesystem') !== (claim.spec?.volumeMode ?? 'Filesystem')) continue;
     const size = quantityValue(spec?.capacity?.storage);
-    if (size < wanted) continue;
+    if (size < requestedBytes) continue;
     const { claimRef } = spec ?? {};
     if (claimRef !== undefined) {
       const isPreBound =
@@ -148,13 +148,13 @@ export function hasCapacity(claim: PersistentVolumeClaim, node: Node, listers: L
 }
 
 export function capacityFor(claim: PersistentVolumeClaim, node: Node, listers: Listers) {
-  const wanted = quantityValue(claim.spec?.resources?.requests?.storage);
+  const requestedBytes = quantityValue(claim.spec?.resources?.requests?.storage);
   return listers.storageCapacities
     .list()
     .find(
       ({ storageClassName, capacity, maximumVolumeSize = capacity, nodeTopology }) =>
         storageClassName === storageClassOf(claim) &&
-        quantityValue(maximumVolumeSize) >= wanted &&
+        quantityValue(maximumVolumeSize) >= requestedBytes &&
         nodeTopology !== undefined &&
         compileSelector(nodeTopology).matches(node.metadata.labels),
     );

@@ -30,9 +30,9 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
   return {
     name,
     preFilter: ({ claims }) => {
-      const wanted = claims.length === 0 ? [] : volumesOf(claims);
-      if (wanted.length === 0) return undefined;
-      const required = wanted
+      const podVolumes = claims.length === 0 ? [] : volumesOf(claims);
+      if (podVolumes.length === 0) return undefined;
+      const required = podVolumes
         .filter(({ driver }) => listers.csiDrivers.get(driver)?.spec.preventPodSchedulingIfMissing)
         .map(({ driver }) => ({
           driver,
@@ -45,12 +45,12 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
             const limits = new Map(drivers.map((driver) => [driver.name, driver.allocatable?.count]));
             const missing = required.find(({ driver }) => !limits.has(driver));
             if (missing !== undefined) return missing.status;
-            if (wanted.every(({ driver }) => limits.get(driver) === undefined)) return undefined;
+            if (podVolumes.every(({ driver }) => limits.get(driver) === undefined)) return undefined;
             const used = [...(node.claims ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
             const attached = new Map<string, Set<string>>();
             for (const { driver, id } of [...volumesOf(used), ...attachedTo(node.name)])
               attached.set(driver, (attached.get(driver) ?? new Set()).add(id));
-            for (const { driver, id } of wanted) {
+            for (const { driver, id } of podVolumes) {
               const ids = attached.get(driver) ?? new Set();
               attached.set(driver, ids);
               if (ids.has(id)) continue;

@@ -87,5 +87,5 @@ function resolveInclude(task: Task, name = ''): string[] {
   return task.system.files.exists(path) ? [path] : matchingPaths(task, path);
 }
 
-export const named = (block: readonly Directive[], wanted: string): Directive[] =>
-  block.filter(({ name }) => name === wanted);
+export const named = (block: readonly Directive[], directiveName: string): Directive[] =>
+  block.filter(({ name }) => name === directiveName);

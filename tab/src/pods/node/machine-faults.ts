@@ -34,7 +34,7 @@ export class MachineFaults implements FaultableNode {
       frozen: fault.action === 'freeze' ? this.#runningContainers(fault.pods) : [],
     });
     this.#faults = faults.map(
-      (wanted) => this.#faults.find(({ id }) => id === wanted.id) ?? activate(wanted),
+      (requestedFault) => this.#faults.find(({ id }) => id === requestedFault.id) ?? activate(requestedFault),
     );
     for (const container of this.#machine.containersOf()) {
       container.freezer.setFrozen(

@@ -166,16 +166,16 @@ export const networkTools: Readonly<Record<string, Program>> = {
   ping,
   nc,
   telnet: (task, args) => nc(task, ['-v', ...args]),
-  host: async (task, [wanted]) =>
+  host: async (task, [hostname]) =>
     printLines(
       task,
-      (await addressesOf(task, wanted)).map(({ name, data }) => `${name} has address ${data}`),
+      (await addressesOf(task, hostname)).map(({ name, data }) => `${name} has address ${data}`),
     ),
-  getent: async (task, [table = '', wanted]) => {
+  getent: async (task, [table = '', hostname]) => {
     if (!table.includes('hosts')) throw new ProgramError("only 'getent hosts NAME' is simulated");
     return printLines(
       task,
-      (await addressesOf(task, wanted)).map(({ name, data }) => `${data.padEnd(15)} ${name}`),
+      (await addressesOf(task, hostname)).map(({ name, data }) => `${data.padEnd(15)} ${name}`),
     );
   },
 };

@@ -14,12 +14,12 @@ const proxyPath =
 
 async function requireAccess(
   kubectl: KubectlSession,
-  wanted: Readonly<Record<string, string | undefined>>,
+  attributes: Readonly<Record<string, string | undefined>>,
 ): Promise<void> {
   const review = {
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SelfSubjectAccessReview',
-    spec: { resourceAttributes: wanted },
+    spec: { resourceAttributes: attributes },
   };
   const path = `/apis/${review.apiVersion}/selfsubjectaccessreviews`;
   const { status } = await kubectl.object({
@@ -29,7 +29,7 @@ async function requireAccess(
   });
   if (!isObject(status) || status.allowed !== true)
     throw new KubectlError(
-      `forbidden: the user cannot ${wanted.verb} resource "${wanted.resource}/${wanted.subresource}"`,
+      `forbidden: the user cannot ${attributes.verb} resource "${attributes.resource}/${attributes.subresource}"`,
     );
 }
 
@@ -37,13 +37,13 @@ async function requireAccess(
  * Returns the container port for a port name or number. If `service` is given, the name or number refers to a
  * Service port. An empty string selects the first port.
  */
-function resolvePort(pod: Pod, service: Service | undefined, wanted: string): number {
+function resolvePort(pod: Pod, service: Service | undefined, requestedPort: string): number {
   const servicePort = service?.spec?.ports?.find(({ name, port }) =>
-    ['', name, String(port)].includes(wanted),
+    ['', name, String(port)].includes(requestedPort),
   );
   if (service && !servicePort)
-    throw new KubectlError(`Service ${service.metadata.name} does not have a service port ${wanted}`);
-  const target = String(servicePort?.targetPort ?? wanted);
+    throw new KubectlError(`Service ${service.metadata.name} does not have a service port ${requestedPort}`);
+  const target = String(servicePort?.targetPort ?? requestedPort);
   const declared = pod.spec?.containers
     .flatMap(({ ports = [] }) => ports)
     .find(({ name }) => ['', name].includes(target));

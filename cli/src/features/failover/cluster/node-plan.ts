@@ -61,10 +61,10 @@ function assign(group: PodGroup, needed: number, nodes: readonly PlannedNode[]):
   // If the placement rules allow only certain zones, no spare zone can be added. Each zone gets a spare node
   // instead.
   const listed = terms.flat().filter(({ key, operator }) => operator === 'In' && apart.includes(key));
-  const wanted = Math.max(needed, ...listed.map(({ values }) => 2 * (values?.length ?? 0)));
+  const targetCount = Math.max(needed, ...listed.map(({ values }) => 2 * (values?.length ?? 0)));
   let assignedCount = 0;
   for (const node of nodes) {
-    if (assignedCount >= wanted) return;
+    if (assignedCount >= targetCount) return;
     const fits = terms.some((term) => {
       const labels = Object.fromEntries(term.flatMap((requirement) => labelFor(requirement, assignedCount)));
       return tryLabels(node, { ...labels, ...spec.nodeSelector }, [...node.groups, group]);
@@ -84,8 +84,8 @@ function labelFor({ key, operator, values }: NodeSelectorRequirement, index: num
 }
 
 /** Adds the labels that the node does not have yet, if the node is then eligible for all groups. */
-function tryLabels(node: PlannedNode, wanted: Labels, groups: readonly PodGroup[]): boolean {
-  const added = Object.entries(wanted).filter(([key]) => !Object.hasOwn(node.builtIn, key));
+function tryLabels(node: PlannedNode, wantedLabels: Labels, groups: readonly PodGroup[]): boolean {
+  const added = Object.entries(wantedLabels).filter(([key]) => !Object.hasOwn(node.builtIn, key));
   const labels = { ...Object.fromEntries(added), ...node.labels };
   const metadata = { name: node.name, labels: { ...labels, ...node.builtIn } };
   const fits = groups.every(({ spec }) => isEligible({ apiVersion: 'v1', kind: 'Node', metadata }, spec));

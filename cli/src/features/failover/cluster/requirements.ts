@@ -91,8 +91,8 @@ async function requirePrograms({ world, uid }: Host, nftUsers: readonly string[]
   const has = async (program: string) => (await findProgram(world, program)) !== undefined;
   const missing: string[] = [];
   const packages: string[] = [];
-  const wanted = { ...neededPackages, ...(nftUsers.length > 0 && { nft: 'nftables' }) };
-  for (const [program, name] of Object.entries(wanted)) {
+  const packageByProgram = { ...neededPackages, ...(nftUsers.length > 0 && { nft: 'nftables' }) };
+  for (const [program, name] of Object.entries(packageByProgram)) {
     if (await has(program)) continue;
     missing.push(`${program} (for ${program === 'nft' ? nftUsers.join(', ') : 'containers'})`);
     packages.push(name);

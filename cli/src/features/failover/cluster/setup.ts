@@ -158,11 +158,11 @@ export class ClusterSetup {
    * Deletes and recreates the StorageClass, because its provisioner is immutable. Deleting a class does not
    * affect its volumes.
    */
-  async #replaceClass(name: string, wanted: StorageClass | undefined): Promise<void> {
+  async #replaceClass(name: string, newClass: StorageClass | undefined): Promise<void> {
     const classes = this.#session.api.for<StorageClass>(classKind);
     await classes.delete({ name }).catch(ignoreNotFound);
-    if (wanted === undefined) return;
-    const { labels, annotations } = wanted.metadata;
-    await classes.create({ ...wanted, metadata: { name, labels, annotations } });
+    if (newClass === undefined) return;
+    const { labels, annotations } = newClass.metadata;
+    await classes.create({ ...newClass, metadata: { name, labels, annotations } });
   }
 }

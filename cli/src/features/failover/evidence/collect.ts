@@ -45,10 +45,10 @@ export async function collectEvidence(session: Session, recorder: Recorder): Pro
     (await Promise.all(namespaces.map((name) => readOrRecordGap(subject, read(name))))).flat();
   const logs = new Map<RecordedPod, ContainerLog[]>();
   const reading = withSession(host, dataDirectory, async ({ evidence, history }) => {
-    const wanted = pods.filter((pod) => !isClient(pod)).sort((a, b) => b.changes.length - a.changes.length);
-    if (wanted.length > podsWithLogsMax)
+    const applicationPods = pods.filter((pod) => !isClient(pod)).sort((a, b) => b.changes.length - a.changes.length);
+    if (applicationPods.length > podsWithLogsMax)
       gaps.push(`Only the logs of the ${podsWithLogsMax} pods that changed most were saved.`);
-    for (const pod of wanted.slice(0, podsWithLogsMax)) {
+    for (const pod of applicationPods.slice(0, podsWithLogsMax)) {
       signal.throwIfAborted();
       logs.set(pod, await readOrRecordGap(`The logs of ${keyOf(pod.pod)}`, readLogs(session, history, pod)));
     }

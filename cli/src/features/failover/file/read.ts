@@ -144,15 +144,15 @@ function requireWorkload(
 ): void {
   // An operator may create the workload for a custom resource.
   if (objects.some((object) => builtInKind(object) === undefined)) return;
-  const wanted = `${kind.kind} ${namespace}/${name}`;
+  const requiredWorkload = `${kind.kind} ${namespace}/${name}`;
   const definedWorkloads = objects
     .filter((object) => workloadKinds.includes(object.kind))
     .map((object) => `${object.kind} ${object.metadata.namespace ?? namespace}/${object.metadata.name}`);
-  if (!definedWorkloads.includes(wanted))
+  if (!definedWorkloads.includes(requiredWorkload))
     throw fieldError(
       root,
       'workload',
-      `the manifests have no ${wanted}; they have ${definedWorkloads.join(', ') || 'no workload'}`,
+      `the manifests have no ${requiredWorkload}; they have ${definedWorkloads.join(', ') || 'no workload'}`,
     );
 }
 

@@ -27,14 +27,14 @@ export function repositoryOf(name: string): string {
   return name.replace(/@.*/, '').replace(/:[^/]*$/, '');
 }
 
-/** Finds the available images whose names differ from `wanted` only by registry, tag or a typo. */
-export function similarImages(wanted: string, available: readonly string[]): string[] {
+/** Finds the available images whose names differ from `missingImage` only by registry, tag or a typo. */
+export function similarImages(missingImage: string, available: readonly string[]): string[] {
   // The last segment of the repository, and every form of that segment with one character removed.
   const variantsOf = (name: string): string[] => {
     const word = repositoryOf(name).replace(/.*\//, '');
     return [word, ...[...word].map((_, index) => word.slice(0, index) + word.slice(index + 1))];
   };
-  const variants = new Set(variantsOf(wanted));
+  const variants = new Set(variantsOf(missingImage));
   return available
     .filter((name) => variantsOf(name).some((word) => variants.has(word)))
     .slice(0, suggestionsMax);

@@ -34,31 +34,31 @@ export class LocalImages {
   /** Loads the archives and the local images. Rejects with UsageError. */
   async load(): Promise<void> {
     const { test, host, progress } = this.#session;
-    const wanted = imagesOf([...test.objects.map(podTemplateOf), test.client?.template ?? {}]);
+    const neededImages = imagesOf([...test.objects.map(podTemplateOf), test.client?.template ?? {}]);
     for (const { path, name } of test.images) {
-      for (const loaded of await this.#loadArchive(path, name, wanted)) wanted.delete(loaded);
+      for (const loaded of await this.#loadArchive(path, name, neededImages)) neededImages.delete(loaded);
     }
-    for (const name of wanted) {
-      if (await shadowsPulledImage(host.world, this.builtInFolder(name))) wanted.delete(name);
+    for (const name of neededImages) {
+      if (await shadowsPulledImage(host.world, this.builtInFolder(name))) neededImages.delete(name);
     }
-    if (wanted.size > 0 && (await this.#store.exists())) {
+    if (neededImages.size > 0 && (await this.#store.exists())) {
       const stored = await this.storedNames();
-      for (const name of wanted) {
+      for (const name of neededImages) {
         if (stored.includes(name)) progress(`the cluster already has image ${name}`);
         else await this.copy(name);
       }
     }
   }
 
-  async #loadArchive(path: string, name: string | undefined, wanted: ReadonlySet<string>): Promise<string[]> {
+  async #loadArchive(path: string, name: string | undefined, neededImages: ReadonlySet<string>): Promise<string[]> {
     const loaded = await this.withProgress(`loading ${path}`, () =>
       this.#store.use(async (images) => images.load(await openImageFile(path), name)),
     );
     const loadedNames = loaded.map(familiarName);
     this.#session.progress(`loaded image ${loadedNames.join(', ')}`);
     // Podman saves shop:dev as localhost/shop:dev.
-    const short = [...wanted].find((image) => loadedNames.join() === `localhost/${image}`);
-    return short === undefined ? loadedNames : [...loadedNames, ...(await this.#loadArchive(path, short, wanted))];
+    const short = [...neededImages].find((image) => loadedNames.join() === `localhost/${image}`);
+    return short === undefined ? loadedNames : [...loadedNames, ...(await this.#loadArchive(path, short, neededImages))];
   }
 
   /** Returns false if neither Docker nor Podman provides the image. */

@@ -61,7 +61,7 @@ async function waitingContainers(
   const awaited = test.objects.filter(
     (object) => isWorkload(object) || object.kind === 'Job' || hooksOf(object).length > 0,
   );
-  const wanted = new Set(
+  const appImages = new Set(
     awaited
       .map(podTemplateOf)
       .flatMap(containersOf)
@@ -80,7 +80,7 @@ async function waitingContainers(
     const isAwaited = !isListed && obstacle.includes(`pod ${pod.metadata.name}:`);
     return containersOf(pod).flatMap(({ name, image = '' }) => {
       const waiting = statuses.find((status) => status.name === name)?.state?.waiting;
-      return waiting && (isAwaited || wanted.has(image)) ? [{ image, ...waiting }] : [];
+      return waiting && (isAwaited || appImages.has(image)) ? [{ image, ...waiting }] : [];
     });
   });
 }

@@ -122,18 +122,18 @@ export async function hasRestarted(session: Session, pod: Pod): Promise<boolean>
 export async function chooseClientNode(session: Session, atRisk: (node: string) => boolean): Promise<string> {
   const { client, namespace } = session.test;
   const { items: pods } = await session.api.for<Pod>(podKind).list({ namespace });
-  const wanted = client?.node ?? client?.template.spec?.nodeName;
+  const requestedNode = client?.node ?? client?.template.spec?.nodeName;
   const cost = ({ metadata: { name, labels } }: Node) => {
     if (atRisk(name)) return pods.length + 1;
     return labels?.[clientKey] === undefined ? countPodsOnNode(pods, name) : -1;
   };
   const [node] = (await readyNodes(session))
     .filter(({ metadata: { name } }) =>
-      wanted === undefined ? !name.startsWith('hollow-') : name === wanted,
+      requestedNode === undefined ? !name.startsWith('hollow-') : name === requestedNode,
     )
     .sort((a, b) => cost(a) - cost(b));
   if (node === undefined)
-    throw new UsageError(`the client needs ${wanted ?? 'a node'}, which is missing or not Ready`);
+    throw new UsageError(`the client needs ${requestedNode ?? 'a node'}, which is missing or not Ready`);
   return node.metadata.name;
 }
 

@@ -130,8 +130,8 @@ export async function isCrashLooping(session: Session, before: readonly Pod[]): 
   );
 }
 
-function missingIn(pods: readonly Pod[], wanted: readonly Pod[]): Pod[] {
-  return wanted.filter(({ metadata }) => !pods.some((pod) => pod.metadata.uid === metadata.uid));
+function missingIn(pods: readonly Pod[], expectedPods: readonly Pod[]): Pod[] {
+  return expectedPods.filter(({ metadata }) => !pods.some((pod) => pod.metadata.uid === metadata.uid));
 }
 
 function changesSince(before: readonly Pod[], pods: readonly Pod[]): { pod: Pod; restarts: number }[] {

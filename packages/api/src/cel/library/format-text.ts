@@ -37,10 +37,10 @@ export function formatText(text: string, values: readonly Value[]): string {
 
 const parseError = (why: string) => new EvaluationError(`could not parse formatting string: ${why}`);
 
-function wrongTypeError(clause: string, wanted: string, value: Value): EvaluationError {
+function wrongTypeError(clause: string, expectedTypes: string, value: Value): EvaluationError {
   const actualType = typeNameOf(value);
   return new EvaluationError(
-    `error during formatting: ${clause} clause can only be used on ${wanted}, was given ${actualType}`,
+    `error during formatting: ${clause} clause can only be used on ${expectedTypes}, was given ${actualType}`,
   );
 }
 
@@ -51,14 +51,14 @@ const integerOf = (value: Value): bigint | undefined =>
   typeof value === 'bigint' ? value : value instanceof Uint ? value.value : undefined;
 
 const integerVerb =
-  (base: number, clause: string, wanted: string): Verb =>
+  (base: number, clause: string, expectedTypes: string): Verb =>
   (value) => {
     const number = integerOf(value);
     if (number !== undefined) return number.toString(base);
     if (base === 2 && typeof value === 'boolean') return value ? '1' : '0';
     if (base === 16 && (typeof value === 'string' || value instanceof Uint8Array))
       return Buffer.from(value).toString('hex');
-    throw wrongTypeError(clause, wanted, value);
+    throw wrongTypeError(clause, expectedTypes, value);
   };
 
 const hex = integerVerb(16, 'hex', 'integers, byte buffers, and strings');

@@ -51,8 +51,8 @@ function chainError(encoded: string): string | undefined {
   return blocks.length === 0 ? 'must contain at least one CERTIFICATE PEM block' : undefined;
 }
 
-function conditionsOfType(request: CertificateSigningRequest | undefined, wanted: string) {
-  return (request?.status?.conditions ?? []).filter(({ type }) => type === wanted);
+function conditionsOfType(request: CertificateSigningRequest | undefined, conditionType: string) {
+  return (request?.status?.conditions ?? []).filter(({ type }) => type === conditionType);
 }
 
 export function checkSigner(signer: Cursor<string>): void {

@@ -82,7 +82,7 @@ function variableErrors(spec: PolicySpec): FieldError[] {
     expressionErrors(policyExpressions, {
       field: `spec.variables[${index}].expression`,
       text,
-      wanted: 'dyn',
+      resultType: 'dyn',
       declarations: policyDeclarations(spec, all.slice(0, index)),
     }),
   );
@@ -97,8 +97,8 @@ function webhookErrors({ webhooks = [] }: WebhookConfiguration): FieldError[] {
 function policyErrors({ spec }: ValidatingAdmissionPolicy): FieldError[] {
   const { matchConditions = [], validations = [], variables = [], auditAnnotations = [] } = spec ?? {};
   const declarations = policyDeclarations(spec, variables);
-  const errorsOf = (field: string, text: string, wanted: ResultType) =>
-    expressionErrors(policyExpressions, { field, text, wanted, declarations });
+  const errorsOf = (field: string, text: string, resultType: ResultType) =>
+    expressionErrors(policyExpressions, { field, text, resultType, declarations });
   return [
     ...conditionErrors(policyExpressions, matchConditions, 'spec', policyDeclarations(spec)),
     ...variableErrors(spec),
@@ -155,7 +155,7 @@ const patchFields = {
 function mutationErrors(mutation: Mutation, parentField: string, declarations: CelDeclarations): FieldError[] {
   const { patchType } = mutation;
   // The schema allows no other types.
-  const { own, other, wanted } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
+  const { own, other, wanted: resultType } = patchFields[patchType === 'JSONPatch' ? patchType : 'ApplyConfiguration'];
   const { expression = '' } = mutation[own] ?? {};
   const field = `${parentField}.${own}`;
   const errors =
@@ -166,7 +166,7 @@ function mutationErrors(mutation: Mutation, parentField: string, declarations: C
         : expressionErrors(mutationExpressions, {
             field: `${field}.expression`,
             text: expression,
-            wanted,
+            resultType,
             declarations,
           });
   if (mutation[other] === undefined) return errors;
@@ -184,7 +184,7 @@ function conditionErrors(
     expressionErrors(expressions, {
       field: `${parentField}.matchConditions[${index}].expression`,
       text: expression,
-      wanted: 'bool',
+      resultType: 'bool',
       declarations,
     }),
   );
@@ -193,17 +193,17 @@ function conditionErrors(
 interface ExpressionToCheck {
   readonly field: string;
   readonly text: string;
-  readonly wanted: ResultType;
+  readonly resultType: ResultType;
   readonly declarations: CelDeclarations;
 }
 
 function expressionErrors(
   expressions: Expressions,
-  { field, text, wanted, declarations }: ExpressionToCheck,
+  { field, text, resultType, declarations }: ExpressionToCheck,
 ): FieldError[] {
   try {
     // A string result means that this is a messageExpression, which may not use the authorizer.
-    expressions.checkNew(text, wanted, wanted === 'string' ? declarations : { ...declarations, ...authorizerTypes });
+    expressions.checkNew(text, resultType, resultType === 'string' ? declarations : { ...declarations, ...authorizerTypes });
     return [];
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;

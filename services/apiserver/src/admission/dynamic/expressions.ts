@@ -98,20 +98,20 @@ export class Expressions {
    * Like check(), but allows only the variables and fields in `declared`. Use this stricter check only for
    * new expressions, because already stored expressions might not pass.
    */
-  checkNew(text: string, wanted: ResultType, declared: CelDeclarations): void {
+  checkNew(text: string, expectedType: ResultType, declared: CelDeclarations): void {
     this.#parse(text, new CelEnvironment({ variables: declared, hasPatches: this.#hasPatches }));
-    this.check(text, wanted);
+    this.check(text, expectedType);
   }
 
-  /** Throws ExpressionError if the text does not compile or has another result type than `wanted`. */
-  check(text: string, wanted: ResultType): void {
+  /** Throws ExpressionError if the text does not compile or has another result type than `expectedType`. */
+  check(text: string, expectedType: ResultType): void {
     const given = formatType(this.#compile(text).type);
     // Fields and variables have the type dyn, and may contain strings and booleans, but no patches.
-    const mayFit = given === 'dyn' && (wanted === 'bool' || wanted === 'string');
-    if (wanted === 'one of [string null_type]' && ['string', 'null_type', 'null', 'dyn'].includes(given))
+    const mayFit = given === 'dyn' && (expectedType === 'bool' || expectedType === 'string');
+    if (expectedType === 'one of [string null_type]' && ['string', 'null_type', 'null', 'dyn'].includes(given))
       return;
-    if (wanted === 'dyn' || given === wanted || mayFit) return;
-    throw new ExpressionError(`must evaluate to ${wanted} but got ${given}`);
+    if (expectedType === 'dyn' || given === expectedType || mayFit) return;
+    throw new ExpressionError(`must evaluate to ${expectedType} but got ${given}`);
   }
 
   /**

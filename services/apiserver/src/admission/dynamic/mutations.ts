@@ -44,8 +44,8 @@ export function applyMutation(
   return decodeResult(kind, next);
 }
 
-function evaluateMutation(expression = '', wanted: ResultType, createVariables: VariablesFactory): Value {
-  mutationExpressions.check(expression, wanted);
+function evaluateMutation(expression = '', resultType: ResultType, createVariables: VariablesFactory): Value {
+  mutationExpressions.check(expression, resultType);
   const budget = policyBudget();
   return evaluateNamed(mutationExpressions, expression, createVariables(budget), budget);
 }

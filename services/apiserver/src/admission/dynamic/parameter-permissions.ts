@@ -43,10 +43,10 @@ function policyError(
   dependencies: PluginDependencies,
   { scope: { user }, object, old }: Attributes,
 ): FieldError | undefined {
-  const [wanted, before] = [object, old].map((policy: Policy | undefined) => policy?.spec?.paramKind);
-  if (wanted === undefined || deepEqual(wanted, before) || mayRead(dependencies, user, wanted, {}))
+  const [paramKind, before] = [object, old].map((policy: Policy | undefined) => policy?.spec?.paramKind);
+  if (paramKind === undefined || deepEqual(paramKind, before) || mayRead(dependencies, user, paramKind, {}))
     return undefined;
-  const what = `all objects of the referenced paramKind (kind=${wanted.kind}, apiVersion=${wanted.apiVersion})`;
+  const what = `all objects of the referenced paramKind (kind=${paramKind.kind}, apiVersion=${paramKind.apiVersion})`;
   return fieldErrors.forbidden(
     'spec.paramKind',
     `user ${formatUser(user)} must have "get" permission on ${what}`,

@@ -81,14 +81,14 @@ export function serviceAccountTokens(dependencies: ServiceAccountTokenDependenci
 async function validateBoundToken(
   dependencies: ServiceAccountTokenDependencies,
   claims: JwtClaims,
-  wanted: readonly string[],
+  targetAudiences: readonly string[],
 ): Promise<TokenResult> {
   const parsed = readTokenClaims(claims);
   if (parsed === undefined) return refused('the claims are not those of a service account');
-  const audiences = parsed.audiences.filter((audience) => wanted.includes(audience));
+  const audiences = parsed.audiences.filter((audience) => targetAudiences.includes(audience));
   if (audiences.length === 0)
     return refused(
-      `token audiences ${audiencesText(parsed.audiences)} is invalid for the target audiences ${audiencesText(wanted)}`,
+      `token audiences ${audiencesText(parsed.audiences)} is invalid for the target audiences ${audiencesText(targetAudiences)}`,
     );
   const nowSeconds = dependencies.world.clock.nowMs() / 1000;
   if (nowSeconds >= parsed.expires) return refused('service account token has expired');

@@ -243,8 +243,8 @@ class Compiler {
       void this.errors.push(fieldErrors.invalid(field, toCrdGoStruct('rule', rule), why));
     try {
       const program = environment.compile(rule[what] ?? '');
-      const wanted = what === 'rule' ? 'bool' : 'string';
-      if (program.type.kind === wanted) return program;
+      const expectedType = what === 'rule' ? 'bool' : 'string';
+      if (program.type.kind === expectedType) return program;
       refuse(
         what === 'rule'
           ? 'cel expression must evaluate to a bool'

@@ -21,10 +21,10 @@ import type { Aspect } from '../../objects/aspects.js';
 export const ephemeralAspect: Aspect = {
   subresource: 'ephemeralcontainers',
   merge: (_kind, old, sent) => {
-    const [before, wanted] = [(old as Pod).spec, (sent as Pod).spec];
+    const [before, requestedSpec] = [(old as Pod).spec, (sent as Pod).spec];
     if (before === undefined) return old;
     const next = deepClone(old) as Pod;
-    next.spec = { ...before, ephemeralContainers: wanted?.ephemeralContainers ?? [] };
+    next.spec = { ...before, ephemeralContainers: requestedSpec?.ephemeralContainers ?? [] };
     next.metadata.managedFields = sent.metadata.managedFields ?? [];
     applyDefaults(podKind, next);
     Reflect.set(next, 'status', old.status);
@@ -41,15 +41,15 @@ export const resizeAspect: Aspect = {
   subresource: 'resize',
   merge: (_kind, old, sent) => {
     const before = (old as Pod).spec;
-    const wanted = (sent as Pod).spec;
-    if (before === undefined || wanted === undefined) return old;
-    const errors = orderErrors(before, wanted);
+    const requestedSpec = (sent as Pod).spec;
+    if (before === undefined || requestedSpec === undefined) return old;
+    const errors = orderErrors(before, requestedSpec);
     if (errors.length > 0) throw statusErrors.invalid(podKind, old.metadata.name, errors);
     const next = deepClone(old) as Pod;
-    const spec: PodSpec = { ...before, containers: resized(before.containers, wanted.containers) };
+    const spec: PodSpec = { ...before, containers: resized(before.containers, requestedSpec.containers) };
     if (before.initContainers !== undefined)
-      spec.initContainers = resized(before.initContainers, wanted.initContainers ?? []);
-    if (before.resources !== undefined) spec.resources = wanted.resources ?? {};
+      spec.initContainers = resized(before.initContainers, requestedSpec.initContainers ?? []);
+    if (before.resources !== undefined) spec.resources = requestedSpec.resources ?? {};
     next.spec = spec;
     next.metadata.managedFields = sent.metadata.managedFields ?? [];
 
@@ -57,9 +57,9 @@ export const resizeAspect: Aspect = {
   },
 };
 
-function orderErrors(before: PodSpec, wanted: PodSpec): FieldError[] {
+function orderErrors(before: PodSpec, requestedSpec: PodSpec): FieldError[] {
   return (['containers', 'initContainers'] as const).flatMap((list) => {
-    const [old = [], sent = []] = [before[list], wanted[list]];
+    const [old = [], sent = []] = [before[list], requestedSpec[list]];
     if (old.length !== sent.length)
       return [fieldErrors.forbidden(`spec.${list}`, `${list} may not be added or removed on resize`)];
     return old.flatMap(({ name }, index) =>
@@ -75,9 +75,9 @@ function orderErrors(before: PodSpec, wanted: PodSpec): FieldError[] {
   });
 }
 
-function resized(before: readonly Container[], wanted: readonly Container[]): Container[] {
+function resized(before: readonly Container[], requestedContainers: readonly Container[]): Container[] {
   return before.map((container) => {
-    const same = wanted.find(({ name }) => name === container.name);
+    const same = requestedContainers.find(({ name }) => name === container.name);
     if (same === undefined) return container;
     const resources = { ...same.resources };
     if (resources.limits !== undefined) resources.requests = { ...resources.limits, ...resources.requests };

@@ -26,7 +26,7 @@ export async function podCommand(
   const isEnabled = (parameter: string) => readBoolean(call.query, parameter);
   const tty = isEnabled('tty');
   // A TTY merges stderr into stdout, so a request for a separate stderr stream is ignored.
-  const wanted: CommandStreamsWanted = {
+  const requestedStreams: CommandStreamsWanted = {
     stdin: isEnabled('stdin'),
     stdout: isEnabled('stdout'),
     stderr: isEnabled('stderr') && !tty,
@@ -35,12 +35,12 @@ export async function podCommand(
   const command = call.query.command ?? [];
   if (subresource === 'exec' && command.length === 0)
     throw statusErrors.badRequest('you must specify at least 1 command for the container');
-  if (!wanted.stdin && !wanted.stdout && !wanted.stderr)
+  if (!requestedStreams.stdin && !requestedStreams.stdout && !requestedStreams.stderr)
     throw statusErrors.badRequest('you must specify at least 1 of stdin, stdout, stderr');
   assertUpgradable(request);
   const kubelet = await dialKubelet(request, pod, context, tls);
   const type = subresource === 'exec' ? 'exec' : 'attach';
-  const stream = kubelet.command(type, { container, command, ...podOfNode(pod), ...wanted });
+  const stream = kubelet.command(type, { container, command, ...podOfNode(pod), ...requestedStreams });
   const close = () => kubelet.close();
   try {
     const first = await stream[Symbol.asyncIterator]().next();
@@ -53,7 +53,7 @@ export async function podCommand(
     // Plain text, because kubectl puts "unable to upgrade connection" before the response body.
     return textReply(error.code === 'notFound' ? 404 : 500, error.message);
   }
-  return { ...upgraded, upgrade: { type: 'command', wanted, stream, close } };
+  return { ...upgraded, upgrade: { type: 'command', requestedStreams, stream, close } };
 }
 
 /** pods/NAME/portforward: opens a separate stream to the pod's kubelet for each connection. */

@@ -179,16 +179,16 @@ export async function podLog(request: ObjectCall, context: WireContext, tls: Tls
  * Returns the container that a log, exec or attach request targets. The name is optional if the pod has one
  * container.
  */
-export function containerName(pod: Pod, wanted: string | undefined): string {
+export function containerName(pod: Pod, requestedName: string | undefined): string {
   const namesOf = (containers: readonly { readonly name: string }[] | undefined) =>
     (containers ?? []).map((container) => container.name);
   const { containers, initContainers, ephemeralContainers } = pod.spec ?? {};
   const main = namesOf(containers);
   const [init, ephemeral] = [namesOf(initContainers), namesOf(ephemeralContainers)];
   const { name } = pod.metadata;
-  if (wanted !== undefined && wanted !== '') {
-    if ([...main, ...init, ...ephemeral].includes(wanted)) return wanted;
-    throw statusErrors.badRequest(`container ${wanted} is not valid for pod ${name}`);
+  if (requestedName !== undefined && requestedName !== '') {
+    if ([...main, ...init, ...ephemeral].includes(requestedName)) return requestedName;
+    throw statusErrors.badRequest(`container ${requestedName} is not valid for pod ${name}`);
   }
   const [only] = main;
   if (only !== undefined && main.length === 1) return only;

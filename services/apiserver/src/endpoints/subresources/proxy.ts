@@ -117,12 +117,12 @@ export async function serviceTarget(
   const { apiObjects, namespace, world } = request;
   const service = (await apiObjects.get({ kind: serviceKind, namespace, name })) as Service;
   const ports = service.spec?.ports ?? [];
-  const wanted = ports.find((servicePort) =>
+  const matchingPort = ports.find((servicePort) =>
     port === '' ? ports.length === 1 : servicePort.name === port || String(servicePort.port) === port,
   );
-  if (wanted === undefined && /^\d+$/.test(port))
+  if (matchingPort === undefined && /^\d+$/.test(port))
     throw statusErrors.serviceUnavailable(`no service port ${port} found for service "${name}"`);
-  const portName = wanted === undefined ? port : (wanted.name ?? '');
+  const portName = matchingPort === undefined ? port : (matchingPort.name ?? '');
   const choices = apiObjects.storage
     .cache(endpointSliceKind)
     .all()
@@ -155,8 +155,8 @@ export async function serviceTarget(
  * proxy would dial the endpoint's raw address.
  */
 function isPodIn(namespace: string, reference: ObjectReference | undefined): boolean {
-  const { kind, name = '', namespace: wanted = namespace } = reference ?? {};
-  return kind === 'Pod' && name !== '' && wanted === namespace;
+  const { kind, name = '', namespace: podNamespace = namespace } = reference ?? {};
+  return kind === 'Pod' && name !== '' && podNamespace === namespace;
 }
 
 /**

@@ -63,8 +63,8 @@ export async function createToken(
   const { body } = await apiObjects.review(scope, request, { bodyKind: tokenRequestKind, body: object });
   const account = await accountOf(request, body.metadata.uid);
   const spec = readSpec(body.spec, tokens.config.audiences);
-  const { bound: wanted, asked } = spec;
-  assertTokenForOwnPod(authorizer, scope.user, { kind, namespace, name, bound: wanted, audiences: asked });
+  const { bound: boundRef, asked } = spec;
+  assertTokenForOwnPod(authorizer, scope.user, { kind, namespace, name, bound: boundRef, audiences: asked });
   const bound = await boundObjects(request, spec.bound);
   const nowSeconds = Math.floor(world.clock.nowMs() / 1000);
   const isExtended =
@@ -98,7 +98,7 @@ export async function createToken(
     spec: {
       audiences: spec.audiences,
       expirationSeconds: spec.seconds,
-      boundObjectRef: wanted === undefined ? null : { ...wanted, uid: wanted.uid || undefined },
+      boundObjectRef: boundRef === undefined ? null : { ...boundRef, uid: boundRef.uid || undefined },
     },
     status: {
       token: scope.dryRun
@@ -119,16 +119,16 @@ async function accountOf({ apiObjects, kind, namespace, name }: ObjectCall, uid 
 
 function checkMetadata(
   metadata: Record<string, unknown>,
-  wanted: { readonly namespace: string; readonly name: string },
+  account: { readonly namespace: string; readonly name: string },
 ): void {
   const differs = (sent: unknown, actual: string) =>
     typeof sent === 'string' && sent !== '' && sent !== actual;
   const errors: FieldError[] = [];
-  if (differs(metadata.name, wanted.name))
+  if (differs(metadata.name, account.name))
     errors.push(
       fieldErrors.invalid('metadata.name', metadata.name, 'must match the service account name if specified'),
     );
-  if (differs(metadata.namespace, wanted.namespace))
+  if (differs(metadata.namespace, account.namespace))
     errors.push(
       fieldErrors.invalid(
         'metadata.namespace',
@@ -136,7 +136,7 @@ function checkMetadata(
         'must match the service account namespace if specified',
       ),
     );
-  if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, wanted.name, errors);
+  if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, account.name, errors);
 }
 
 function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {

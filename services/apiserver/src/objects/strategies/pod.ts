@@ -54,8 +54,8 @@ export const podStrategy: Strategy = {
     const { spec, status } = object as Pod;
     const unscheduled = (spec?.nodeName ?? '') === '';
     const finished = status?.phase === 'Succeeded' || status?.phase === 'Failed';
-    const wanted = requested ?? spec?.terminationGracePeriodSeconds ?? 30;
+    const gracePeriod = requested ?? spec?.terminationGracePeriodSeconds ?? 30;
     // An unscheduled or finished pod has no running containers, so it needs no grace period.
-    return { graceSeconds: unscheduled || finished ? 0 : Math.max(0, wanted), held: false };
+    return { graceSeconds: unscheduled || finished ? 0 : Math.max(0, gracePeriod), held: false };
   },
 };

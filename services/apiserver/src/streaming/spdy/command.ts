@@ -21,12 +21,12 @@ export async function commandOverSpdy(
   transport: ByteTransport,
   upgrade: Extract<Upgrade, { type: 'command' }>,
 ): Promise<void> {
-  const { stream: kubelet, wanted } = upgrade;
+  const { stream: kubelet, requestedStreams } = upgrade;
   const open = new Map<number, SpdyStream>();
   const channelByStreamId = new Map<number, number>();
-  const expected = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => wanted[name])]
+  const expected = ['error', ...(['stdin', 'stdout', 'stderr'] as const).filter((name) => requestedStreams[name])]
     .map((name) => channelOf[name])
-    .concat(wanted.tty ? [channels.resize] : []);
+    .concat(requestedStreams.tty ? [channels.resize] : []);
   let complete: () => void = () => {};
   const allOpen = new Promise<void>((resolve) => {
     complete = resolve;

@@ -199,8 +199,8 @@ export const certificateSigner: Controller = {
         );
         return undefined;
       }
-      const wantedMs = expirationSeconds === undefined ? durationMaxMs : expirationSeconds * 1000;
-      const durationMs = Math.min(durationMaxMs, Math.max(durationMinMs, wantedMs));
+      const requestedDurationMs = expirationSeconds === undefined ? durationMaxMs : expirationSeconds * 1000;
+      const durationMs = Math.min(durationMaxMs, Math.max(durationMinMs, requestedDurationMs));
       const options = { usages, nowMs, durationMs, serialNumber: world.random.bytes(16) };
       const pem = await signRequest(signer, pemOf(request), options);
       const certificate = Buffer.from(pem).toString('base64');

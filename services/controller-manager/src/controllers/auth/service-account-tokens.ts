@@ -59,12 +59,12 @@ async function removeFromAccounts(context: ControllerContext, key: string, call:
 async function reconcile(context: ControllerContext, secret: Secret, call: CallContext): Promise<void> {
   const { metadata } = secret;
   const name = metadata.annotations?.[nameAnnotation] ?? '';
-  const wantedUid = metadata.annotations?.[uidAnnotation] ?? '';
+  const annotatedUid = metadata.annotations?.[uidAnnotation] ?? '';
   if (name === '' || metadata.deletionTimestamp !== undefined) return;
   const client = context.client.for<Secret>(secretKind);
   const account = await accountOf(context, metadata.namespace, name);
   try {
-    if (account === undefined || (wantedUid !== '' && wantedUid !== account.metadata.uid)) {
+    if (account === undefined || (annotatedUid !== '' && annotatedUid !== account.metadata.uid)) {
       const { uid } = metadata;
       await client.delete(
         { namespace: metadata.namespace, name: metadata.name },

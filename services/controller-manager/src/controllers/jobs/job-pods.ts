@@ -40,10 +40,10 @@ export function planPods(
   const succeeded = totalOf(counted.status, 'succeeded');
   // Without a number of completions, the first success means that there is no more work.
   if (completions === undefined && succeeded > 0) return {};
-  const wanted = Math.min(parallelism, Math.max(0, (completions ?? parallelism) - succeeded));
-  const remove = surplus(job, active, wanted).slice(0, burstMax);
+  const desiredCount = Math.min(parallelism, Math.max(0, (completions ?? parallelism) - succeeded));
+  const remove = surplus(job, active, desiredCount).slice(0, burstMax);
   const busy = replacesOnlyFailed(job) ? [...active, ...terminating] : active;
-  const missing = Math.min(wanted - busy.length, burstMax);
+  const missing = Math.min(desiredCount - busy.length, burstMax);
   if (missing <= 0 || remove.length > 0) return { remove };
   if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { againInMs: backoffEndMs - nowMs };
   if (!isIndexed(job.spec)) return { create: Array.from({ length: missing }, () => newPod(job)) };
@@ -55,12 +55,12 @@ export function planPods(
 }
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
-function surplus(job: Job, active: readonly Pod[], wanted: number): Pod[] {
+function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] {
   const retained = new Set<Pod | number | undefined>();
   const rest: Pod[] = [];
   for (const pod of deletionOrder(active).reverse()) {
     const slot = isIndexed(job.spec) ? indexOf(pod) : pod;
-    if (retained.size < wanted && !retained.has(slot) && hasValidIndex(job, pod)) retained.add(slot);
+    if (retained.size < desiredCount && !retained.has(slot) && hasValidIndex(job, pod)) retained.add(slot);
     else rest.push(pod);
   }
   return rest;

@@ -79,13 +79,13 @@ export function meetsSuccessPolicy(
   completed: ReadonlySet<number>,
 ): string | undefined {
   for (const [ruleIndex, rule] of (spec?.successPolicy?.rules ?? []).entries()) {
-    const wanted =
+    const requiredIndexes =
       rule.succeededIndexes === undefined
         ? undefined
         : parseIndexes(rule.succeededIndexes, spec?.completions ?? 0);
     const done =
-      wanted === undefined ? completed.size : [...wanted].filter((index) => completed.has(index)).length;
-    const needed = rule.succeededCount ?? wanted?.size ?? Number.POSITIVE_INFINITY;
+      requiredIndexes === undefined ? completed.size : [...requiredIndexes].filter((index) => completed.has(index)).length;
+    const needed = rule.succeededCount ?? requiredIndexes?.size ?? Number.POSITIVE_INFINITY;
     if (done >= needed) return `Matched rules at index ${ruleIndex}`;
   }
   return undefined;

@@ -29,14 +29,14 @@ export function taintsFor({ spec, status }: Node, mayEvict: boolean, timeAdded: 
   );
   if (spec?.unschedulable === true) keys.push(unschedulable);
   const withEffect = (effect: string) => [...new Set(keys)].map((key) => ({ key, effect, timeAdded }));
-  const wanted = [
+  const desiredTaints = [
     ...withEffect('NoSchedule'),
     ...(mayEvict ? withEffect('NoExecute').filter(evictsForReadiness) : []),
   ];
   const isManaged = (taint: Taint) =>
     evictsForReadiness(taint) || (taint.effect === 'NoSchedule' && managedKeys.has(taint.key));
-  const remaining = (spec?.taints ?? []).filter((taint) => !isManaged(taint) || includes(wanted, taint));
-  return [...remaining, ...wanted.filter((taint) => !includes(remaining, taint))];
+  const remaining = (spec?.taints ?? []).filter((taint) => !isManaged(taint) || includes(desiredTaints, taint));
+  return [...remaining, ...desiredTaints.filter((taint) => !includes(remaining, taint))];
 }
 
 function includes(taints: readonly Taint[], { key, effect }: Taint): boolean {

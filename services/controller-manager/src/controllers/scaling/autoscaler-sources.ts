@@ -172,10 +172,10 @@ function byTotal(
   total: number,
 ): { readonly replicas: number; readonly current: MetricValueStatus } {
   if (target.averageValue !== undefined) {
-    const wanted = quantityValue(target.averageValue);
-    const isOnTarget = isWithinTolerance(total / (wanted * currentReplicas), tolerance);
+    const targetPerPod = quantityValue(target.averageValue);
+    const isOnTarget = isWithinTolerance(total / (targetPerPod * currentReplicas), tolerance);
     return {
-      replicas: isOnTarget ? currentReplicas : Math.ceil(total / wanted),
+      replicas: isOnTarget ? currentReplicas : Math.ceil(total / targetPerPod),
       current: { averageValue: milliText(total / Math.max(1, currentReplicas)) },
     };
   }

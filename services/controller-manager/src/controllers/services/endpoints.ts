@@ -237,9 +237,9 @@ async function reconcileEndpoints(
   });
   const { namespace = '', name } = service.metadata;
   const metadata = { ...known?.metadata, namespace, name, labels, annotations };
-  const wanted: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
+  const desiredEndpoints: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
   try {
-    await (known === undefined ? client.create(wanted, call) : client.update(wanted, call));
+    await (known === undefined ? client.create(desiredEndpoints, call) : client.update(desiredEndpoints, call));
   } catch (error) {
     const [reason, action] = known
       ? ['FailedToUpdateEndpoint', 'update endpoint']

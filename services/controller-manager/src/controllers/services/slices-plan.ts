@@ -39,14 +39,14 @@ export function planSlices(
   const create: EndpointGroup[] = [];
   const update: { slice: EndpointSlice; group: EndpointGroup }[] = [];
   const remove: EndpointSlice[] = [];
-  const wanted = new Map<string, EndpointGroup>();
+  const desiredGroups = new Map<string, EndpointGroup>();
   for (const group of groups) {
-    const earlier = wanted.get(groupKey(group))?.endpoints ?? [];
-    wanted.set(groupKey(group), { ...group, endpoints: [...earlier, ...group.endpoints] });
+    const earlier = desiredGroups.get(groupKey(group))?.endpoints ?? [];
+    desiredGroups.set(groupKey(group), { ...group, endpoints: [...earlier, ...group.endpoints] });
   }
   const sorted = [...existing].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  for (const slice of sorted) if (!wanted.has(groupKey(slice))) remove.push(slice);
-  for (const [key, group] of wanted) {
+  for (const slice of sorted) if (!desiredGroups.has(groupKey(slice))) remove.push(slice);
+  for (const [key, group] of desiredGroups) {
     const missing = new Map(group.endpoints.map((endpoint) => [endpointKey(endpoint), endpoint]));
     const states = sorted
       .filter((slice) => groupKey(slice) === key)

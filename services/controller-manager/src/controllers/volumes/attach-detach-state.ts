@@ -12,7 +12,7 @@ import { outOfServiceTaint } from '../nodes/pod-garbage-collector.js';
 export const unmountWaitMs = 6 * 60_000;
 
 /** A volume that pods of one node need attached. */
-export interface WantedVolume {
+export interface DesiredVolume {
   readonly volume: PersistentVolume;
   readonly driver: string;
   /** The volume's name in a Node's `volumesAttached` and `volumesInUse`. */

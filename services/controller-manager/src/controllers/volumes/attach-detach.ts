@@ -29,7 +29,7 @@ import {
   multiAttachText,
   needsVolumes,
   unmountWaitMs,
-  type WantedVolume,
+  type DesiredVolume,
 } from './attach-detach-state.js';
 
 /** An attachment that is not done after this time is reported, as in Kubernetes. */
@@ -129,16 +129,16 @@ class AttachDetach {
   async reconcile(nodeName: string, call: CallContext): Promise<ReconcileResult | undefined> {
     const { client, world } = this.#context;
     const nowMs = world.clock.monotonicMs();
-    const wanted = this.#wantedOn(nodeName);
+    const desiredVolumes = this.#desiredVolumes(nodeName);
     const attachments = this.#attachmentsByNode.get(nodeName);
     const live = attachments.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const before = this.#nodeStates.get(nodeName);
-    const unwanted = live.map(({ metadata }) => metadata.name).filter((name) => !wanted.has(name));
+    const unwanted = live.map(({ metadata }) => metadata.name).filter((name) => !desiredVolumes.has(name));
     const unwantedSinceMs = new Map(
       unwanted.map((name) => [name, before?.unwantedSinceMs.get(name) ?? nowMs]),
     );
     const state = { unwantedSinceMs, warnings: before?.warnings ?? new Set<string>() };
-    if (wanted.size + attachments.length === 0) this.#nodeStates.delete(nodeName);
+    if (desiredVolumes.size + attachments.length === 0) this.#nodeStates.delete(nodeName);
     else this.#nodeStates.set(nodeName, state);
     // Before a detach, ask the apiserver: the informer may not yet know that the kubelet uses the volume.
     const node =
@@ -150,21 +150,21 @@ class AttachDetach {
       return sinceMs !== undefined && mayDetach(name, node, nowMs - sinceMs);
     });
     const attached = live.filter((item) => item.status?.attached === true && !toDetach.includes(item));
-    if (node !== undefined) await this.#reportAttached(node, attached, wanted, call);
+    if (node !== undefined) await this.#reportAttached(node, attached, desiredVolumes, call);
     for (const { metadata } of toDetach) {
       const options = { preconditions: { uid: metadata.uid } };
       await ignoringNotFound(client.for(volumeAttachmentKind).delete(metadata, options, call));
     }
     const waitsMs = [...unwantedSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
-    if (usesControllerAttach(node)) waitsMs.push(...(await this.#attachAll(nodeName, wanted, state, call)));
+    if (usesControllerAttach(node)) waitsMs.push(...(await this.#attachAll(nodeName, desiredVolumes, state, call)));
     const requeueAfterMs = Math.min(...waitsMs.filter((ms) => ms > 0));
     return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
   }
 
   /** Returns the volumes by the names of their attachments. */
-  #wantedOn(nodeName: string): Map<string, WantedVolume> {
+  #desiredVolumes(nodeName: string): Map<string, DesiredVolume> {
     const context = this.#context;
-    const wanted = new Map<string, WantedVolume>();
+    const desiredVolumes = new Map<string, DesiredVolume>();
     for (const pod of this.#podsByNode.get(nodeName).filter(needsVolumes))
       for (const key of claimKeysOf(pod)) {
         const claim = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(key);
@@ -177,10 +177,10 @@ class AttachDetach {
         if (context.informer<CSIDriver>(csiDriverKind).get(csi.driver)?.spec.attachRequired === false)
           continue;
         const name = attachmentName(csi, nodeName);
-        const pods = [...(wanted.get(name)?.pods ?? []), pod];
-        wanted.set(name, { volume, pods, driver: csi.driver, uniqueName: uniqueVolumeName(csi) });
+        const pods = [...(desiredVolumes.get(name)?.pods ?? []), pod];
+        desiredVolumes.set(name, { volume, pods, driver: csi.driver, uniqueName: uniqueVolumeName(csi) });
       }
-    return wanted;
+    return desiredVolumes;
   }
 
   #usersOf({ spec }: PersistentVolume): Pod[] {
@@ -191,7 +191,7 @@ class AttachDetach {
   async #reportAttached(
     node: Node,
     attached: readonly VolumeAttachment[],
-    wanted: ReadonlyMap<string, WantedVolume>,
+    desiredVolumes: ReadonlyMap<string, DesiredVolume>,
     call: CallContext,
   ): Promise<void> {
     const { client, events } = this.#context;
@@ -204,7 +204,7 @@ class AttachDetach {
       const attachment = attachmentOf(volume.name, name);
       return attachment === undefined || unreportedNames.delete(attachment);
     });
-    const added = [...unreportedNames].flatMap((attachment) => wanted.get(attachment) ?? []);
+    const added = [...unreportedNames].flatMap((attachment) => desiredVolumes.get(attachment) ?? []);
     const next = [...retained, ...added.map(({ uniqueName }) => ({ name: uniqueName, devicePath: '' }))];
     if (deepEqual(next, reported)) return;
     const patch = {
@@ -224,7 +224,7 @@ class AttachDetach {
    */
   async #attachAll(
     nodeName: string,
-    wanted: ReadonlyMap<string, WantedVolume>,
+    desiredVolumes: ReadonlyMap<string, DesiredVolume>,
     { warnings }: NodeState,
     call: CallContext,
   ): Promise<number[]> {
@@ -238,7 +238,7 @@ class AttachDetach {
       outdated.delete(key);
     };
     const timeoutsMs: number[] = [];
-    for (const [name, { volume, driver, pods }] of wanted) {
+    for (const [name, { volume, driver, pods }] of desiredVolumes) {
       const attachment = this.#context.informer<VolumeAttachment>(volumeAttachmentKind).get(name);
       if (attachment === undefined) {
         const holders = await this.#attach({ name, nodeName, driver }, volume, call);

@@ -57,14 +57,14 @@ function warnOfOtherMode(
 export async function setPhase(
   { client }: ControllerContext,
   volume: PersistentVolume,
-  wanted: { readonly phase: 'Available' | 'Bound' | 'Released' | 'Failed'; readonly message?: string },
+  desiredStatus: { readonly phase: 'Available' | 'Bound' | 'Released' | 'Failed'; readonly message?: string },
   call: CallContext,
 ): Promise<PersistentVolume> {
   const { phase, message, ...retained } = volume.status ?? {};
-  if (phase === wanted.phase) return volume;
+  if (phase === desiredStatus.phase) return volume;
   return client
     .for<PersistentVolume>(persistentVolumeKind)
-    .updateStatus({ ...volume, status: { ...retained, ...wanted } }, call);
+    .updateStatus({ ...volume, status: { ...retained, ...desiredStatus } }, call);
 }
 
 async function claimOf(context: ControllerContext, volume: PersistentVolume, call: CallContext) {

@@ -46,12 +46,12 @@ export const unusedClaimController: Controller = {
     return async (key, call) => {
       const claim = claims.get(key);
       if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;
-      const wanted = users.get(key).every(isFinished) ? unused : used;
+      const desiredCondition = users.get(key).every(isFinished) ? unused : used;
       const known = claim.status?.conditions;
-      if (known?.find((condition) => condition.type === type)?.status === wanted.status) return undefined;
+      if (known?.find((condition) => condition.type === type)?.status === desiredCondition.status) return undefined;
       const status = {
         ...claim.status,
-        conditions: withCondition(known, wanted, context.world.clock.nowMs()),
+        conditions: withCondition(known, desiredCondition, context.world.clock.nowMs()),
       };
       await ignoringNotFound(
         context.client.for(persistentVolumeClaimKind).updateStatus({ ...claim, status }, call),

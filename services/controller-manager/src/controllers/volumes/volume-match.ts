@@ -42,20 +42,20 @@ export function mismatchOf(
   claim: PersistentVolumeClaim,
   { anyClass = false } = {},
 ): string | undefined {
-  const wanted = claim.spec ?? {};
+  const claimSpec = claim.spec ?? {};
   if (metadata.deletionTimestamp !== undefined) return `the volume is marked for deletion "${metadata.name}"`;
-  if (quantityValue(spec?.capacity?.storage) < quantityValue(wanted.resources?.requests?.storage))
+  if (quantityValue(spec?.capacity?.storage) < quantityValue(claimSpec.resources?.requests?.storage))
     return 'requested PV is too small';
   if (
     !anyClass &&
     (metadata.annotations?.[legacyClassAnnotation] ?? spec?.storageClassName ?? '') !== (classOf(claim) ?? '')
   )
     return 'storageClassName does not match';
-  if ((spec?.volumeAttributesClassName ?? '') !== (wanted.volumeAttributesClassName ?? ''))
+  if ((spec?.volumeAttributesClassName ?? '') !== (claimSpec.volumeAttributesClassName ?? ''))
     return 'volumeAttributesClassName does not match';
-  if ((spec?.volumeMode ?? 'Filesystem') !== (wanted.volumeMode ?? 'Filesystem'))
+  if ((spec?.volumeMode ?? 'Filesystem') !== (claimSpec.volumeMode ?? 'Filesystem'))
     return 'incompatible volumeMode';
-  const hasModes = (wanted.accessModes ?? []).every((mode) => spec?.accessModes?.includes(mode));
+  const hasModes = (claimSpec.accessModes ?? []).every((mode) => spec?.accessModes?.includes(mode));
   return hasModes ? undefined : 'incompatible accessMode';
 }
 

@@ -20,15 +20,15 @@ export function planRollback(
     next,
     event: { type: 'Warning', reason, message } as const,
   });
-  const wanted = BigInt(text);
+  const targetRevision = BigInt(text);
   const set =
-    wanted === 0n
+    targetRevision === 0n
       ? old.toSorted(byRevision).at(-1)
-      : [...old, current].find((candidate) => candidate && revisionOf(candidate) === wanted);
+      : [...old, current].find((candidate) => candidate && revisionOf(candidate) === targetRevision);
   if (set === undefined)
     return refused(
       'DeploymentRollbackRevisionNotFound',
-      `Unable to find ${wanted === 0n ? 'last revision' : 'the revision to rollback to'}.`,
+      `Unable to find ${targetRevision === 0n ? 'last revision' : 'the revision to rollback to'}.`,
     );
   if (set === current)
     return refused(

@@ -62,9 +62,9 @@ function scaleDown(deployment: Deployment, current: ReplicaSet, old: readonly Re
 
 /** Returns whether the number of replicas has changed since a set with pods was last resized. */
 export function isScaling(deployment: Deployment, sets: readonly ReplicaSet[]): boolean {
-  const wanted = String(deployment.spec?.replicas ?? 1);
+  const desiredText = String(deployment.spec?.replicas ?? 1);
   return sets.some(
-    (set) => sizeOf(set) > 0 && (set.metadata.annotations?.[desiredAnnotation] ?? wanted) !== wanted,
+    (set) => sizeOf(set) > 0 && (set.metadata.annotations?.[desiredAnnotation] ?? desiredText) !== desiredText,
   );
 }
 
@@ -110,8 +110,8 @@ export function scaleProportionally(
 /** Returns whether the new set was last sized for the desired replicas, and has that many available pods. */
 function isSaturated(deployment: Deployment, current: ReplicaSet): boolean {
   const desired = deployment.spec?.replicas ?? 1;
-  const wanted = Number(current.metadata.annotations?.[desiredAnnotation] ?? Number.NaN);
-  return sizeOf(current) === desired && wanted === desired && available(current) === desired;
+  const annotatedReplicas = Number(current.metadata.annotations?.[desiredAnnotation] ?? Number.NaN);
+  return sizeOf(current) === desired && annotatedReplicas === desired && available(current) === desired;
 }
 
 /**

@@ -48,29 +48,29 @@ function withoutCondition(status: DeploymentStatus, type: string): DeploymentSta
 /** Updates a condition and moves it to the end, so conditions are in the order of their last updates. */
 function renewCondition(
   status: DeploymentStatus,
-  wanted: DeploymentCondition,
+  newCondition: DeploymentCondition,
   nowMs: number,
 ): DeploymentStatus {
-  const known = findCondition(status, wanted.type);
+  const known = findCondition(status, newCondition.type);
   const lastUpdateTime = timestamp(nowMs);
-  const since = known?.status === wanted.status ? known.lastTransitionTime : undefined;
-  const { conditions = [] } = withoutCondition(status, wanted.type);
+  const since = known?.status === newCondition.status ? known.lastTransitionTime : undefined;
+  const { conditions = [] } = withoutCondition(status, newCondition.type);
   return {
     ...status,
-    conditions: [...conditions, { lastUpdateTime, lastTransitionTime: since ?? lastUpdateTime, ...wanted }],
+    conditions: [...conditions, { lastUpdateTime, lastTransitionTime: since ?? lastUpdateTime, ...newCondition }],
   };
 }
 
 /** Sets a condition, unless it already has the same status and reason. */
 function ensureCondition(
   status: DeploymentStatus,
-  wanted: DeploymentCondition,
+  newCondition: DeploymentCondition,
   nowMs: number,
 ): DeploymentStatus {
-  const known = findCondition(status, wanted.type);
-  return known?.status === wanted.status && known.reason === wanted.reason
+  const known = findCondition(status, newCondition.type);
+  return known?.status === newCondition.status && known.reason === newCondition.reason
     ? status
-    : renewCondition(status, wanted, nowMs);
+    : renewCondition(status, newCondition, nowMs);
 }
 
 /** Sets the condition Progressing. */

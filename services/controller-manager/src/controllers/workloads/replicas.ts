@@ -213,8 +213,8 @@ class ReplicaManager<T extends Replicated> {
       return adjusts ? known.filter((condition) => condition.type !== 'ReplicaFailure') : known;
     if (isTrue(known, 'ReplicaFailure')) return known;
     const reason = count < (set.spec?.replicas ?? 1) ? 'FailedCreate' : 'FailedDelete';
-    const wanted = { type: 'ReplicaFailure', status: 'True', reason, message: failure.message };
+    const failureCondition = { type: 'ReplicaFailure', status: 'True', reason, message: failure.message };
     const nowMs = this.#context.world.clock.nowMs();
-    return withCondition(known, { ...wanted, lastTransitionTime: timestamp(nowMs) }, nowMs);
+    return withCondition(known, { ...failureCondition, lastTransitionTime: timestamp(nowMs) }, nowMs);
   }
 }

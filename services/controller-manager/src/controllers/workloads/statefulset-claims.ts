@@ -131,12 +131,12 @@ export async function syncClaimOwners(
     );
     const others = known.filter((reference) => !managed.includes(reference));
     // An object has at most one controller, so the policy does not apply to another controller's claim.
-    const wanted = others.some(({ controller }) => controller === true)
+    const desiredOwners = others.some(({ controller }) => controller === true)
       ? []
       : retentionOwners(set, pod, condemned);
-    if (deepEqual(managed, wanted)) continue;
+    if (deepEqual(managed, desiredOwners)) continue;
     const { name, uid, resourceVersion } = claim.metadata;
-    const patch = { metadata: { uid, resourceVersion, ownerReferences: [...others, ...wanted] } };
+    const patch = { metadata: { uid, resourceVersion, ownerReferences: [...others, ...desiredOwners] } };
     const client = context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind);
     await ignoringNotFound(client.patch({ namespace, name }, 'merge', patch, call));
     isChanged = true;

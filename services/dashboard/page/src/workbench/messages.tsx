@@ -83,11 +83,11 @@ function Next({ message }: { readonly message: PendingMessage }) {
 }
 
 function OpenButton({ message }: { readonly message: PendingMessage }) {
-  const wanted = useSignal<MessageRef | undefined>(undefined);
+  const messageRef = useSignal<MessageRef | undefined>(undefined);
   const open = () => {
     const { from, to, kind, key, sentAtMs } = message;
     // A batch of frames has a key that ends with "and N more". Open the batch's first frame.
-    wanted.value = {
+    messageRef.value = {
       from,
       to,
       kind,
@@ -100,7 +100,7 @@ function OpenButton({ message }: { readonly message: PendingMessage }) {
       <button type="button" class="button button-small" onClick={open}>
         Open
       </button>
-      {wanted.value && <MessageDialog wanted={wanted.value} close={() => (wanted.value = undefined)} />}
+      {messageRef.value && <MessageDialog messageRef={messageRef.value} close={() => (messageRef.value = undefined)} />}
     </>
   );
 }

@@ -28,8 +28,8 @@ export function followPauses(): () => void {
   });
 }
 
-async function refreshNextMessage(wanted: MessageFilter): Promise<void> {
-  const [first] = await cluster().pending(wanted);
+async function refreshNextMessage(activeFilter: MessageFilter): Promise<void> {
+  const [first] = await cluster().pending(activeFilter);
   if (isPaused.value) nextMessage.value = first;
   // A shared link can open in the middle of an election, so show the pending message.
   if (first !== undefined && pane.value === undefined) showPane('Messages');

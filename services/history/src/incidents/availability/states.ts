@@ -48,8 +48,8 @@ export function statesFrom(observations: readonly StateObservation[]): StateSpan
 }
 
 function verdictOf(observations: readonly StateObservation[]): Omit<StateSpan, keyof Span> {
-  const methodsFor = (wanted: StateObservation['state']) =>
-    observations.filter(({ state }) => state === wanted).map(({ method }) => method);
+  const methodsFor = (wantedState: StateObservation['state']) =>
+    observations.filter(({ state }) => state === wantedState).map(({ method }) => method);
   const down = methodsFor('down');
   const up = methodsFor('up');
   if (down.length === 0) return up.length === 0 ? notObserved : { state: 'up', evidence: up };
@@ -70,8 +70,8 @@ function coalesced(spans: readonly StateSpan[]): StateSpan[] {
   return result;
 }
 
-export function spansIn({ spans }: TargetStates, wanted: StateSpan['state']): StateSpan[] {
-  return spans.filter(({ state }) => state === wanted);
+export function spansIn({ spans }: TargetStates, wantedState: StateSpan['state']): StateSpan[] {
+  return spans.filter(({ state }) => state === wantedState);
 }
 
 export function during(states: TargetStates, period: Span): TargetStates {

@@ -51,8 +51,8 @@ export function remediesOf(
   { graph, isStale, progress: { open } }: Assessment,
   { evidence }: ClusterModel,
 ): string[] {
-  const namesOf = (wanted: ConditionType) =>
-    open.filter(({ type }) => type === wanted).map(({ name }) => name);
+  const namesOf = (conditionType: ConditionType) =>
+    open.filter(({ type }) => type === conditionType).map(({ name }) => name);
   const isStarting = ({ name, openedBy }: Condition) =>
     [...graph.links.keys()].some(
       (event) => is(event, 'component.started') && event.name === name && event.timeMs > openedBy.timeMs,

@@ -52,13 +52,13 @@ export class StepStore {
    * cache.
    */
   read(sinceMs: number, { cache }: { readonly cache: boolean }): Promise<StepRecord[]> {
-    const isWanted = ({ timeMs }: StepRecord) => timeMs >= sinceMs;
+    const isInPeriod = ({ timeMs }: StepRecord) => timeMs >= sinceMs;
     return this.#serialize(async () => {
       const cached =
         this.#cache !== undefined && this.#cache.sinceMs <= sinceMs ? this.#cache.records : undefined;
-      const records = (cached ?? (await this.#load(sinceMs))).filter(isWanted);
+      const records = (cached ?? (await this.#load(sinceMs))).filter(isInPeriod);
       if (cache) this.#cache = { sinceMs, records };
-      return records.concat(this.#unsaved.filter(isWanted));
+      return records.concat(this.#unsaved.filter(isInPeriod));
     });
   }
 

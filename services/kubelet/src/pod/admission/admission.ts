@@ -94,21 +94,21 @@ export class Admission {
 
   #shortage(pod: Pod): Rejection | undefined {
     const { allocations, allocatable } = this.#dependencies;
-    const wanted = podRequestsOf(pod);
+    const requests = podRequestsOf(pod);
     const all = [...allocations.pods()];
-    if (shortageOf(wanted, all, allocatable) === undefined) return undefined;
+    if (shortageOf(requests, all, allocatable) === undefined) return undefined;
     // Pods that have terminated or were deleted keep their allocation until they are
     // cleaned up, but no longer count.
     const active = all.filter(({ key, uid }) => this.#activePod(key, uid) !== undefined);
-    return shortageOf(wanted, active, allocatable);
+    return shortageOf(requests, active, allocatable);
   }
 
   #areHostPortsFree(pod: Pod): boolean {
-    const wanted = hostPortsOf(pod);
-    if (wanted.length === 0) return true;
+    const hostPorts = hostPortsOf(pod);
+    if (hostPorts.length === 0) return true;
     return ![...this.#dependencies.allocations.pods()].some(({ key, uid }) => {
       const other = this.#activePod(key, uid);
-      return other !== undefined && hostPortsConflict(wanted, hostPortsOf(other));
+      return other !== undefined && hostPortsConflict(hostPorts, hostPortsOf(other));
     });
   }
 
@@ -120,7 +120,7 @@ export class Admission {
 }
 
 function shortageOf(
-  wanted: PodRequests,
+  podRequests: PodRequests,
   others: readonly { readonly used: PodRequests }[],
   allocatable: Allocatable,
 ): Rejection | undefined {
@@ -128,8 +128,8 @@ function shortageOf(
     others.reduce((total, { used }) => total + amountOf(used), 0);
   const rows = [
     { name: 'pods', requested: 1, used: others.length },
-    { name: 'cpu', requested: wanted.milliCpu, used: sum(({ milliCpu }) => milliCpu) },
-    { name: 'memory', requested: wanted.memoryBytes, used: sum(({ memoryBytes }) => memoryBytes) },
+    { name: 'cpu', requested: podRequests.milliCpu, used: sum(({ milliCpu }) => milliCpu) },
+    { name: 'memory', requested: podRequests.memoryBytes, used: sum(({ memoryBytes }) => memoryBytes) },
   ];
   for (const { name, requested, used } of rows) {
     const capacity = allocatableAmount(allocatable, name);

@@ -132,20 +132,20 @@ export function allocatableAmount(allocatable: Allocatable, name: string): numbe
 
 /** Returns undefined if the node has room. Resources that are not in `allocatable` are unlimited. */
 export function resizeProblem(
-  wanted: PodRequests,
+  requests: PodRequests,
   node: { readonly others: readonly PodRequests[]; readonly allocatable: Allocatable },
 ): ResizeProblem | undefined {
   const capacityOf = (name: string) => allocatableAmount(node.allocatable, name);
   const rows = [
     {
       name: 'cpu',
-      requested: wanted.milliCpu,
+      requested: requests.milliCpu,
       of: (use: PodRequests) => use.milliCpu,
       capacity: capacityOf('cpu'),
     },
     {
       name: 'memory',
-      requested: wanted.memoryBytes,
+      requested: requests.memoryBytes,
       of: (use: PodRequests) => use.memoryBytes,
       capacity: capacityOf('memory'),
     },

@@ -271,12 +271,12 @@ export class ContainerManager {
    */
   async #pidTarget({ pod, container, sandbox }: Target): Promise<string | undefined> {
     const ephemeral = pod.spec?.ephemeralContainers?.find(({ name }) => name === container.name);
-    const { targetContainerName: wanted = '' } = ephemeral ?? {};
-    if (wanted === '' || sandbox.linux?.namespaceOptions.pid !== 'CONTAINER') return undefined;
+    const { targetContainerName: targetName = '' } = ephemeral ?? {};
+    if (targetName === '' || sandbox.linux?.namespaceOptions.pid !== 'CONTAINER') return undefined;
     const runs = await this.#dependencies.runtime.ListContainers(sandbox.id);
-    const run = runs.find(({ name, state }) => name === wanted && state === 'CONTAINER_RUNNING');
+    const run = runs.find(({ name, state }) => name === targetName && state === 'CONTAINER_RUNNING');
     if (run === undefined)
-      throw new ConfigError(`unable to find target container ${wanted}: it is not running`);
+      throw new ConfigError(`unable to find target container ${targetName}: it is not running`);
     return run.id;
   }
 

@@ -110,8 +110,8 @@ export async function ensureImages(
   for (const { name, image } of dependencies.pod.spec?.volumes ?? []) {
     if (image === undefined || containerMemory.pulledVolumes?.includes(name)) continue;
     if (!container.volumeMounts?.some((mount) => mount.name === name)) continue;
-    const wanted = { image: image.reference, imagePullPolicy: image.pullPolicy };
-    const retryMs = await ensureImage(dependencies, wanted, containerMemory, `${backoffKey}/${name}`);
+    const volumeImage = { image: image.reference, imagePullPolicy: image.pullPolicy };
+    const retryMs = await ensureImage(dependencies, volumeImage, containerMemory, `${backoffKey}/${name}`);
     if (retryMs !== undefined) return retryMs;
     containerMemory.pulledVolumes = [...(containerMemory.pulledVolumes ?? []), name];
   }

@@ -49,12 +49,12 @@ export function podDns({ metadata, spec }: Pod, cluster: ClusterDns, hostResolvC
     };
   } else if (cluster.isolatedPods === true && !hostNetwork)
     base = { ...base, servers: reachableServers(base.servers, cluster) };
-  const wanted = {
+  const mergedConfig = {
     servers: [...new Set([...base.servers, ...(dnsConfig.nameservers ?? [])])],
     searches: [...new Set([...base.searches, ...(dnsConfig.searches ?? [])])],
     options: mergedOptions(base.options, dnsConfig.options ?? []),
   };
-  return { ...withinLimits(wanted), domain: cluster.domain };
+  return { ...withinLimits(mergedConfig), domain: cluster.domain };
 }
 
 /**

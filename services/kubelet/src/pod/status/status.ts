@@ -165,14 +165,14 @@ function addressList(first: string, others: readonly string[] = []): { ip: strin
  */
 export function statusPatch(status: PodStatus): object {
   const { conditions = [], hostIPs = [], podIPs } = status;
-  const obsoleteTypes = resizeConditions.filter((type) => !conditions.some((wanted) => wanted.type === type));
+  const obsoleteTypes = resizeConditions.filter((type) => !conditions.some((newCondition) => newCondition.type === type));
   const replaceList = { $patch: 'replace' };
   return {
     ...status,
     '$setElementOrder/conditions': conditions.map(({ type }) => ({ type })),
     conditions: [
       // Conditions are merged field by field, so a reason that no longer applies must be removed explicitly.
-      ...conditions.map((wanted) => ({ reason: null, message: null, ...wanted })),
+      ...conditions.map((newCondition) => ({ reason: null, message: null, ...newCondition })),
       ...obsoleteTypes.map((type) => ({ type, $patch: 'delete' })),
     ],
     hostIPs: [...hostIPs, replaceList],
@@ -226,10 +226,10 @@ function condition(
 }
 
 function withTimes(conditions: readonly PodCondition[], pod: Pod, nowMs: number): PodCondition[] {
-  return conditions.map((wanted) => {
-    const known = pod.status?.conditions?.find(({ type }) => type === wanted.type);
-    const since = known?.status === wanted.status ? known.lastTransitionTime : undefined;
-    return { ...wanted, ...observedGenerationOf(pod), lastTransitionTime: since ?? timestamp(nowMs) };
+  return conditions.map((newCondition) => {
+    const known = pod.status?.conditions?.find(({ type }) => type === newCondition.type);
+    const since = known?.status === newCondition.status ? known.lastTransitionTime : undefined;
+    return { ...newCondition, ...observedGenerationOf(pod), lastTransitionTime: since ?? timestamp(nowMs) };
   });
 }
 

@@ -69,11 +69,11 @@ export async function writePayload(
  * exist, but no directories: other volumes may be mounted there.
  */
 async function linkVisibleNames(directory: string, files: VolumeFiles): Promise<void> {
-  const wanted = new Set([...files.keys()].map((path) => path.split('/')[0] ?? path));
+  const topLevelNames = new Set([...files.keys()].map((path) => path.split('/')[0] ?? path));
   for (const entry of await readdir(directory, { withFileTypes: true }))
-    if (entry.isSymbolicLink() && !entry.name.startsWith('..') && !wanted.has(entry.name))
+    if (entry.isSymbolicLink() && !entry.name.startsWith('..') && !topLevelNames.has(entry.name))
       await rm(join(directory, entry.name), { force: true });
-  for (const name of wanted) {
+  for (const name of topLevelNames) {
     const path = join(directory, name);
     const stats = await lstat(path).catch(ignoreMissing);
     if (stats?.isSymbolicLink() === true) continue;

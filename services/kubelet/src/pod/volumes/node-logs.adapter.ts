@@ -80,16 +80,16 @@ export class NodeLogs {
     const [anySandbox] = sandboxes;
     if (anySandbox !== undefined) this.#root ??= varLogOf(anySandbox);
     if (this.#root === undefined) return;
-    const wanted = new Map<string, string>();
+    const desiredLinks = new Map<string, string>();
     if (pods.some(collectsLogs))
       for (const [path, file] of await logFiles(sandboxes, containers))
-        wanted.set(`${this.#root}/${path}`, file);
+        desiredLinks.set(`${this.#root}/${path}`, file);
     const before = this.#linked;
-    for (const [path, file] of wanted)
-      if (before?.get(path) !== file && !(await replaceLink(file, path))) wanted.delete(path);
-    if (before === undefined || [...before.keys()].some((path) => !wanted.has(path)))
-      for (const name of podLogFolders) await removeStaleLinks(`${this.#root}/${name}`, wanted);
-    this.#linked = wanted;
+    for (const [path, file] of desiredLinks)
+      if (before?.get(path) !== file && !(await replaceLink(file, path))) desiredLinks.delete(path);
+    if (before === undefined || [...before.keys()].some((path) => !desiredLinks.has(path)))
+      for (const name of podLogFolders) await removeStaleLinks(`${this.#root}/${name}`, desiredLinks);
+    this.#linked = desiredLinks;
   }
 }
 
@@ -136,13 +136,13 @@ async function replaceLink(file: string, path: string): Promise<boolean> {
   return true;
 }
 
-async function removeStaleLinks(folder: string, wanted: ReadonlyMap<string, string>): Promise<void> {
-  const paths = [...wanted.keys()];
+async function removeStaleLinks(folder: string, desiredLinks: ReadonlyMap<string, string>): Promise<void> {
+  const paths = [...desiredLinks.keys()];
   for (const entry of await entriesOf(folder)) {
     const path = `${folder}/${entry.name}`;
     if (entry.isDirectory() && paths.some((retained) => retained.startsWith(`${path}/`)))
-      await removeStaleLinks(path, wanted);
-    else if (!wanted.has(path)) await rm(path, { recursive: true, force: true });
+      await removeStaleLinks(path, desiredLinks);
+    else if (!desiredLinks.has(path)) await rm(path, { recursive: true, force: true });
   }
 }
 

@@ -99,7 +99,7 @@ export async function identityOf(
 export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): void {
   if (hasSingleId()) return; // A nested user namespace maps any id to the single one.
   const hasUserNamespace = firstHostIdOf(sandbox) !== undefined;
-  const wanted = [
+  const requiredIds = [
     { kind: 'user', id: uid, count: hasUserNamespace ? idsPerPod : userIdCount(), file: '/etc/subuid' },
     {
       kind: 'group',
@@ -108,7 +108,7 @@ export function assertIdsExist({ uid, groups }: Identity, sandbox: PodSandbox): 
       file: '/etc/subgid',
     },
   ];
-  for (const { kind, id, count, file } of wanted) {
+  for (const { kind, id, count, file } of requiredIds) {
     if (id < count) continue;
     const why = hasUserNamespace
       ? `a pod with hostUsers: false has the ids 0 to ${count - 1}`

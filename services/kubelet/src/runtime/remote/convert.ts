@@ -141,31 +141,31 @@ export function toContainerConfig(
 }
 
 function toLinux(
-  { resources, securityContext: wanted }: LinuxContainerConfig,
+  { resources, securityContext: security }: LinuxContainerConfig,
   sandbox: PodSandboxConfig,
   { imageUser, node, targetId }: Parameters<typeof toContainerConfig>[2],
 ) {
-  const { privileged, runAsUser, runAsGroup } = wanted;
-  const isUnmasked = privileged || wanted.unmaskedProc === true;
+  const { privileged, runAsUser, runAsGroup } = security;
+  const isUnmasked = privileged || security.unmaskedProc === true;
   return {
     resources: toResources(resources),
     securityContext: {
       privileged,
-      capabilities: { addCapabilities: wanted.addCapabilities, dropCapabilities: wanted.dropCapabilities },
+      capabilities: { addCapabilities: security.addCapabilities, dropCapabilities: security.dropCapabilities },
       namespaceOptions: {
         ...namespaces(sandbox),
         ...(targetId === undefined ? {} : ({ pid: 'TARGET', targetId } as const)),
       },
       ...(runAsUser === undefined ? imageUser : { runAsUser: { value: runAsUser } }),
       runAsGroup: runAsGroup === undefined ? undefined : { value: runAsGroup },
-      readonlyRootfs: wanted.readonlyRootfs,
-      supplementalGroups: wanted.supplementalGroups,
-      supplementalGroupsPolicy: wanted.strictGroups === true ? 'Strict' : 'Merge',
-      noNewPrivs: wanted.noNewPrivs,
+      readonlyRootfs: security.readonlyRootfs,
+      supplementalGroups: security.supplementalGroups,
+      supplementalGroupsPolicy: security.strictGroups === true ? 'Strict' : 'Merge',
+      noNewPrivs: security.noNewPrivs,
       maskedPaths: isUnmasked ? [] : maskedPaths,
       readonlyPaths: isUnmasked ? [] : readonlyPaths,
-      seccomp: seccompOf(wanted, node),
-      apparmor: apparmorOf(wanted),
+      seccomp: seccompOf(security, node),
+      apparmor: apparmorOf(security),
     },
   } as const;
 }

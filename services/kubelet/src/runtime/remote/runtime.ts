@@ -369,21 +369,21 @@ export class RemoteRuntime implements ContainerRuntime {
     command: readonly string[],
     { tty }: { readonly tty: boolean },
   ): Promise<CommandStreams> {
-    const wanted = { stdin: true, stdout: true, stderr: !tty, tty };
+    const streamOptions = { stdin: true, stdout: true, stderr: !tty, tty };
     const { url } = await this.#call(calls.exec, {
       containerId: this.#remoteId(containerId),
       cmd: command,
-      ...wanted,
+      ...streamOptions,
     });
-    return openCommand(url, wanted);
+    return openCommand(url, streamOptions);
   }
 
   async Attach(containerId: string): Promise<CommandStreams> {
     const inputs = this.#containers.get(containerId)?.inputs ?? '';
     const tty = inputs.includes('tty');
-    const wanted = { stdin: inputs.includes('stdin'), stdout: true, stderr: !tty, tty };
-    const { url } = await this.#call(calls.attach, { containerId: this.#remoteId(containerId), ...wanted });
-    return openCommand(url, wanted);
+    const streamOptions = { stdin: inputs.includes('stdin'), stdout: true, stderr: !tty, tty };
+    const { url } = await this.#call(calls.attach, { containerId: this.#remoteId(containerId), ...streamOptions });
+    return openCommand(url, streamOptions);
   }
 
   async PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {

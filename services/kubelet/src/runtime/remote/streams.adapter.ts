@@ -10,16 +10,16 @@ const connectTimeoutMs = 10_000;
 /** Opens the streams of a command behind a URL that the runtime returned. Such a URL can be used once. */
 export async function openCommand(
   url: string,
-  wanted: { readonly stdin: boolean; readonly tty: boolean },
+  options: { readonly stdin: boolean; readonly tty: boolean },
 ): Promise<CommandStreams> {
   const connection = await connect(url, 'v4.channel.k8s.io');
   const open = (streamtype: string) => connection.open(new Map([['streamtype', streamtype]]));
   const error = await open('error');
-  const stdin = wanted.stdin ? await open('stdin') : undefined;
+  const stdin = options.stdin ? await open('stdin') : undefined;
   const stdout = await open('stdout');
   // With a TTY, stderr is merged into stdout.
-  const stderr = wanted.tty ? undefined : await open('stderr');
-  const resize = wanted.tty ? await open('resize') : undefined;
+  const stderr = options.tty ? undefined : await open('stderr');
+  const resize = options.tty ? await open('resize') : undefined;
   const exited = exitCodeOf(error.data).finally(() => connection.close());
   return {
     stdout: stdout.data,

@@ -29,8 +29,8 @@ export function partNamed(word: string, { show, highlight = [] }: Scene): string
   const object = [...highlight, ...(show ?? [])].find((part) => part.endsWith(`/${word}`));
   if (object !== undefined || partNamePattern.exec(word)?.[0] !== word) return object;
   const part = word.startsWith('node-') ? `node/${word}` : (partsByWord.get(word.replace(/s$/, '')) ?? word);
-  const wanted = part.startsWith('node') ? ['nodes', 'kubelet', 'kube-proxy'] : partsOfComponent(part);
-  const isShown = (shown: string) => wanted.includes(shown) || partsOfComponent(shown).includes(part);
+  const candidateParts = part.startsWith('node') ? ['nodes', 'kubelet', 'kube-proxy'] : partsOfComponent(part);
+  const isShown = (shown: string) => candidateParts.includes(shown) || partsOfComponent(shown).includes(part);
   return show === undefined || show.some(isShown) ? part : undefined;
 }
 

@@ -20,7 +20,7 @@ export interface MessageRef extends Pick<ListedMessage, 'from' | 'to' | 'kind' |
   readonly id?: number;
 }
 
-function useMessageDetails(wanted: MessageRef) {
+function useMessageDetails(messageRef: MessageRef) {
   const opened = useSignal<OpenedMessage | undefined>(undefined);
   const error = useSignal('');
   useEffect(() => {
@@ -31,28 +31,28 @@ function useMessageDetails(wanted: MessageRef) {
       rounds += 1;
       if (rounds > roundsMin && !isAwaited) return;
       try {
-        opened.value = await json<OpenedMessage>('/dashboard/message', { method: 'POST', body: wanted });
+        opened.value = await json<OpenedMessage>('/dashboard/message', { method: 'POST', body: messageRef });
       } catch (failure) {
         if (!(failure instanceof ApiError || failure instanceof TypeError)) throw failure;
         if (rounds >= roundsMin) error.value = failure.message;
       }
     }, refreshMs);
-  }, [wanted]);
+  }, [messageRef]);
   return { opened: opened.value, error: error.value };
 }
 
 /** Shows a message with its purpose, its content, its response and a diff of each object that it changed. */
 export function MessageDialog({
-  wanted,
+  messageRef,
   close,
 }: {
-  readonly wanted: MessageRef;
+  readonly messageRef: MessageRef;
   readonly close: () => void;
 }) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
-  const { opened, error } = useMessageDetails(wanted);
-  const { from, to, kind, key, timeMs } = opened ?? wanted;
+  const { opened, error } = useMessageDetails(messageRef);
+  const { from, to, kind, key, timeMs } = opened ?? messageRef;
   // `trace` is a W3C traceparent. The suffix -01 marks a sampled trace.
   const traceId = opened?.trace?.endsWith('-01') === true ? opened.trace.slice(3, 35) : undefined;
   return (

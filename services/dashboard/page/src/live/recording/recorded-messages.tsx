@@ -17,13 +17,13 @@ export function RecordedMessages(props: {
   const { playback, t, selected, clear } = props;
   const filter = useSignal('');
   const [a, b] = selected.split('|');
-  const wanted = filter.value.toLowerCase();
+  const filterText = filter.value.toLowerCase();
   const matches = playback.messages(t - lookBackMs, t).filter(({ from, to, kind, key }) => {
     const [start, end] = [playback.endOf(from), playback.endOf(to)];
     const isSelected =
       selected === '' ||
       (b === undefined ? start === a || end === a : (start === a && end === b) || (start === b && end === a));
-    return isSelected && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(wanted);
+    return isSelected && `${from} ${to} ${kind} ${key}`.toLowerCase().includes(filterText);
   });
   const shown = matches.slice(-shownMax).reverse();
   return (

@@ -117,6 +117,6 @@ function stateOf({ pods, endpoints = [], rules, isServed }: RowHeader): string {
   if (endpoints.length > 0)
     return endpoints.length === 1 ? `to ${endpoints[0]}` : `${endpoints.length} endpoints`;
   if (pods === undefined) return 'no endpoints';
-  const wanted = pods.filter(({ tone }) => tone !== 'deleting' && tone !== 'done');
-  return `${wanted.filter(({ tone }) => tone === 'ready').length} of ${wanted.length} ready`;
+  const activePods = pods.filter(({ tone }) => tone !== 'deleting' && tone !== 'done');
+  return `${activePods.filter(({ tone }) => tone === 'ready').length} of ${activePods.length} ready`;
 }

@@ -95,7 +95,7 @@ export function LinkPanel({ link, close }: { readonly link: string; readonly clo
         ))}
       </ul>
       {b === '*' ? null : <LinkFaults a={a} b={b} />}
-      {opened.value && <MessageDialog wanted={opened.value} close={() => (opened.value = undefined)} />}
+      {opened.value && <MessageDialog messageRef={opened.value} close={() => (opened.value = undefined)} />}
     </>
   );
 }

@@ -88,13 +88,13 @@ function useDiagram(props: PlaneProps, layout: Layout | undefined, scale: number
     const isAbsent = (name: string) => absent.split(',').includes(name);
     // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
     // appear only when selected.
-    const isWanted = ({ key, a, b }: LinkRate) =>
+    const shouldDraw = ({ key, a, b }: LinkRate) =>
       planned.has(key) ||
       [key, a, b].includes(selected) ||
       !(isObserver(a) || isObserver(b) || isDrawnElsewhere(key));
     const busy = new Set(
       links
-        .filter((link) => link.perSecond > 0 && isWanted(link) && !isAbsent(link.a) && !isAbsent(link.b))
+        .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isAbsent(link.a) && !isAbsent(link.b))
         .map(({ key }) => key),
     );
     const drawn = [...new Set([...busy, ...planned])].map((key) => ({

@@ -12,6 +12,6 @@ export const pointedPart = signal('');
 
 /** Returns the CSS class for an element if any of its names in `parts` is highlighted, or else ''. */
 export function highlightClass(parts: readonly string[]): string {
-  const wanted = [pointedPart.value, ...(scene.value.highlight ?? [])];
-  return parts.some((part) => wanted.includes(part)) ? 'highlighted' : '';
+  const highlightedParts = [pointedPart.value, ...(scene.value.highlight ?? [])];
+  return parts.some((part) => highlightedParts.includes(part)) ? 'highlighted' : '';
 }

@@ -3,8 +3,8 @@ import type { LogResponse } from '@kubelab/history/logs';
 /** The number of log lines per time bucket, which the Logs view draws as a bar chart. */
 export type Counts = NonNullable<LogResponse['histogram']>;
 
-export const bucketsWanted = 90;
-const bucketsMax = 2 * bucketsWanted;
+export const targetBucketCount = 90;
+const bucketsMax = 2 * targetBucketCount;
 
 export function endOf({ fromMs, bucketMs, counts }: Counts): number {
   return fromMs + bucketMs * counts.length;

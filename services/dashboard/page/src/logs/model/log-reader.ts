@@ -1,6 +1,6 @@
 import type { LogFilter, LogQuery, LogResponse } from '@kubelab/history/logs';
 import { linesMax } from '../../objects/model/log-lines.js';
-import { bucketsWanted, type Counts, withTimes } from './counts.js';
+import { targetBucketCount, type Counts, withTimes } from './counts.js';
 import { LogRows } from './rows.js';
 
 const pageLines = 1_000;
@@ -35,8 +35,8 @@ export class LogReader {
   async count(nowMs: number): Promise<void> {
     const { sinceMs, untilMs = nowMs } = this.#filter;
     const countSince = async (fromMs: number) => {
-      const period = { sinceMs: Math.max(0, Math.floor(Math.min(fromMs, untilMs - bucketsWanted))), untilMs };
-      return (await this.#queryLogs({ ...period, limit: 1, buckets: bucketsWanted })).histogram;
+      const period = { sinceMs: Math.max(0, Math.floor(Math.min(fromMs, untilMs - targetBucketCount))), untilMs };
+      return (await this.#queryLogs({ ...period, limit: 1, buckets: targetBucketCount })).histogram;
     };
     const firstMs = this.log?.firstLineMs ?? untilMs - countedMs;
     const isGuessed = sinceMs === undefined && this.log?.hasOlder === true;
@@ -46,7 +46,7 @@ export class LogReader {
     // If the estimated start leaves more than a third of the buckets empty, query again from the first
     // non-empty bucket.
     const empty = histogram?.counts.findIndex((count) => count > 0) ?? 0;
-    if (isGuessed && histogram !== undefined && empty > bucketsWanted / 3)
+    if (isGuessed && histogram !== undefined && empty > targetBucketCount / 3)
       histogram = await countSince(histogram.fromMs + empty * histogram.bucketMs);
     this.histogram = histogram;
     this.#countedUntilMs = untilMs;

@@ -83,11 +83,11 @@ export function kindKey({ group, resource }: Pick<Kind, 'group' | 'resource'>): 
 
 /** Finds a kind by key, short name, singular or kind. Like kubectl, prefers the core group. */
 export function findKind(kinds: readonly Kind[], word: string): Kind | undefined {
-  const wanted = word.toLowerCase();
+  const query = word.toLowerCase();
   return (
-    kinds.find((kind) => kindKey(kind) === wanted) ??
-    kinds.find((kind) => kind.resource === wanted) ??
-    kinds.find((kind) => kind.shortNames.includes(wanted) || kind.kind.toLowerCase() === wanted)
+    kinds.find((kind) => kindKey(kind) === query) ??
+    kinds.find((kind) => kind.resource === query) ??
+    kinds.find((kind) => kind.shortNames.includes(query) || kind.kind.toLowerCase() === query)
   );
 }
 
@@ -125,17 +125,17 @@ export function commonKinds(kinds: readonly Kind[]): Kind[] {
  * one anywhere in the key. An empty text returns all kinds, the common ones first.
  */
 export function searchKinds(kinds: readonly Kind[], text: string): Kind[] {
-  const wanted = text.trim().toLowerCase();
+  const query = text.trim().toLowerCase();
   const rank = (kind: Kind): number => {
     const key = kindKey(kind);
-    if (wanted === '') {
+    if (query === '') {
       const index = common.indexOf(key);
       return index === -1 ? common.length : index;
     }
     const names = [kind.resource, kind.kind.toLowerCase(), ...kind.shortNames];
-    if (names.includes(wanted)) return 0;
-    if (names.some((name) => name.startsWith(wanted))) return 1;
-    if (key.includes(wanted)) return 2;
+    if (names.includes(query)) return 0;
+    if (names.some((name) => name.startsWith(query))) return 1;
+    if (key.includes(query)) return 2;
     return Number.POSITIVE_INFINITY;
   };
   return kinds

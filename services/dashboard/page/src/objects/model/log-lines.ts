@@ -35,7 +35,7 @@ export class LogLines {
   }
 
   /** Returns the parameters of the next request for the log. */
-  get wanted(): { readonly sinceTime?: string; readonly tailLines?: number } {
+  get nextQuery(): { readonly sinceTime?: string; readonly tailLines?: number } {
     const { time: sinceTime, lines } = this.#last;
     if (lines === 0) return { tailLines };
     // All lines were written at the same time, and there may have been more than requested. Limit the next
@@ -125,18 +125,18 @@ export function stripAnsiCodes(text: string): string {
 
 /** Returns the indexes of the lines that contain the text, ignoring case. */
 export function findLines(lines: readonly LogLine[], text: string): number[] {
-  const wanted = text.toLowerCase();
-  if (wanted === '') return [];
+  const searchText = text.toLowerCase();
+  if (searchText === '') return [];
   const matchingIndexes: number[] = [];
-  for (const [index, line] of lines.entries()) if (line.text.toLowerCase().includes(wanted)) matchingIndexes.push(index);
+  for (const [index, line] of lines.entries()) if (line.text.toLowerCase().includes(searchText)) matchingIndexes.push(index);
   return matchingIndexes;
 }
 
 /** Splits a line at the matches. Every second piece is a match. */
-export function splitAtMatches(text: string, wanted: string): string[] {
-  if (wanted === '') return [text];
+export function splitAtMatches(text: string, searchText: string): string[] {
+  if (searchText === '') return [text];
   const lower = text.toLowerCase();
-  const key = wanted.toLowerCase();
+  const key = searchText.toLowerCase();
   const pieces: string[] = [];
   let from = 0;
   for (let index = lower.indexOf(key); index !== -1; index = lower.indexOf(key, from)) {

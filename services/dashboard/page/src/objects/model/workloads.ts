@@ -183,9 +183,9 @@ export function progressOf(workload: Workload): Progress {
     const text = 'Pods get the new template when they are deleted (OnDelete)';
     return progress(available >= desired ? 'complete' : 'progressing', available, text);
   }
-  const wanted = Math.max(0, desired - workload.partition);
-  if (updated < wanted)
-    return progress('progressing', updated, `${updated} of ${wanted} pods have the new template`);
+  const podsToUpdate = Math.max(0, desired - workload.partition);
+  if (updated < podsToUpdate)
+    return progress('progressing', updated, `${updated} of ${podsToUpdate} pods have the new template`);
   if (kind === 'Deployment' && total > updated)
     return progress('progressing', available, oldPodsText(total - updated));
   const up = kind === 'StatefulSet' ? ready : available;

@@ -136,7 +136,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
     const lines = new LogLines(linesMax, options.timestamps);
     const read = async (): Promise<void> => {
       const { container, previous, follow } = options;
-      const query = { container, previous, follow, timestamps: true, ...lines.wanted };
+      const query = { container, previous, follow, timestamps: true, ...lines.nextQuery };
       try {
         const response = await request(path, { query, accept: '*/*', signal: unmounted.signal });
         setError(undefined);

@@ -113,11 +113,11 @@ async function readAll(
 ): Promise<{ readonly nodes: SummarizedObject[]; readonly refused: string[]; readonly failed: string[] }> {
   const { namespace } = isObject(object.metadata) ? object.metadata : {};
   const scope = typeof namespace === 'string' ? namespace : '';
-  const wanted = all.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
+  const kindsToList = all.filter(({ resource, group }) => resource !== 'events' && group !== 'metrics.k8s.io');
   const nodes: SummarizedObject[] = [];
   const refused: string[] = [];
   const failed: string[] = [];
-  const work = wanted.values();
+  const work = kindsToList.values();
   const reader = async () => {
     for (const kind of work) {
       try {

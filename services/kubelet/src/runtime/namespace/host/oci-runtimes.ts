@@ -24,9 +24,9 @@ export async function findOciRuntimes(world: Pick<World, 'disk'>): Promise<OciRu
 /** Returns the named runtime, or else the preferred one. Rejects with RuntimeError if it is not installed. */
 export async function chooseOciRuntime(
   world: Pick<World, 'disk'>,
-  wanted: OciRuntimeName | undefined,
+  requestedName: OciRuntimeName | undefined,
 ): Promise<OciRuntime> {
-  const runtime = (await findOciRuntimes(world)).find(({ name }) => wanted === undefined || name === wanted);
-  if (runtime === undefined) throw new RuntimeError(`${wanted} is not installed; ${ociRuntimeAdvice}`);
+  const runtime = (await findOciRuntimes(world)).find(({ name }) => requestedName === undefined || name === requestedName);
+  if (runtime === undefined) throw new RuntimeError(`${requestedName} is not installed; ${ociRuntimeAdvice}`);
   return runtime;
 }

@@ -188,17 +188,17 @@ function ignoreMissing(error: unknown): [] {
  */
 async function* filteredArchive(entries: Entries): AsyncGenerator<Buffer> {
   const devices = new Set<string>();
-  const isWanted = ({ path, type, target }: TarEntry) => {
+  const shouldExtract = ({ path, type, target }: TarEntry) => {
     if (type === 'device' || (type === 'link' && devices.has(target))) devices.add(path);
     else devices.delete(path);
     return !devices.has(path) && !path.slice(path.lastIndexOf('/') + 1).startsWith(whiteoutPrefix);
   };
-  let wanted = false;
+  let includesCurrentEntry = false;
   let parts: Buffer[] = [];
   let bytes = 0;
   for await (const item of entries) {
-    if (!Buffer.isBuffer(item)) wanted = isWanted(item);
-    if (!wanted) continue;
+    if (!Buffer.isBuffer(item)) includesCurrentEntry = shouldExtract(item);
+    if (!includesCurrentEntry) continue;
     const part = Buffer.isBuffer(item) ? item : item.header;
     const isLarge = part.length >= writeBytesMin;
     if (!isLarge) parts.push(part);

@@ -40,7 +40,7 @@ function facts(given: Readonly<Record<string, Partial<ComponentFacts>>>): Facts 
   };
 }
 
-const startError = (known: Facts, name: string) => startProblem(known, factsOf(known, name));
+const startError = (clusterFacts: Facts, name: string) => startProblem(clusterFacts, factsOf(clusterFacts, name));
 
 t.test('the steps are the numbered sections of the guide', async (t) => {
   const guide = readFileSync(new URL('../../../docs/start/by-hand.md', import.meta.url), 'utf8');
@@ -57,9 +57,9 @@ t.test('the next step follows the last finished step; only required steps count 
     progressOf({ ...facts({ ...base, 'controller-manager-0': up }), objects }).next?.command,
     /binding \|/,
   );
-  const known = facts({ ...base, 'controller-manager-0': up, 'node-1': up });
-  t.match(progressOf(known).next, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
-  t.strictSame(problemsOf(known), [
+  const clusterFacts = facts({ ...base, 'controller-manager-0': up, 'node-1': up });
+  t.match(progressOf(clusterFacts).next, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
+  t.strictSame(problemsOf(clusterFacts), [
     "step 8 (The scheduler) was skipped, so pods are not scheduled: 'kubelab by-hand start scheduler-0'",
   ]);
 });
@@ -109,10 +109,10 @@ t.test('a start is refused while something that the component needs is missing',
 });
 
 t.test('static pods need a kubelet, and can restart etcd when it is down', async (t) => {
-  const staticPodError = (known: Facts, ...names: string[]) =>
+  const staticPodError = (clusterFacts: Facts, ...names: string[]) =>
     staticPodProblem(
-      known,
-      names.map((name) => factsOf(known, name)),
+      clusterFacts,
+      names.map((name) => factsOf(clusterFacts, name)),
     );
   t.match(staticPodError(facts(base), 'apiserver-0'), /need a kubelet/);
   const known = facts({ ...base, 'etcd-raft-0': down, 'node-1': up });

@@ -55,9 +55,9 @@ function setUp(of: KnownCluster) {
 
 const refusal = "the cluster is in use by 'kubelab backup'. Try again when it has finished";
 
-for (const [name, known] of Object.entries({ processes, containers }))
+for (const [name, cluster] of Object.entries({ processes, containers }))
   t.test(`with ${name}, a second command waits for the lock or is refused`, async (t) => {
-    const { lines, sleep, serve, command, run } = setUp(known);
+    const { lines, sleep, serve, command, run } = setUp(cluster);
     await run(async () => {
       await serve();
       const first = command('backup', 0, () => sleep(5_000));

@@ -248,12 +248,12 @@ async function mockCliContainer(t: Test, variables: object = {}) {
   // Waiting for the supervisor takes no time.
   let nowMs = 0;
   const clock = { nowMs: () => nowMs, monotonicMs: () => (nowMs += 60_000) };
-  const known = { cluster: (await readCluster(world, cluster.dataDirectory)) ?? cluster, tls };
+  const knownCluster = { cluster: (await readCluster(world, cluster.dataDirectory)) ?? cluster, tls };
   return {
     cluster,
     places,
     terminal,
-    open: () => dockerStepsFor({ world: { ...world, network, clock }, terminal, env }, known, places),
+    open: () => dockerStepsFor({ world: { ...world, network, clock }, terminal, env }, knownCluster, places),
     read: (path: string) => readFileSync(`${places.checkout}/${path}`, 'utf8'),
   };
 }

@@ -67,10 +67,10 @@ const kill: readonly StepRow[] = [
   [1_500, 'etcd-raft-2', 'component.ready', victim, 'is ready', 2],
 ];
 
-function mockHistory(known: () => readonly Incident[]): QueryHistory {
+function mockHistory(getIncidents: () => readonly Incident[]): QueryHistory {
   return async (method, request) => {
-    const incident = known().find(({ id }) => id === propertiesOf(request ?? {}).id);
-    return JSON.parse(JSON.stringify(method === 'incidents' ? { incidents: known() } : incident));
+    const incident = getIncidents().find(({ id }) => id === propertiesOf(request ?? {}).id);
+    return JSON.parse(JSON.stringify(method === 'incidents' ? { incidents: getIncidents() } : incident));
   };
 }
 
@@ -137,8 +137,8 @@ t.test('--follow shows each step once, even a late step, and survives a history-
 t.test(
   'the report of `kubelab kill` has the times of the incident, and not those of an earlier kill',
   async (t) => {
-    let known = incidentOf(kill);
-    const queryHistory = mockHistory(() => [known]);
+    let currentIncident = incidentOf(kill);
+    const queryHistory = mockHistory(() => [currentIncident]);
     let elapsedMs = 0;
     const observe = (earlierMs: number) =>
       recoveryFromIncident(queryHistory, { victim: 'etcd-raft-2', earlierMs, elapsedMs: () => elapsedMs })();
@@ -151,13 +151,13 @@ t.test(
     t.strictSame(await observe(earlierMs), { source: 'history-0 has not recorded the kill yet' });
     elapsedMs = 6_000;
     await t.rejects(observe(earlierMs), { message: 'history-0 has not recorded the kill' });
-    known = incidentOf([
+    currentIncident = incidentOf([
       ...kill,
       [2_000, 'etcd-raft-2', 'component.ended', victim, 'ends'],
       [2_400, 'etcd-raft-1', 'raft.elected', 'term/5', 'leads in term 5', 5],
     ]);
     t.match(await observe(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', back: undefined });
-    known = { ...known, isStale: true };
+    currentIncident = { ...currentIncident, isStale: true };
     await t.rejects(observe(earlierMs), { message: 'history-0 cannot store new steps' });
   },
 );

@@ -45,7 +45,7 @@ t.test('a limit selects the latest recorded messages, or the first ones with --f
 
 t.test('for an unknown component, the error lists the existing ones', async (t) => {
   const components = [{ name: 'apiserver-0' }, { name: 'apiserver-1' }, { name: 'node-1' }];
-  for (const known of [
+  for (const knownName of [
     undefined,
     'apiserver',
     'apiserver-1',
@@ -54,7 +54,7 @@ t.test('for an unknown component, the error lists the existing ones', async (t) 
     'kubelab-trace',
     '127.64.1.2',
   ])
-    t.doesNotThrow(() => requireKnown(known, components), known ?? 'none');
+    t.doesNotThrow(() => requireKnown(knownName, components), knownName ?? 'none');
   const refused = {
     exitCode: 2,
     message: /unknown component 'apisrver'. Choose from: apiserver, node, client/,

@@ -92,7 +92,7 @@ export class Side {
     if (this.#namespaces.has(namespace)) return namespace;
     const text = `${namespace}/${isObject(involvedObject) ? involvedObject.name : name}`;
     return [...this.#namespaces]
-      .filter((known) => text.includes(known))
+      .filter((scenarioName) => text.includes(scenarioName))
       .sort((a, b) => b.length - a.length)[0];
   }
 

@@ -164,7 +164,7 @@ async function check(path: string, selected: readonly Behaviour[]): Promise<Resu
     report: (outcome) => json || show(outcome),
     reportFirst: (outcome) =>
       json || print(`again      ${outcome.area}: ${outcome.title}\n        ${outcome.note}`),
-    isKnown: (outcome) => findOutcome(before, outcome)?.state === 'fails',
+    isKnownFailure: (outcome) => findOutcome(before, outcome)?.state === 'fails',
   });
   connection.close();
   return { version: facts.version, outcomes };

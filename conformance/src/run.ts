@@ -14,7 +14,7 @@ export interface RunOptions {
   /** Called with a failure before the check is retried. */
   readonly reportFirst?: (outcome: Outcome) => void;
   /** Whether a failure is expected. Such a check is not retried. */
-  readonly isKnown?: (outcome: Outcome) => boolean;
+  readonly isKnownFailure?: (outcome: Outcome) => boolean;
 }
 
 /**
@@ -31,7 +31,7 @@ export async function runBehaviours(
   connection: Connection,
   facts: ClusterFacts,
   behaviours: readonly Behaviour[],
-  { jobs, runId, report, reportFirst, isKnown = () => false }: RunOptions,
+  { jobs, runId, report, reportFirst, isKnownFailure = () => false }: RunOptions,
 ): Promise<Outcome[]> {
   const outcomes = new Map<Behaviour, Outcome>();
   const servers = { connection, webhooks: await WebhookServer.start() };
@@ -48,7 +48,7 @@ export async function runBehaviours(
   const work = async () => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const outcome = await run(next);
-      if (outcome.state === 'fails' && !isKnown(outcome)) {
+      if (outcome.state === 'fails' && !isKnownFailure(outcome)) {
         toRetry.push(next);
         reportFirst?.(outcome);
       } else report(outcome);

@@ -21,7 +21,7 @@ t.test('conformance checks that need no nodes have the results recorded in recor
     jobs: 4,
     runId: 'test',
     report: () => undefined,
-    isKnown: () => true, // No check gets a second try.
+    isKnownFailure: () => true, // No check gets a second try.
   });
   t.ok(outcomes.length > 100, 'more than 100 behaviours ran');
   t.strictSame(regressions(record, outcomes), [], 'every behaviour that is recorded as passing still passes');

@@ -21,7 +21,7 @@ export class Arguments {
 
   /** `advice` is appended to the error message for an unknown flag. */
   constructor(raw: readonly string[], flags: readonly Flag[], advice: string) {
-    const known = flags.map((flag) => {
+    const knownFlags = flags.map((flag) => {
       const [, short, name = '', value = ''] = /^(?:-(\w), )?--([\w-]+)(.*)/.exec(flag) ?? [];
       return { short, name, value, takesValue: value.startsWith('=') };
     });
@@ -31,7 +31,7 @@ export class Arguments {
       if (word === '--') this.command.push(...rest.splice(0));
       else if (word === '-' || !word.startsWith('-')) this.words.push(word);
       else {
-        const flag = known.find(({ name, short }) =>
+        const flag = knownFlags.find(({ name, short }) =>
           long === undefined ? short === word[1] : name === long,
         );
         const shown = long === undefined ? `'${word[1]}' in ${word}` : `--${long}`;

@@ -90,10 +90,10 @@ function stockKubectlHint({ command }: KubectlContext): string {
 function unknownCommand(context: ContextWithVerbs, [first, second]: readonly string[]): KubectlError {
   const { verbs } = context;
   const related = verbs.map(titleOf).filter((title) => title.startsWith(`${first} `));
-  const known = related.length > 0 ? related : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
+  const supportedCommands = related.length > 0 ? related : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));
   const given = related.length > 0 ? `${first} ${second}` : first;
   return new KubectlError(
-    `unknown command "${given}" for the built-in kubectl, which supports: ${[...known].join(', ')}.\n${stockKubectlHint(context)}`,
+    `unknown command "${given}" for the built-in kubectl, which supports: ${[...supportedCommands].join(', ')}.\n${stockKubectlHint(context)}`,
   );
 }
 

@@ -226,9 +226,9 @@ function copyDescriptions() {
 
 copyDescriptions();
 mkdirSync(output, { recursive: true });
-const known = new Set([...Object.keys(programs), loader.split('.')[0]]);
+const expectedNames = new Set([...Object.keys(programs), loader.split('.')[0]]);
 for (const file of readdirSync(output))
-  if (!known.has(file.split('.')[0])) rmSync(join(output, file), { recursive: true, force: true });
+  if (!expectedNames.has(file.split('.')[0])) rmSync(join(output, file), { recursive: true, force: true });
 copyFileSync(join(root, 'scripts/build', loader), join(output, loader));
 const stale = bundles.filter((name) => !isCurrent(name));
 for (const name of stale.flatMap(programsIn)) {

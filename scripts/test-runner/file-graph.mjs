@@ -39,13 +39,13 @@ export class FileGraph {
     this.files = new Set(filesBelow(root, ''));
     const read = (/** @type {string} */ path) => readFileSync(join(root, path), 'utf8');
     const exported = exportedFiles([...this.files], read);
-    const known = new Set([...this.files, ...deleted]);
+    const knownFiles = new Set([...this.files, ...deleted]);
     for (const file of this.files) {
       if (bundledEntry.test(file) || bundledData.test(file)) this.#add(file, bundles);
       if (!isCode(file)) continue;
       const text = read(file);
       for (const path of [...importedPaths(file, text, exported), ...namedPaths(file, text)])
-        this.#add(sourcesOf(path).find((source) => known.has(source)) ?? path, file);
+        this.#add(sourcesOf(path).find((source) => knownFiles.has(source)) ?? path, file);
     }
   }
 

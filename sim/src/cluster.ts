@@ -243,10 +243,10 @@ export class SimulatedStore {
   /** Members that have applied the same entries must have the same state, at whatever time they reach it. */
   compareStates(): void {
     for (const { name, appliedIndex, hash } of this.#states()) {
-      const known = this.#hashes.get(appliedIndex);
-      if (known === undefined) this.#hashes.set(appliedIndex, { hash, by: name });
-      else if (known.hash !== hash) {
-        const what = `after entry ${appliedIndex} ${name} has ${hash} and ${known.by} has ${known.hash}`;
+      const firstHash = this.#hashes.get(appliedIndex);
+      if (firstHash === undefined) this.#hashes.set(appliedIndex, { hash, by: name });
+      else if (firstHash.hash !== hash) {
+        const what = `after entry ${appliedIndex} ${name} has ${hash} and ${firstHash.by} has ${firstHash.hash}`;
         this.fail(new Violation('same state', what));
       }
     }

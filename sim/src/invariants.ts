@@ -39,9 +39,9 @@ export class RaftInvariants {
     const { role, term } = status;
     const before = this.#progress.get(name);
     if (role === 'leader') {
-      const known = this.#leaders.get(term);
-      if (known !== undefined && known !== name)
-        throw new Violation('election safety', `term ${term} has two leaders, ${known} and ${name}`);
+      const termLeader = this.#leaders.get(term);
+      if (termLeader !== undefined && termLeader !== name)
+        throw new Violation('election safety', `term ${term} has two leaders, ${termLeader} and ${name}`);
       this.#leaders.set(term, name);
       if (before?.role !== 'leader' || before.term !== term) this.#checkLeaderCompleteness(name, term, raft);
       else if (status.lastIndex < before.lastIndex)
@@ -89,16 +89,16 @@ export class RaftInvariants {
   }
 
   #checkStateMachineSafety(name: string, index: number, entry: AppliedEntry): void {
-    const known = this.#committed.get(index);
-    if (known === undefined) {
+    const committedEntry = this.#committed.get(index);
+    if (committedEntry === undefined) {
       this.#committed.set(index, entry);
       this.#highestCommittedIndex = Math.max(this.#highestCommittedIndex, index);
       return;
     }
-    if (known.term === entry.term && known.data === entry.data) return;
+    if (committedEntry.term === entry.term && committedEntry.data === entry.data) return;
     throw new Violation(
       'state machine safety',
-      `entry ${index} is of term ${known.term} at ${known.by} and of term ${entry.term} at ${name}`,
+      `entry ${index} is of term ${committedEntry.term} at ${committedEntry.by} and of term ${entry.term} at ${name}`,
     );
   }
 }

@@ -85,8 +85,8 @@ export class EtcdAdmin {
     const request = { peerUrls: [peerUrlOf(name)], isLearner: true };
     await this.#request(async (server, caller) => {
       const { members } = await server.memberList({ linearizable: true }, caller);
-      const known = members.some((member) => member.peerUrls.includes(peerUrlOf(name)));
-      if (!known) await server.memberAdd(request, caller);
+      const isMember = members.some((member) => member.peerUrls.includes(peerUrlOf(name)));
+      if (!isMember) await server.memberAdd(request, caller);
       return true;
     });
     const id = await this.#memberId(name);

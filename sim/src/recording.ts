@@ -138,10 +138,10 @@ export class SimulationRecorder {
   }
 
   #heal(id: string, atMs: number): void {
-    const known = this.#activeFaults.get(id);
+    const activeFault = this.#activeFaults.get(id);
     this.#activeFaults.delete(id);
-    if (known === undefined) return;
-    const healed = { ...known.record, state: 'healed', healedAtMs: this.#wallMs(atMs) };
+    if (activeFault === undefined) return;
+    const healed = { ...activeFault.record, state: 'healed', healedAtMs: this.#wallMs(atMs) };
     this.#writer.add({ t: atMs, fault: healed });
   }
 

@@ -140,8 +140,8 @@ export class SimulatedStore {
 
   /** Returns etcd's member list, with `?` after learners. */
   async members(): Promise<string[]> {
-    const known = this.memberNames.map((name) => ({ name, listen: addressOf(name) }));
-    const client = connectMembers(this.#contextOf('reader'), operatorTls, known);
+    const addresses = this.memberNames.map((name) => ({ name, listen: addressOf(name) }));
+    const client = connectMembers(this.#contextOf('reader'), operatorTls, addresses);
     const members = await this.run(client.list().finally(() => client.close()));
     return members.map(({ name, isLearner }) => `${name}${isLearner ? '?' : ''}`).sort();
   }

@@ -33,10 +33,10 @@ export async function measureFirstUse(checkout: string, image: BenchImage): Prom
   try {
     await command('up', '--detach', '--config', config, '--until-exit-of', String(process.pid));
     const world = createRealWorld({ host: 'bench' });
-    const known = await loadKnownCluster(world, data);
-    if (known === undefined) throw new Error(`expected a cluster in ${data}`);
+    const knownCluster = await loadKnownCluster(world, data);
+    if (knownCluster === undefined) throw new Error(`expected a cluster in ${data}`);
     const context = { world, telemetry: silentTelemetry(world, 'bench', 'bench'), links: createLinks() };
-    return await withApiClient(context, known, (api) => measureSources(api, image, { checkout, data }));
+    return await withApiClient(context, knownCluster, (api) => measureSources(api, image, { checkout, data }));
   } finally {
     await command('down', '--wipe');
   }

@@ -38,8 +38,8 @@ interface Row {
  */
 export async function benchImages(options: Options): Promise<void> {
   const filters = options.only?.split(',') ?? [];
-  const known: readonly string[] = [...parts, ...sources];
-  if (!filters.every((word) => known.includes(word))) throw new Error(`--only takes ${known.join(', ')}`);
+  const validFilters: readonly string[] = [...parts, ...sources];
+  if (!filters.every((word) => validFilters.includes(word))) throw new Error(`--only takes ${validFilters.join(', ')}`);
   const chosen = <T extends string>(all: readonly T[], defaults = all): readonly T[] =>
     all.some((word) => filters.includes(word)) ? all.filter((word) => filters.includes(word)) : defaults;
   const rows = await withBenchImage({ ...options, sources: chosen(sources) }, async (image) => {

@@ -26,15 +26,15 @@ const connectedTimeoutMs = 3_000;
  */
 export class ComponentQueries {
   readonly #context: WireContext;
-  readonly #known: KnownCluster;
+  readonly #cluster: KnownCluster;
   readonly #targets = new Map<string, QueryTarget>();
   readonly #defaults: QueryOptions = { connectedTimeoutMs, isDown: (name) => this.#isDown(name) };
   readonly supervisor: Component;
 
-  constructor(context: WireContext, known: KnownCluster) {
+  constructor(context: WireContext, knownCluster: KnownCluster) {
     this.#context = context;
-    this.#known = known;
-    this.supervisor = { name: 'supervisor', listen: supervisorAddress(known.cluster) };
+    this.#cluster = knownCluster;
+    this.supervisor = { name: 'supervisor', listen: supervisorAddress(knownCluster.cluster) };
   }
 
   one<T>(
@@ -61,7 +61,7 @@ export class ComponentQueries {
   target({ name, listen }: Component): QueryTarget {
     const target = this.#targets.get(name) ?? {
       name,
-      client: dialComponent(this.#context, { name, listen }, this.#known.tls),
+      client: dialComponent(this.#context, { name, listen }, this.#cluster.tls),
     };
     this.#targets.set(name, target);
     return target;
@@ -82,9 +82,9 @@ export class ComponentQueries {
 /** Runs `work`, and then closes its connections. */
 export function withQueries<T>(
   context: WireContext,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   work: (queries: ComponentQueries) => Promise<T>,
 ): Promise<T> {
-  const queries = new ComponentQueries(context, known);
+  const queries = new ComponentQueries(context, knownCluster);
   return work(queries).finally(() => queries.close());
 }

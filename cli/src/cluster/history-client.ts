@@ -36,10 +36,10 @@ export async function withHistory<T>(
   work: (history: HistoryClient) => Promise<T>,
   options: Pick<QueryOptions, 'timeoutMs' | 'busyTimeoutMs'> = {},
 ): Promise<T> {
-  const known = await clusterOf(host, dataDirectory);
-  const spec = components(known.cluster).find(({ kind }) => kind === 'history');
-  if (spec === undefined) throw new NoHistoryError(noHistoryMessage(known));
-  return withQueries(host.wireContext('kubelab'), known, async (queries) => {
+  const knownCluster = await clusterOf(host, dataDirectory);
+  const spec = components(knownCluster.cluster).find(({ kind }) => kind === 'history');
+  if (spec === undefined) throw new NoHistoryError(noHistoryMessage(knownCluster));
+  return withQueries(host.wireContext('kubelab'), knownCluster, async (queries) => {
     const request = async (method: string, head: unknown, deadlineMs: number): Promise<Uint8Array> => {
       const result = await queries.one(
         spec,
@@ -51,7 +51,7 @@ export async function withHistory<T>(
       const failure =
         error !== undefined && queries.target(spec).client.connected
           ? new UsageError(error.message)
-          : new NoHistoryError(await explainMissing(host, known, result));
+          : new NoHistoryError(await explainMissing(host, knownCluster, result));
       throw Object.assign(failure, { cause: error });
     };
     const ready = request('debug.ready', {}, responseDeadlineMs);
@@ -75,21 +75,21 @@ function noHistoryMessage({ cluster }: KnownCluster): string {
 
 async function explainMissing(
   { world }: CommandHost,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   missing: MissingComponent,
 ): Promise<string> {
   const { name, reason } = missing;
   if (reason === 'busy' || reason === 'unresponsive') {
     // Includes the Docker hint here. Otherwise withDockerRemedy() would probe the container to add one, and
     // time out again.
-    const ifPaused = known.cluster.containers
+    const ifPaused = knownCluster.cluster.containers
       ? `. If Docker paused it, run 'docker compose unpause ${name}'`
       : '';
     return `${describeMissing([missing])[0]}; try again, or check 'kubelab status'${ifPaused}`;
   }
-  if (known.cluster.byHand) return noHistoryMessage(known);
-  if (!(await isListening(world, known)))
-    return known.cluster.containers
+  if (knownCluster.cluster.byHand) return noHistoryMessage(knownCluster);
+  if (!(await isListening(world, knownCluster)))
+    return knownCluster.cluster.containers
       ? containersAreDown
       : "no cluster is running here; start one with 'npm start'";
   if (missing.error?.code === 'unauthenticated')

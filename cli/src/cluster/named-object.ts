@@ -44,8 +44,8 @@ export function objectOfKind(
 }
 
 async function kindOf(context: WireContext, cluster: KnownCluster, word: string): Promise<KindInfo> {
-  const known = findResourceByName(word);
-  if (known !== undefined) return known;
+  const builtInKind = findResourceByName(word);
+  if (builtInKind !== undefined) return builtInKind;
   return withApiClient(context, cluster, async (client) => {
     // Checks with a small request and a short timeout that an apiserver responds. The CRD list below can be
     // megabytes long, so it cannot use that timeout.

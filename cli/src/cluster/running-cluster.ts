@@ -23,9 +23,9 @@ import { stateDirectory } from './data-directory.js';
 const supervisorHeadStartMs = 200;
 
 /** Reports whether the supervisor or any component listens. */
-export async function isListening(world: World, known: KnownCluster): Promise<boolean> {
-  const { cluster, tls } = known;
-  const supervisor = isRunning(world, known);
+export async function isListening(world: World, knownCluster: KnownCluster): Promise<boolean> {
+  const { cluster, tls } = knownCluster;
+  const supervisor = isRunning(world, knownCluster);
   if (await Promise.race([supervisor, world.timers.sleep(supervisorHeadStartMs)])) return true;
   const done = new AbortController();
   setMaxListeners(0, done.signal);
@@ -40,9 +40,9 @@ export async function isListening(world: World, known: KnownCluster): Promise<bo
 }
 
 /** Throws UsageError if neither the supervisor nor any component listens. */
-export async function requireRunning(world: World, known: KnownCluster): Promise<void> {
-  if (await isListening(world, known)) return;
-  const { cluster } = known;
+export async function requireRunning(world: World, knownCluster: KnownCluster): Promise<void> {
+  if (await isListening(world, knownCluster)) return;
+  const { cluster } = knownCluster;
   throw cluster.containers === true ? new UsageError(containersAreDown) : new NoSupervisor(cluster);
 }
 
@@ -55,8 +55,8 @@ export async function runningInCompose(
   world: World,
   dataDirectory: string,
 ): Promise<KnownCluster | undefined> {
-  const known = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
-  return known !== undefined && (await isRunning(world, known)) ? known : undefined;
+  const knownCluster = await loadKnownCluster(world, clusterPaths(dataDirectory).compose);
+  return knownCluster !== undefined && (await isRunning(world, knownCluster)) ? knownCluster : undefined;
 }
 
 /**
@@ -75,8 +75,8 @@ export async function chosenCluster(world: World, dataDirectory: string): Promis
 
 /** Like `chosenCluster`, but throws an error that explains how to create a cluster if there is none. */
 export async function requireCluster(world: World, dataDirectory: string): Promise<KnownCluster> {
-  const known = await chosenCluster(world, dataDirectory);
-  if (known !== undefined) return known;
+  const knownCluster = await chosenCluster(world, dataDirectory);
+  if (knownCluster !== undefined) return knownCluster;
   if (dataDirectory === stateDirectory) throw new UsageError(containersAreDown);
   throw new UsageError(
     `there is no cluster in ${dataDirectory}; start one with 'npm start' or 'docker compose up' (or select another with --data or --name)`,

@@ -18,12 +18,12 @@ const retryMs = 200;
  */
 export async function lockAtSupervisor(
   context: WireContext,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   holder: string,
 ): Promise<LockAttempt> {
   const { world } = context;
-  const { cluster, tls } = known;
-  const timeoutMs = (await isRunning(world, known)) ? responseTimeoutMs : 0;
+  const { cluster, tls } = knownCluster;
+  const timeoutMs = (await isRunning(world, knownCluster)) ? responseTimeoutMs : 0;
   const client = dialWire(context, { addresses: [supervisorAddress(cluster)], tls, to: 'supervisor' });
   const lost = new AbortController();
   let isReleased = false;

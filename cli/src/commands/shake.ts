@@ -105,7 +105,7 @@ function recordFlags(command: Command): readonly string[] {
 
 function kindList(text: string): PlanKind[] {
   return text.split(',').map((name) => {
-    const kind = planKinds.find((known) => known === name);
+    const kind = planKinds.find((candidate) => candidate === name);
     if (kind === undefined) throw new InvalidArgumentError(`expected one or more of ${planKinds.join(',')}.`);
     return kind;
   });

@@ -56,16 +56,16 @@ const options = {
   help: { type: 'boolean', short: 'h' },
 } as const;
 
-function oneOf<T extends string>(known: readonly T[], name: string): T {
-  const found = known.find((candidate) => candidate === name);
-  if (found === undefined) throw new Error(`'${name}' is not one of ${known.join(', ')}`);
+function oneOf<T extends string>(knownNames: readonly T[], name: string): T {
+  const found = knownNames.find((candidate) => candidate === name);
+  if (found === undefined) throw new Error(`'${name}' is not one of ${knownNames.join(', ')}`);
   return found;
 }
 
-/** Selects all if no name is given, and preserves the order of `known`. */
-function select<T extends string>(known: readonly T[], requestedNames: readonly string[] = []): T[] {
-  const selected = requestedNames.map((name) => oneOf(known, name));
-  return known.filter((name) => requestedNames.length === 0 || selected.includes(name));
+/** Selects all if no name is given, and preserves the order of `knownNames`. */
+function select<T extends string>(knownNames: readonly T[], requestedNames: readonly string[] = []): T[] {
+  const selected = requestedNames.map((name) => oneOf(knownNames, name));
+  return knownNames.filter((name) => requestedNames.length === 0 || selected.includes(name));
 }
 
 /** Implements `npm run compare -- failover`, and returns the exit code. */

@@ -52,16 +52,16 @@ function resultOf({ side, logs }: Run, row: Row): Result {
 
 function differencesOf(reference: readonly Result[], actual: readonly Result[]): string[] {
   const isInRange = (result: Result, metric: 'errors' | 'recovery') => {
-    const values = reference.map((known) => known[metric]);
+    const values = reference.map((referenceResult) => referenceResult[metric]);
     const [least, most] = [Math.min(...values), Math.max(...values)];
     return (
       result[metric] >= Math.min(least * (1 - tolerance.fraction), least - tolerance[metric]) &&
       result[metric] <= Math.max(most * (1 + tolerance.fraction), most + tolerance[metric])
     );
   };
-  const isKnown = ({ verdict }: Result) => reference.some((known) => known.verdict === verdict);
+  const matchesReference = ({ verdict }: Result) => reference.some((referenceResult) => referenceResult.verdict === verdict);
   return [
-    ...(actual.every(isKnown) ? [] : ['verdict']),
+    ...(actual.every(matchesReference) ? [] : ['verdict']),
     ...(['errors', 'recovery'] as const).filter(
       (metric) => !actual.every((result) => isInRange(result, metric)),
     ),

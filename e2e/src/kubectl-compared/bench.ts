@@ -51,7 +51,7 @@ export class ResettableCluster {
   readonly directory: string;
   readonly #client: Client;
   readonly #initialObjects: readonly KubeObject[];
-  readonly #known = new Map<string, KubeObject>();
+  readonly #baselineObjects = new Map<string, KubeObject>();
   /**
    * The kinds to search for changes. Recently changed kinds come first, so that the search can stop early.
    */
@@ -84,7 +84,7 @@ export class ResettableCluster {
       manifests,
     );
     for (const kind of fixture.#kinds)
-      for (const object of await fixture.#list(kind)) fixture.#known.set(keyOf(object), object);
+      for (const object of await fixture.#list(kind)) fixture.#baselineObjects.set(keyOf(object), object);
     await fixture.#restoreInitialObjects();
     return fixture;
   }
@@ -105,21 +105,21 @@ export class ResettableCluster {
       // Each write increases the revision, so there cannot be more changed objects than writes.
       if (changes.size >= writes) break;
       const current = new Map((await this.#list(kind)).map((object) => [keyOf(object), object]));
-      for (const key of [...current.keys(), ...this.#known.keys()].filter((other) =>
+      for (const key of [...current.keys(), ...this.#baselineObjects.keys()].filter((other) =>
         other.startsWith(`${kind} `),
       )) {
-        if (current.get(key)?.metadata.resourceVersion === this.#known.get(key)?.metadata.resourceVersion)
+        if (current.get(key)?.metadata.resourceVersion === this.#baselineObjects.get(key)?.metadata.resourceVersion)
           continue;
         changes.set(key, current.get(key) ?? null);
         this.#kinds = [...new Set([kind, ...this.#kinds])];
       }
     }
-    const uids = [...changes.keys()].map((key) => this.#known.get(key)?.metadata.uid);
-    const dependents = [...this.#known].filter(([, { metadata }]) =>
+    const uids = [...changes.keys()].map((key) => this.#baselineObjects.get(key)?.metadata.uid);
+    const dependents = [...this.#baselineObjects].filter(([, { metadata }]) =>
       metadata.ownerReferences?.some(({ uid }) => uids.includes(uid)),
     );
     for (const [key, object] of new Map([...dependents, ...changes])) {
-      this.#known.delete(key);
+      this.#baselineObjects.delete(key);
       if (object !== null) await this.#remove(object).catch(ignoreMissing);
     }
     if (writes > 0) await this.#restoreInitialObjects();
@@ -148,14 +148,14 @@ export class ResettableCluster {
   }
 
   async #restoreInitialObjects(): Promise<void> {
-    for (const object of this.#initialObjects.filter((first) => !this.#known.has(keyOf(first)))) {
+    for (const object of this.#initialObjects.filter((first) => !this.#baselineObjects.has(keyOf(first)))) {
       const { kind, metadata, status } = object;
       for (const owner of metadata.ownerReferences ?? [])
-        owner.uid = this.#known.get(`${owner.kind} default/${owner.name}`)?.metadata.uid ?? '';
+        owner.uid = this.#baselineObjects.get(`${owner.kind} default/${owner.name}`)?.metadata.uid ?? '';
       const client = this.#client.for(kindOf(kind));
       const created = await client.create(object);
       if (status) await client.put(metadata, 'status', { ...created, status });
-      this.#known.set(keyOf(object), status ? await client.get(metadata.namespace, metadata.name) : created);
+      this.#baselineObjects.set(keyOf(object), status ? await client.get(metadata.namespace, metadata.name) : created);
     }
     this.#revision = await this.#currentRevision();
   }

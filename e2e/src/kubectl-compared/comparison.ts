@@ -64,8 +64,8 @@ export class Comparison {
     if (/the built-in kubectl refuses .*\nexit: [12]\nchanges: \{\}$/.test(actual))
       return { verdict: 'refused', expected: '', actual };
     const expected = await runSteps(steps.map((step) => ({ ...step, by: 'kubectl' })));
-    const isKnown = knownDifferences.some((pattern) => pattern.test(name));
-    return { verdict: actual === expected ? 'same' : isKnown ? 'known' : 'differs', expected, actual };
+    const isKnownDifference = knownDifferences.some((pattern) => pattern.test(name));
+    return { verdict: actual === expected ? 'same' : isKnownDifference ? 'known' : 'differs', expected, actual };
   }
 
   async close(): Promise<void> {

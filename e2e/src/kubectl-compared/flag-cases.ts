@@ -191,9 +191,9 @@ const sharedFlags = /--(server=|help|as-group|v=|request-timeout)/;
 function flagVariants(title: string, flag: string): string[] {
   const [, name = '', placeholder] = /--([\w-]+)(.*)/.exec(flag) ?? [];
   if (placeholder === '') return [`--${name}`, `--${name}=false`];
-  const known = values[`${title} ${name}`] ?? values[name];
-  if (known === undefined) throw new Error(`the comparison has no values for '${title} --${name}'`);
-  return known.split(' ').map((value) => `--${name}=${value}`);
+  const testValues = values[`${title} ${name}`] ?? values[name];
+  if (testValues === undefined) throw new Error(`the comparison has no values for '${title} --${name}'`);
+  return testValues.split(' ').map((value) => `--${name}=${value}`);
 }
 
 function lineOf(title: string, flags: readonly string[]): string {

@@ -118,8 +118,8 @@ function envText(
 ): string {
   const { fieldRef, resourceFieldRef, secretKeyRef, configMapKeyRef } = valueFrom;
   if (fieldRef) {
-    const known = { 'metadata.name': pod?.name, 'metadata.namespace': pod?.namespace }[fieldRef.fieldPath];
-    return `${known ?? ''} (${fieldRef.apiVersion}:${fieldRef.fieldPath})`;
+    const resolvedValue = { 'metadata.name': pod?.name, 'metadata.namespace': pod?.namespace }[fieldRef.fieldPath];
+    return `${resolvedValue ?? ''} (${fieldRef.apiVersion}:${fieldRef.fieldPath})`;
   }
   if (resourceFieldRef) {
     const { resource, divisor } = resourceFieldRef;

@@ -82,8 +82,8 @@ const defaultableFieldsCache = new Map<string, readonly { name: string; type: Fi
 
 /** Returns the fields whose nested types have defaults, so that defaulting can skip all other fields. */
 function defaultableFields(typeName: string): readonly { name: string; type: FieldType }[] {
-  const known = defaultableFieldsCache.get(typeName);
-  if (known !== undefined) return known;
+  const cached = defaultableFieldsCache.get(typeName);
+  if (cached !== undefined) return cached;
   defaultableFieldsCache.set(typeName, []); // Ends the recursion for types that contain themselves.
   const fields = [...objectType(typeName).values()].filter(({ name, type }) => {
     const inner = innerType(type);

@@ -71,8 +71,8 @@ const emptyType: ObjectType = new Map();
  * that programs start quickly.
  */
 export function objectType(name: string): ObjectType {
-  const known = parsed.get(name);
-  if (known !== undefined) return known;
+  const cachedType = parsed.get(name);
+  if (cachedType !== undefined) return cachedType;
   const make = lazyTypes.get(name);
   if (make !== undefined) {
     const made = make();

@@ -52,7 +52,7 @@ export const faultKinds = faultTypes.map(({ kind }) => kind);
 
 /** Throws FaultError for an unknown kind. */
 export function faultTypeOf(kind: unknown, fieldPath = 'fault'): FaultType<Fault> {
-  const type = faultTypes.find((known) => known.kind === kind);
+  const type = faultTypes.find((candidate) => candidate.kind === kind);
   if (type !== undefined) return type;
   throw new FaultError(`${fieldPath}.kind`, `must be one of ${faultKinds.join(', ')}, not ${show(kind)}`);
 }

@@ -35,7 +35,7 @@ export class FieldReader {
   readonly #value: Readonly<Record<string, unknown>>;
   readonly #basePath: string;
   readonly #kind: string;
-  readonly #known = new Set(['kind']);
+  readonly #knownFields = new Set(['kind']);
 
   constructor(value: Readonly<Record<string, unknown>>, basePath: string, kind: string) {
     this.#value = value;
@@ -49,17 +49,17 @@ export class FieldReader {
 
   /** Returns a field's raw value, and marks the field as known. */
   take(field: string): unknown {
-    this.#known.add(field);
+    this.#knownFields.add(field);
     return this.#value[field] ?? undefined;
   }
 
   rejectUnknownFields(): void {
-    const other = Object.keys(this.#value).find((field) => !this.#known.has(field));
+    const other = Object.keys(this.#value).find((field) => !this.#knownFields.has(field));
     if (other === undefined) return;
-    const known = [...this.#known].sort().join(', ');
+    const validFields = [...this.#knownFields].sort().join(', ');
     throw new FaultError(
       this.path(other),
-      `unknown field for a fault of kind ${this.#kind}; valid fields: ${known}`,
+      `unknown field for a fault of kind ${this.#kind}; valid fields: ${validFields}`,
     );
   }
 

@@ -70,9 +70,9 @@ export function podsByNode(
 ): [node: string, uids: string[]][] {
   const byNode = new Map<string, string[]>();
   for (const pod of pods) {
-    const known = requireAbility(cluster, pod.node, ability).pods;
+    const nodePods = requireAbility(cluster, pod.node, ability).pods;
     // A static pod has another UID on its node than in the API.
-    const nodePod = known.find(({ uid }) => uid === pod.uid) ?? known.find(({ key }) => key === podKey(pod));
+    const nodePod = nodePods.find(({ uid }) => uid === pod.uid) ?? nodePods.find(({ key }) => key === podKey(pod));
     if (nodePod === undefined || (ability !== 'cut' && !nodePod.isRunning)) {
       throw new FaultError('fault.target', `pod ${podKey(pod)} has no running container`);
     }

@@ -64,8 +64,8 @@ class SharedInformers {
   }
 
   get<T extends KubeObject>(kind: KindInfo): Informer<T> {
-    const known = this.#byKind.get(kind);
-    if (known !== undefined) return known as Informer<T>;
+    const existing = this.#byKind.get(kind);
+    if (existing !== undefined) return existing as Informer<T>;
     const informer = new Informer<T>(this.#client, kind, {
       world: this.#world,
       log: this.#log,

@@ -28,7 +28,7 @@ interface KnownEvent {
 export interface CorrelatedEvent {
   readonly message: string;
   /** The existing Event and its new count. If the count is 1, the Event must be created. */
-  readonly known: KnownEvent;
+  readonly record: KnownEvent;
   /** The subject has exceeded its rate limit, so the event is counted but not written. */
   readonly dropped: boolean;
 }
@@ -40,7 +40,7 @@ export interface CorrelatedEvent {
  */
 export class EventCorrelator {
   readonly #similar = new LruCache<{ messages: Set<string>; atMs: number }>();
-  readonly #known = new LruCache<KnownEvent>();
+  readonly #eventsByKey = new LruCache<KnownEvent>();
   readonly #tokenBuckets = new LruCache<{ tokens: number; atMs: number }>();
   #prunedAtMs = 0;
 
@@ -51,10 +51,10 @@ export class EventCorrelator {
   correlate(event: EventIdentity, nowMs: number, newName: () => string): CorrelatedEvent {
     if (nowMs - this.#prunedAtMs >= pruneIntervalMs) this.#prune(nowMs);
     const { message, key } = this.#combine(event, nowMs);
-    const known = this.#known.get(key) ?? { name: newName(), firstMs: nowMs, count: 0 };
-    known.count += 1;
-    this.#known.put(key, known);
-    return { message, known, dropped: !this.#takeToken(event.subject, nowMs) };
+    const record = this.#eventsByKey.get(key) ?? { name: newName(), firstMs: nowMs, count: 0 };
+    record.count += 1;
+    this.#eventsByKey.put(key, record);
+    return { message, record, dropped: !this.#takeToken(event.subject, nowMs) };
   }
 
   /** Drops the records that no longer affect any event. */

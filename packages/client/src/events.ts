@@ -68,8 +68,8 @@ export class EventRecorder {
    * name. Stopping this recorder also stops the child.
    */
   as(component: string): EventRecorder {
-    const known = this.#children.get(component);
-    if (known !== undefined) return known;
+    const existingChild = this.#children.get(component);
+    if (existingChild !== undefined) return existingChild;
     const other = new EventRecorder({ ...this.#options, component });
     this.#children.set(component, other);
     return other;
@@ -106,26 +106,26 @@ export class EventRecorder {
       fieldPath: input.fieldPath,
       message: input.message,
     };
-    const { message, known, dropped } = this.#correlator.correlate(identity, nowMs, () =>
+    const { message, record, dropped } = this.#correlator.correlate(identity, nowMs, () =>
       this.#newName(name),
     );
     if (dropped) return;
     const now = timestamp(nowMs);
     const options = { trace: input.trace };
-    if (known.count > 1) {
-      const change = { count: known.count, lastTimestamp: now, message };
+    if (record.count > 1) {
+      const change = { count: record.count, lastTimestamp: now, message };
       try {
-        await this.#events.patch({ namespace, name: known.name }, 'merge', change, options);
+        await this.#events.patch({ namespace, name: record.name }, 'merge', change, options);
         return;
       } catch (error) {
         if (!isNotFound(error)) throw error; // The Event has expired or was deleted, so create it again.
       }
     }
-    const event = this.#buildEvent(object, input, { namespace, name: known.name }, now);
+    const event = this.#buildEvent(object, input, { namespace, name: record.name }, now);
     // As in client-go, a combined Event sets `source` but leaves the reporting fields empty.
     const combined =
       message === input.message ? {} : { message, reportingComponent: '', reportingInstance: '' };
-    const repeated = known.count > 1 ? { count: known.count, firstTimestamp: timestamp(known.firstMs) } : {};
+    const repeated = record.count > 1 ? { count: record.count, firstTimestamp: timestamp(record.firstMs) } : {};
     await this.#events.create({ ...event, ...combined, ...repeated }, options);
   }
 

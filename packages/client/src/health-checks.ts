@@ -1,7 +1,7 @@
 import { dialWire, FailoverSteps, noBytes, type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 
-/** A call of `whenKnown` starts new health checks if the previous checks are older than this. */
+/** A call of `whenFresh` starts new health checks if the previous checks are older than this. */
 const refreshMs = 500;
 /** A caller waits for the new results if the last checks are older than this. */
 const staleMs = 1_000;
@@ -56,7 +56,7 @@ export function wireProbes(context: WireContext, tls: TlsMaterial): OpenProbe {
 
 /**
  * Health checks of a proxy's backends. A TCP connect is not enough, because the kernel accepts connections
- * even for a paused process. Only calls of `whenKnown` cause checks, so an idle proxy does nothing.
+ * even for a paused process. Only calls of `whenFresh` cause checks, so an idle proxy does nothing.
  */
 export class HealthChecks {
   readonly #world: World;
@@ -87,7 +87,7 @@ export class HealthChecks {
   /**
    * Calls `callback` as soon as the health results are up to date. Under steady traffic, that is immediately.
    */
-  whenKnown(callback: () => void): void {
+  whenFresh(callback: () => void): void {
     const nowMs = this.#world.clock.monotonicMs();
     const ageMs = nowMs - this.#checkedAtMs;
     if (ageMs > refreshMs) {

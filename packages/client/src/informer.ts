@@ -249,10 +249,10 @@ export class Informer<T extends KubeObject> {
 
   #put(object: T, trace: Traceparent | undefined): void {
     const key = keyOf(object);
-    const known = this.#objects.get(key);
+    const cachedObject = this.#objects.get(key);
     // The object was deleted and created again while the watch was interrupted. The UIDs differ, so report
     // the old object as deleted first.
-    if (known !== undefined && known.metadata.uid !== object.metadata.uid) this.#remove(known, undefined);
+    if (cachedObject !== undefined && cachedObject.metadata.uid !== object.metadata.uid) this.#remove(cachedObject, undefined);
     const old = this.#objects.get(key);
     if (old !== undefined && old.metadata.resourceVersion === object.metadata.resourceVersion) return;
     shareParts(object, old ?? this.#lastAdded);
@@ -264,9 +264,9 @@ export class Informer<T extends KubeObject> {
 
   #remove(object: T, trace: Traceparent | undefined): void {
     const key = keyOf(object);
-    const known = this.#objects.get(key);
+    const cachedObject = this.#objects.get(key);
     this.#objects.delete(key);
-    for (const index of this.#indexes) index.replace(key, known, undefined);
-    if (known !== undefined) for (const handler of this.#handlers) handler.deleted?.(object, trace);
+    for (const index of this.#indexes) index.replace(key, cachedObject, undefined);
+    if (cachedObject !== undefined) for (const handler of this.#handlers) handler.deleted?.(object, trace);
   }
 }

@@ -147,8 +147,8 @@ export class MemoryApi implements ApiTransport {
   async close(): Promise<void> {}
 
   #objectsOf(resource: string): Map<string, KubeObject> {
-    const known = this.#objects.get(resource);
-    if (known !== undefined) return known;
+    const existingObjects = this.#objects.get(resource);
+    if (existingObjects !== undefined) return existingObjects;
     const objects = new Map<string, KubeObject>();
     this.#objects.set(resource, objects);
     return objects;

@@ -56,9 +56,9 @@ export class WorkQueue {
   addAfter(key: string, delayMs: number, trace?: Traceparent): void {
     if (this.#stopped) return;
     const atMs = this.#world.clock.monotonicMs() + delayMs;
-    const known = this.#delayed.get(key);
-    if (known !== undefined && known.atMs <= atMs) return;
-    known?.timer.cancel();
+    const existingDelay = this.#delayed.get(key);
+    if (existingDelay !== undefined && existingDelay.atMs <= atMs) return;
+    existingDelay?.timer.cancel();
     const due = () => {
       this.#delayed.delete(key);
       this.add(key, trace);
@@ -97,10 +97,10 @@ export class WorkQueue {
   }
 
   #recordTrace(key: string, trace: Traceparent): void {
-    const known = this.#traces.get(key);
-    if (known === undefined || !isSampled(known.trace)) this.#traces.set(key, { trace, earlier: noTraces });
-    else if (isSampled(trace) && trace !== known.trace)
-      this.#traces.set(key, { trace, earlier: [...known.earlier.slice(1 - linkedTracesMax), known.trace] });
+    const existingCause = this.#traces.get(key);
+    if (existingCause === undefined || !isSampled(existingCause.trace)) this.#traces.set(key, { trace, earlier: noTraces });
+    else if (isSampled(trace) && trace !== existingCause.trace)
+      this.#traces.set(key, { trace, earlier: [...existingCause.earlier.slice(1 - linkedTracesMax), existingCause.trace] });
   }
 
   done(key: string): void {

@@ -14,12 +14,12 @@ t.test('a repeated event increases its count', async (t) => {
   const correlator = new EventCorrelator();
   const generateName = nameGenerator();
   const first = correlator.correlate(event('no'), 0, generateName);
-  t.strictSame([first.message, first.known.count, first.known.name], ['no', 1, 'event-1']);
+  t.strictSame([first.message, first.record.count, first.record.name], ['no', 1, 'event-1']);
   const second = correlator.correlate(event('no'), 1_000, generateName);
-  t.strictSame([second.known.count, second.known.name], [2, 'event-1']);
+  t.strictSame([second.record.count, second.record.name], [2, 'event-1']);
   const other = correlator.correlate(event('no', 'web', 'Pulled'), 1_000, generateName);
   t.strictSame(
-    [other.known.count, other.known.name],
+    [other.record.count, other.record.name],
     [1, 'event-2'],
     'a different reason starts a new event',
   );
@@ -41,8 +41,8 @@ t.test(
       correlated.slice(9).map(({ message }) => message),
       ['pod 9', 'pod 10', 'pod 11'].map((text) => `(combined from similar events): ${text}`),
     );
-    t.strictSame(new Set(correlated.slice(9).map(({ known }) => known.name)).size, 1);
-    t.equal(correlated[11]?.known.count, 3);
+    t.strictSame(new Set(correlated.slice(9).map(({ record }) => record.name)).size, 1);
+    t.equal(correlated[11]?.record.count, 3);
     const unrelated = correlator.correlate(event('pod 0', 'db'), 12_000, generateName);
     t.equal(unrelated.message, 'pod 0', 'events of another object are not combined');
   },
@@ -68,14 +68,14 @@ t.test(
     t.equal(written(300_000), true);
     t.equal(written(300_001), false);
     t.equal(correlator.correlate(event('again', 'db'), 0, generateName).dropped, false, 'the limit is per object');
-    t.equal(correlator.correlate(event('again'), 600_000, generateName).known.count, 44);
+    t.equal(correlator.correlate(event('again'), 600_000, generateName).record.count, 44);
   },
 );
 
 t.test('the cache holds 4,096 events, and evicts the least recently used one', async (t) => {
   const correlator = new EventCorrelator();
   const countOf = (subject: number) =>
-    correlator.correlate({ subject: String(subject), reason: '', message: '' }, 0, () => 'name').known.count;
+    correlator.correlate({ subject: String(subject), reason: '', message: '' }, 0, () => 'name').record.count;
   for (let subject = 0; subject < 4_096; subject += 1) countOf(subject);
   t.strictSame([0, 4_096, 0, 1].map(countOf), [2, 1, 3, 1]);
 });

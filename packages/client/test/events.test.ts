@@ -23,8 +23,8 @@ function fakeEventApi() {
         stored.set(String(name), value);
         return respond(201, value);
       }
-      const known = stored.get(path.split('/').at(-1) ?? '');
-      if (known === undefined)
+      const storedEvent = stored.get(path.split('/').at(-1) ?? '');
+      if (storedEvent === undefined)
         return respond(404, {
           kind: 'Status',
           status: 'Failure',
@@ -32,8 +32,8 @@ function fakeEventApi() {
           code: 404,
           message: '',
         });
-      Object.assign(known, value);
-      return respond(200, known);
+      Object.assign(storedEvent, value);
+      return respond(200, storedEvent);
     },
     stream: () => Promise.reject(new Error('nobody watches')),
     close: () => Promise.resolve(),

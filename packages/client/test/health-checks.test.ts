@@ -21,7 +21,7 @@ t.test('a paused component is slow, then down, and healthy again when it respond
   // healthy.
   const healthAfter = async (durationMs: number) => {
     await pass(durationMs);
-    await finish(new Promise<void>((known) => checks.whenKnown(known)));
+    await finish(new Promise<void>((resolve) => checks.whenFresh(resolve)));
     return componentNames.map((name) => checks.of(name)).join(' ');
   };
   t.equal(await healthAfter(100), 'well down down');
@@ -52,7 +52,7 @@ t.test(
       [1_000, 'check result well'],
     ] as const) {
       await pass(pauseMs);
-      checks.whenKnown(() => events.push(checks.of('a')));
+      checks.whenFresh(() => events.push(checks.of('a')));
       await pass(20);
       t.equal(events.splice(0).join(' '), expected);
     }

@@ -28,7 +28,7 @@ export function readBehaviour(
 ): Pick<World, 'timings' | 'isStrict' | 'endpointDelayMs'> {
   const invalidFlag = (name: keyof typeof behaviourFlags, expected: string) =>
     new FlagError(`--${name} must be ${expected}, not '${flags[name]}'`);
-  const timings = timingsNames.find((known) => known === flags.timings);
+  const timings = timingsNames.find((candidate) => candidate === flags.timings);
   if (timings === undefined) throw invalidFlag('timings', timingsNames.join(' or '));
   const isStrict = flags.strict === 'true';
   if (!isStrict && flags.strict !== 'false') throw invalidFlag('strict', 'true or false');

@@ -168,7 +168,7 @@ function parseDnsRequest(head: unknown): readonly DnsFault[] {
   const faults: readonly unknown[] = isRecord(head) && Array.isArray(head.faults) ? head.faults : [undefined];
   return faults.map((fault) => {
     const { delayMs, answer: given, names } = isRecord(fault) ? fault : {};
-    const answer = dnsAnswers.find((known) => known === given);
+    const answer = dnsAnswers.find((candidate) => candidate === given);
     const isDelay = delayMs === undefined || (typeof delayMs === 'number' && delayMs >= 0);
     const isList = names === undefined || (Array.isArray(names) && names.every(isText));
     if (!isRecord(fault) || !isDelay || !isList || answer !== given)

@@ -52,7 +52,7 @@ export function journalStream({ timers }: World, journal: Journal): StreamHandle
       stream.send({ head: { run: journal.run }, payload: new Uint8Array(0) });
       send();
       for await (const message of stream) {
-        const lane = lanes.find((known) => known === propertiesOf(message.head).lane);
+        const lane = lanes.find((candidate) => candidate === propertiesOf(message.head).lane);
         const last = propertiesOf(message.head).last;
         if (lane === undefined || typeof last !== 'number')
           throw new WireError('invalidArgument', 'expected { lane, last }');

@@ -31,8 +31,8 @@ export class PackedBytes {
    * modify it.
    */
   unpack(): Buffer {
-    const known = this.#unpacked?.deref();
-    if (known !== undefined) return known;
+    const cachedBytes = this.#unpacked?.deref();
+    if (cachedBytes !== undefined) return cachedBytes;
     // If the chunk is larger than the output, zlib needs only one buffer. Its usual small chunks would
     // fragment malloc's heap.
     const chunkSize = this.#length + chunkBytesMin;

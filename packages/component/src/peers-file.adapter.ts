@@ -11,9 +11,9 @@ const fallbackMs = 2_000;
  * Reads --peers-file, a JSON file with the current values of the flags that list other components. Throws
  * FlagError if the file is unreadable or invalid.
  */
-export function readPeersFile(path: string, known: readonly string[]): Record<string, string> {
+export function readPeersFile(path: string, knownFlags: readonly string[]): Record<string, string> {
   try {
-    return decodePeersFile(readFileSync(path), known);
+    return decodePeersFile(readFileSync(path), knownFlags);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     throw new FlagError(`--peers-file ${path} cannot be used: ${error.message}`, { cause: error });

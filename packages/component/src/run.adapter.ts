@@ -126,8 +126,8 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
     const implied =
       readBehaviour(common).timings === 'kubernetes' ? (definition.kubernetesTimings ?? []) : [];
     const componentArgs = [...implied, ...selectArgs(args, specs, definition.flags)];
-    const known = [...Object.keys(definition.flags), 'kubernetes-version'];
-    const fromFile = () => (path === '' ? undefined : readPeersFile(path, known));
+    const knownFlags = [...Object.keys(definition.flags), 'kubernetes-version'];
+    const fromFile = () => (path === '' ? undefined : readPeersFile(path, knownFlags));
     const readVersion = () => versionOf(fromFile()?.['kubernetes-version'] ?? common['kubernetes-version']);
     const readFlags = () => parseFlags(definition.flags, componentArgs, fromFile());
     await run(definition, common, readFlags, readVersion);
@@ -139,7 +139,7 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
 }
 
 function readLogLevel(text: string): LogLevel {
-  const level = logLevels.find((known) => known === text);
+  const level = logLevels.find((candidate) => candidate === text);
   if (level === undefined)
     throw new FlagError(`--log-level must be one of ${logLevels.join(', ')}, not '${text}'`);
   return level;

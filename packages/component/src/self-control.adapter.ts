@@ -55,10 +55,10 @@ export function selfControlService(options: SelfControlOptions): WireService {
     unary: {
       'debug.process': async ({ head }) => {
         const { action, wholeNode } = isRecord(head) ? head : {};
-        const known = actions.find((candidate) => candidate === action);
-        if (known === undefined)
+        const validAction = actions.find((candidate) => candidate === action);
+        if (validAction === undefined)
           throw new WireError('invalidArgument', `expected { action: ${actions.join(' | ')} }`);
-        await performAction(options, known, wholeNode === true);
+        await performAction(options, validAction, wholeNode === true);
         return { head: {}, payload: noBytes };
       },
     },

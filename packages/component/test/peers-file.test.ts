@@ -10,7 +10,7 @@ const specs = {
   'has-standby': { kind: 'boolean', changes: true, description: '' },
   first: { kind: 'string', description: '', default: '' },
 } as const;
-const known = Object.keys(specs);
+const knownFlags = Object.keys(specs);
 
 t.test('the peers file overrides the command line, and an omitted updatable flag is reset', async (t) => {
   const args = ['--apiserver', 'a:1', '--has-standby', '--first', 'x'];
@@ -35,8 +35,8 @@ t.test('the error for an invalid peers file has its path and the reason', async 
   } as const;
   const folder = t.testdir(Object.fromEntries(Object.entries(files).map(([name, [text]]) => [name, text])));
   for (const [name, [, reason]] of Object.entries(files))
-    t.throws(() => readPeersFile(`${folder}/${name}`, known), { name: 'FlagError', message: reason });
-  t.throws(() => readPeersFile(`${folder}/none`, known), /--peers-file .*none cannot be used/);
+    t.throws(() => readPeersFile(`${folder}/${name}`, knownFlags), { name: 'FlagError', message: reason });
+  t.throws(() => readPeersFile(`${folder}/none`, knownFlags), /--peers-file .*none cannot be used/);
 });
 
 t.test('a replaced file is reloaded; if it is invalid, the previous values stay', async (t) => {
@@ -56,7 +56,7 @@ t.test('a replaced file is reloaded; if it is invalid, the previous values stay'
     destination: { write: (line) => logged(line) },
   });
   replace('a:1');
-  const read = () => parseFlags(specs, [], readPeersFile(path, known));
+  const read = () => parseFlags(specs, [], readPeersFile(path, knownFlags));
   const flags = read();
   followPeersFile(path, log, () => updateFlags(flags, read()));
   replace('no port');

@@ -31,8 +31,8 @@ interface Pause {
  */
 export function timeScale(incident: Incident, waits: readonly Wait[]): TimeScale {
   const { startMs, recoveredMs = Number.POSITIVE_INFINITY } = incident;
-  const known = [startMs, incident.recoveredMs ?? startMs, ...incident.steps.map(({ timeMs }) => timeMs)];
-  const times = [...new Set(known)].sort((a, b) => a - b);
+  const eventTimes = [startMs, incident.recoveredMs ?? startMs, ...incident.steps.map(({ timeMs }) => timeMs)];
+  const times = [...new Set(eventTimes)].sort((a, b) => a - b);
   const pauses = times.slice(1).map((toMs, index) => ({ fromMs: times[index] ?? toMs, toMs }));
   const lengthOf = ({ fromMs, toMs }: Pause) => toMs - fromMs;
   const isIdle = (pause: Pause) =>

@@ -191,13 +191,13 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
 
 /**
  * Compiles a profile to the program that seccomp(2) takes. The filter covers the native architecture, which
- * is first in `known`, and the other architectures that the profile lists. If the profile lists none, it
- * covers all of `known`. Programs of other architectures get ENOSYS. Pure. Throws InvalidBundleError or
+ * is first in `tables`, and the other architectures that the profile lists. If the profile lists none, it
+ * covers all of `tables`. Programs of other architectures get ENOSYS. Pure. Throws InvalidBundleError or
  * UnsupportedFeatureError.
  */
-export function compileProfile(profile: SeccompProfile, known: readonly SyscallTable[]): Uint8Array {
+export function compileProfile(profile: SeccompProfile, tables: readonly SyscallTable[]): Uint8Array {
   const { architectures: named = [] } = profile;
-  const used = known.filter(({ name }, index) => index === 0 || named.length === 0 || named.includes(name));
+  const used = tables.filter(({ name }, index) => index === 0 || named.length === 0 || named.includes(name));
   const program: Instruction[] = [[code.load, 0, 0, offsets.architecture]];
   for (const architecture of used) {
     const compiled = compileArchitecture(architecture, profile);

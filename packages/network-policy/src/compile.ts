@@ -93,9 +93,9 @@ function compilePeer({ ipBlock, namespaceSelector, podSelector }: NetworkPolicyP
 }
 
 function compilePorts({ protocol = 'TCP', port, endPort }: NetworkPolicyPort): Ports {
-  const known = protocol === 'UDP' || protocol === 'SCTP' ? protocol : 'TCP';
-  if (typeof port === 'string') return { protocol: known, name: port };
+  const normalizedProtocol = protocol === 'UDP' || protocol === 'SCTP' ? protocol : 'TCP';
+  if (typeof port === 'string') return { protocol: normalizedProtocol, name: port };
   return port === undefined
-    ? { protocol: known, first: 0, last: portMax }
-    : { protocol: known, first: port, last: endPort ?? port };
+    ? { protocol: normalizedProtocol, first: 0, last: portMax }
+    : { protocol: normalizedProtocol, first: port, last: endPort ?? port };
 }

@@ -87,7 +87,7 @@ export class PolicyFeed {
   }
 
   /** False until the policies, and the objects that they need, have been listed. */
-  get known(): boolean {
+  get synced(): boolean {
     return this.#policies.synced && (!this.#hasPolicies || this.#onDemand.every(({ synced }) => synced));
   }
 
@@ -104,9 +104,9 @@ export class PolicyFeed {
     this.#listeners.push(listener);
   }
 
-  /** Returns the policies with their pods. Undefined if there is no policy, or while `known` is false. */
+  /** Returns the policies with their pods. Undefined if there is no policy, or while `synced` is false. */
   current(): PolicyIndex | undefined {
-    if (!this.#hasPolicies || !this.known) return undefined;
+    if (!this.#hasPolicies || !this.synced) return undefined;
     this.#index ??= new PolicyIndex({
       policies: this.#policies.list(),
       pods: this.#pods.list(),

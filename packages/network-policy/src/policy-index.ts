@@ -92,7 +92,7 @@ export class PolicyIndex {
         pod.status?.podIP === address
           ? ports.find((containerPort) => containerPort.port === port)
           : undefined;
-      if (serverPort !== undefined) return { to: { pod }, port: serverPort.known };
+      if (serverPort !== undefined) return { to: { pod }, port: serverPort.policyPort };
     }
     return { to: this.partyAt(address), port };
   }
@@ -101,8 +101,8 @@ export class PolicyIndex {
    * Returns the policies that isolate the pod in this direction. If there are none, all traffic is allowed.
    */
   selecting(pod: Pod, direction: Direction): readonly SelectingPolicy[] {
-    const known = this.#selecting[direction].get(pod);
-    if (known !== undefined) return known;
+    const cached = this.#selecting[direction].get(pod);
+    if (cached !== undefined) return cached;
     const { namespace, labels } = this.factsOf(pod);
     const selectingPolicies = (this.#policies.get(namespace) ?? []).flatMap(({ key, selects, rules: all }) => {
       const rules = all[direction];
@@ -113,8 +113,8 @@ export class PolicyIndex {
   }
 
   factsOf(pod: Pod): PodFacts {
-    const known = this.#facts.get(pod);
-    if (known !== undefined) return known;
+    const cached = this.#facts.get(pod);
+    if (cached !== undefined) return cached;
     const { namespace = '', labels = {} } = pod.metadata;
     const addresses = addressesOf(pod).flatMap((text) => parseIp(text) ?? []);
     const facts: PodFacts = {

@@ -33,7 +33,7 @@ export interface ServerPod {
     /** The port on which the component actually listens. */
     readonly port: number;
     /** The well-known port that NetworkPolicies refer to instead, such as 53 for DNS. */
-    readonly known: number;
+    readonly policyPort: number;
   }[];
 }
 
@@ -45,7 +45,7 @@ export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] =>
  * pods.
  */
 export function ingressControllerAt(address: string): Pod {
-  const ports = ['http', 'https'].map((name) => ({ name, protocol: 'TCP', known: ingress.port(name) }));
+  const ports = ['http', 'https'].map((name) => ({ name, protocol: 'TCP', policyPort: ingress.port(name) }));
   return podOf(ingress, address, ports);
 }
 
@@ -61,7 +61,7 @@ function serversOf(component: ServerComponent, slices: readonly EndpointSlice[])
             {
               name,
               port,
-              known: component.port(name),
+              policyPort: component.port(name),
               protocol: protocol === 'UDP' ? 'UDP' : 'TCP',
             } as const,
           ],
@@ -75,12 +75,12 @@ function serversOf(component: ServerComponent, slices: readonly EndpointSlice[])
 function podOf(
   { name, labels }: ServerComponent,
   address: string,
-  ports: readonly { readonly name: string; readonly protocol: string; readonly known: number }[],
+  ports: readonly { readonly name: string; readonly protocol: string; readonly policyPort: number }[],
 ): Pod {
   const declared = ports.map((port) => ({
     name: port.name,
     protocol: port.protocol,
-    containerPort: port.known,
+    containerPort: port.policyPort,
   }));
   return {
     apiVersion: 'v1',

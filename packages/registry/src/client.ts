@@ -135,9 +135,9 @@ export class RegistryClient {
   ): Promise<HttpResponse> {
     const mirrorFailures: string[] = [];
     for (const host of this.#options.hosts.filter((candidate) => isEligible(candidate))) {
-      const known = this.#unreachable.get(host);
-      if (known !== undefined) {
-        mirrorFailures.push(known);
+      const earlierFailure = this.#unreachable.get(host);
+      if (earlierFailure !== undefined) {
+        mirrorFailures.push(earlierFailure);
         continue;
       }
       try {

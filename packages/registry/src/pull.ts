@@ -84,8 +84,8 @@ async function fetchImage(
 ): Promise<StoredImage> {
   const { store, world } = options;
   const { name, reference } = target;
-  const known = await store.find(name);
-  if (known?.source === 'registry' && (await isCurrent(store, client, reference, known))) return known;
+  const storedImage = await store.find(name);
+  if (storedImage?.source === 'registry' && (await isCurrent(store, client, reference, storedImage))) return storedImage;
   const top = await resolve(store, client, target);
   const index = await store.json<ImageIndex & { readonly schemaVersion?: number }>(top.digest);
   if (index.schemaVersion === 1)
@@ -117,11 +117,11 @@ async function isCurrent(
   store: ImageStore,
   client: RegistryClient,
   { digest, tag = 'latest' }: ImageReference,
-  known: StoredImage,
+  storedImage: StoredImage,
 ): Promise<boolean> {
   try {
-    if ((await client.digestOf(digest ?? tag)) !== (digest ?? known.digest)) return false;
-    const blobs = await blobsOf(store, known.name, known.manifest);
+    if ((await client.digestOf(digest ?? tag)) !== (digest ?? storedImage.digest)) return false;
+    const blobs = await blobsOf(store, storedImage.name, storedImage.manifest);
     return (await Promise.all(blobs.map((blob) => store.has(blob.digest)))).every((has) => has);
   } catch (error) {
     // Fall back to a full pull: some registries refuse HEAD, or the image's files may have been removed.

@@ -13,9 +13,9 @@ t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
   registry.instead = ({ url = '', headers }, response) => {
     if (url.startsWith('/token')) {
       t.match(url, 'service=here&scope=repository%3Aprivate%2Fapp%3Apull');
-      const isKnown = decodeBasicAuth(headers.authorization) === valid;
-      response.writeHead(isKnown || headers.authorization === undefined ? 200 : 401);
-      response.end(JSON.stringify({ access_token: isKnown ? 'good' : 'anonymous' }));
+      const isValidLogin = decodeBasicAuth(headers.authorization) === valid;
+      response.writeHead(isValidLogin || headers.authorization === undefined ? 200 : 401);
+      response.end(JSON.stringify({ access_token: isValidLogin ? 'good' : 'anonymous' }));
       return true;
     }
     if (headers.authorization === 'Bearer good') return false;

@@ -95,7 +95,7 @@ export function toWireError(error: StoreError, leader?: string): WireError {
 }
 
 export function fromWireError(error: WireError): StoreError {
-  const known = error.details.store;
+  const storeCode = error.details.store;
   const compactRevision = error.details.compactRevision;
   const options = {
     retryable: error.retryable,
@@ -103,7 +103,7 @@ export function fromWireError(error: WireError): StoreError {
     compactRevision: typeof compactRevision === 'number' ? compactRevision : undefined,
     cause: error,
   };
-  if (isStoreCode(known)) return new StoreError(known, error.message, options);
+  if (isStoreCode(storeCode)) return new StoreError(storeCode, error.message, options);
   return new StoreError(codeOf(error), error.message, options);
 }
 

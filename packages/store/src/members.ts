@@ -155,9 +155,9 @@ export class Members {
   #replace(addresses: readonly Address[]): void {
     if (addresses.length === 0) return;
     const [before, home] = [this.#members, this.#memberAt(this.#home)];
-    const known = ({ host, port }: Address) =>
+    const findExisting = ({ host, port }: Address) =>
       before.find(({ address }) => address.host === host && address.port === port);
-    this.#members = addresses.map((address) => known(address) ?? new Member(address, this.#dial));
+    this.#members = addresses.map((address) => findExisting(address) ?? new Member(address, this.#dial));
     for (const member of before) if (!this.#members.includes(member)) member.retire();
     const homeIndex = this.#members.indexOf(home);
     this.#home = homeIndex >= 0 ? homeIndex : this.#world.random.int(addresses.length);

@@ -119,8 +119,8 @@ export class ResumingWatch implements StoreWatch {
 const decoded = new WeakMap<Uint8Array, WatchResponse>();
 
 function decodeOnce(payload: Uint8Array): WatchResponse {
-  const known = decoded.get(payload);
-  if (known !== undefined) return known;
+  const cachedResponse = decoded.get(payload);
+  if (cachedResponse !== undefined) return cachedResponse;
   const response = decodeWatchResponse(payload);
   decoded.set(payload, response);
   return response;

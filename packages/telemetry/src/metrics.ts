@@ -214,7 +214,7 @@ class SeriesMap<T> {
   readonly #empty: () => T;
   readonly #byLabels = new Map<string, T>();
   /** Finds a known series without formatting its labels, which takes longer than most measured operations. */
-  #known = new LabelTrie<T>();
+  #trie = new LabelTrie<T>();
 
   constructor(name: string, labelNames: readonly string[], empty: () => T) {
     this.#name = name;
@@ -223,7 +223,7 @@ class SeriesMap<T> {
   }
 
   of(labels: Labels): T {
-    let level: LabelTrie<T> | undefined = this.#known;
+    let level: LabelTrie<T> | undefined = this.#trie;
     for (const name of this.#labelNames) {
       level = level.next.get(labels[name] ?? '');
       if (level === undefined) return this.#add(labels);
@@ -234,7 +234,7 @@ class SeriesMap<T> {
   #add(labels: Labels): T {
     const series = this.#find(labels);
     if (this.#byLabels.size >= seriesMax) return series;
-    let level = this.#known;
+    let level = this.#trie;
     for (const name of this.#labelNames) {
       const value = labels[name] ?? '';
       const next = level.next.get(value) ?? new LabelTrie<T>();
@@ -247,8 +247,8 @@ class SeriesMap<T> {
 
   #find(labels: Labels): T {
     const key = this.#labelNames.map((name) => `${name}="${escapeLabelValue(labels[name] ?? '')}"`).join(',');
-    const known = this.#byLabels.get(key);
-    if (known !== undefined) return known;
+    const existingSeries = this.#byLabels.get(key);
+    if (existingSeries !== undefined) return existingSeries;
     const full = this.#byLabels.size >= seriesMax;
     const retained = full ? this.#labelNames.map((name) => `${name}="other"`).join(',') : key;
     const series = this.#byLabels.get(retained) ?? this.#empty();
@@ -258,7 +258,7 @@ class SeriesMap<T> {
 
   clear(): void {
     this.#byLabels.clear();
-    this.#known = new LabelTrie();
+    this.#trie = new LabelTrie();
   }
 
   /** Returns all series, keyed by their formatted labels. */

@@ -299,8 +299,8 @@ function parseHeader(value: unknown, line: number): RecordingHeader {
     throw new RecordingError(line, `seed is a number, not ${formatValue(seed)}`);
   if (!isListOf(components, { name: 'string', kind: 'string' }))
     throw new RecordingError(line, 'components is a list of { name, kind }');
-  const known = components.map(({ name, kind }) => ({ name: String(name), kind: String(kind) }));
-  return { startedAtMs, source, components: known, ...(seed === undefined ? {} : { seed }) };
+  const parsedComponents = components.map(({ name, kind }) => ({ name: String(name), kind: String(kind) }));
+  return { startedAtMs, source, components: parsedComponents, ...(seed === undefined ? {} : { seed }) };
 }
 
 function parseEntry(value: unknown, line: number): RecordingEntry {

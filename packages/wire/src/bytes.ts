@@ -162,10 +162,10 @@ export class ByteReader {
     }
   }
 
-  /** Reads a byte of flags. Throws if a bit outside `known` is set. */
-  flags(known: number): number {
+  /** Reads a byte of flags. Throws if a bit outside `allowedBits` is set. */
+  flags(allowedBits: number): number {
     const bits = this.u8();
-    if ((bits & ~known) !== 0) throw this.error(`unknown flags: ${bits}`);
+    if ((bits & ~allowedBits) !== 0) throw this.error(`unknown flags: ${bits}`);
     return bits;
   }
 

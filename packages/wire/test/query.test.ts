@@ -93,8 +93,8 @@ t.test(
     await hosts.run(async () => {
       await serve('a', 5);
       const cut = { name: 'cut', client: hosts.dial(from, ['cut']) };
-      const known = await timed(queryComponent(world, cut, read, { isDown: async () => true }));
-      t.strictSame([known.result, known.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
+      const downQuery = await timed(queryComponent(world, cut, read, { isDown: async () => true }));
+      t.strictSame([downQuery.result, downQuery.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
       for (let attempt = 0; attempt < 8; attempt += 1) {
         const client = hosts.dial(from, ['cut', 'a'], { overlapsAttempts: true });
         t.strictSame(await queryComponent(world, { name: 'any', client }, read), { name: 'any', value: 'a' });

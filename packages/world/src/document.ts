@@ -9,9 +9,9 @@ import { messageOf } from './helpers.js';
 /** A newer version of kubelab wrote the document. It is intact and must not be changed. */
 export class NewerFormatError extends Error {
   override readonly name = 'NewerFormatError';
-  constructor(what: string, { foundFormat, known }: { readonly foundFormat: number; readonly known: number }) {
+  constructor(what: string, { foundFormat, supportedFormat }: { readonly foundFormat: number; readonly supportedFormat: number }) {
     super(
-      `${what} was written by a newer version of kubelab (format ${foundFormat}; this version reads up to format ${known}). ` +
+      `${what} was written by a newer version of kubelab (format ${foundFormat}; this version reads up to format ${supportedFormat}). ` +
         'Nothing is damaged: start the newer version with it',
     );
   }
@@ -44,7 +44,7 @@ export function decodeDocument(
   );
   if (typeof foundFormat !== 'number' || !Number.isSafeInteger(foundFormat) || foundFormat < 1)
     throw new DamagedDocumentError(`its format is ${JSON.stringify(foundFormat)}, which is not a positive integer`);
-  if (foundFormat > format) throw new NewerFormatError(what, { foundFormat, known: format });
+  if (foundFormat > format) throw new NewerFormatError(what, { foundFormat, supportedFormat: format });
   return fields;
 }
 

@@ -1,14 +1,14 @@
 import t from 'tap';
 import { decodeDocument, encodeDocument } from '../src/index.js';
 
-const known = 2;
-const read = (text: string) => decodeDocument('a.json', text, known);
+const supportedFormat = 2;
+const read = (text: string) => decodeDocument('a.json', text, supportedFormat);
 
 t.test('a document keeps its fields and its format; without a format it is format 1', async (t) => {
-  t.strictSame(JSON.parse(encodeDocument(known, { a: 1 })), { format: 2, a: 1 });
-  t.strictSame(read(encodeDocument(known, { a: [1] })), { a: [1] });
+  t.strictSame(JSON.parse(encodeDocument(supportedFormat, { a: 1 })), { format: 2, a: 1 });
+  t.strictSame(read(encodeDocument(supportedFormat, { a: [1] })), { a: [1] });
   t.strictSame(read('{"a":1}'), { a: 1 });
-  t.strictSame(decodeDocument('a.json', new TextEncoder().encode('\ufeff{"a":1}\r\n'), known), { a: 1 });
+  t.strictSame(decodeDocument('a.json', new TextEncoder().encode('\ufeff{"a":1}\r\n'), supportedFormat), { a: 1 });
 });
 
 t.test('a newer format and malformed content throw different errors', async (t) => {

@@ -227,14 +227,14 @@ async function subresourceCall(
   verb: string,
 ): Promise<ApiReply> {
   const { kind, subresource } = request;
-  const known = kind.subresources.find((candidate) => candidate.name === subresource);
-  if (known === undefined && kind.custom !== undefined) throw statusErrors.notFound(kind, request.name);
-  if (known === undefined) return notServed(request.world, request.call);
+  const subresourceInfo = kind.subresources.find((candidate) => candidate.name === subresource);
+  if (subresourceInfo === undefined && kind.custom !== undefined) throw statusErrors.notFound(kind, request.name);
+  if (subresourceInfo === undefined) return notServed(request.world, request.call);
   // The proxy subresource also forwards methods that map to no verb, such as OPTIONS.
-  if (!known.verbs.includes(verb) && subresource !== 'proxy')
+  if (!subresourceInfo.verbs.includes(verb) && subresource !== 'proxy')
     throw kind.custom === undefined ? methodNotAllowed() : statusErrors.methodNotAllowed(kind, verb);
   const options = connectOptions(request);
-  if (options !== undefined) await dependencies.apiObjects.connect(request.scope, request, known, options);
+  if (options !== undefined) await dependencies.apiObjects.connect(request.scope, request, subresourceInfo, options);
   switch (subresource) {
     case 'status':
     case 'finalize':

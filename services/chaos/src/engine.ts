@@ -173,8 +173,8 @@ export class ChaosEngine {
   async heal(id?: string): Promise<HealResponse> {
     const chosen = this.#store.unfinished.filter(({ record }) => id === undefined || record.id === id);
     if (id !== undefined && chosen.length === 0) {
-      const known = this.find(id);
-      if (known === undefined) throw new WireError('notFound', `there is no fault ${id}`);
+      const knownRecord = this.find(id);
+      if (knownRecord === undefined) throw new WireError('notFound', `there is no fault ${id}`);
       if (this.#store.needsSave) await this.#store.save();
       return { healed: [], notHealed: [] };
     }

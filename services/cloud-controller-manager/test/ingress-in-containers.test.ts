@@ -111,7 +111,7 @@ t.test('requests avoid the pods of an unresponsive node, unless there are no oth
       openProbe: (target) => ({ check: async () => target.name === 'node-1', close: () => {} }),
     },
   );
-  await new Promise<void>((resolve) => checks.whenKnown(resolve));
+  await new Promise<void>((resolve) => checks.whenHealthKnown(resolve));
   const podOn = (nodeName: string) => ({ host: '10.244.0.2', port: 80, nodeName });
   t.strictSame(checks.usable([podOn('node-1'), podOn('node-2')]), [podOn('node-1')]);
   t.strictSame(checks.usable([podOn('node-2')]), [podOn('node-2')]);

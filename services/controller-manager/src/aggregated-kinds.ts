@@ -128,7 +128,7 @@ class AggregatedKinds {
   #replace(discoveredKinds: readonly KindInfo[]): void {
     const before = this.kinds;
     // Reuse the KindInfo object of an unchanged kind, because shared informers are keyed by that object.
-    this.kinds = discoveredKinds.map((kind) => before.find((known) => deepEqual(known, kind)) ?? kind);
+    this.kinds = discoveredKinds.map((kind) => before.find((previousKind) => deepEqual(previousKind, kind)) ?? kind);
     for (const follower of this.#followers) {
       for (const kind of before.filter(isCollectable)) if (!this.kinds.includes(kind)) follower.went(kind);
       for (const kind of this.kinds.filter(isCollectable)) if (!before.includes(kind)) follower.came(kind);

@@ -60,21 +60,21 @@ export function findCustomKind(
  */
 export function followCustomKinds(context: ControllerContext, handlers: KindHandlers): void {
   aggregatedKinds(context).follow(handlers);
-  const known = new Map<string, KindInfo>();
+  const kindsByCrdName = new Map<string, KindInfo>();
   const removeKind = (name: string) => {
-    const kind = known.get(name);
+    const kind = kindsByCrdName.get(name);
     if (kind === undefined) return;
-    known.delete(name);
+    kindsByCrdName.delete(name);
     handlers.went(kind);
   };
   context.informer<CustomResourceDefinition>(crdKind).handle({
     changed: (definition) => {
       const { name } = definition.metadata;
       const kind = customKind(definition);
-      if (kind?.schema === known.get(name)?.schema) return;
+      if (kind?.schema === kindsByCrdName.get(name)?.schema) return;
       removeKind(name);
       if (kind === undefined) return;
-      known.set(name, kind);
+      kindsByCrdName.set(name, kind);
       handlers.came(kind);
     },
     deleted: ({ metadata }) => removeKind(metadata.name),

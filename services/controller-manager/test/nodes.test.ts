@@ -253,8 +253,8 @@ t.test('terminating pods of an out-of-service node are removed immediately; othe
   await cluster.delete(podKind, 'db-0');
   await cluster.advance(100_000);
   t.strictSame(await listPodNames(), ['db-0', 'stays'], 'the kubelet has not confirmed the deletion');
-  const known = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
-  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...known, outOfService] } });
+  const existingTaints = (await cluster.get<Node>(nodeKind, 'node-1')).spec?.taints ?? [];
+  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [...existingTaints, outOfService] } });
   await cluster.until('db-0 is gone', async () => !(await listPodNames()).includes('db-0'), 5_000);
   t.strictSame(await listPodNames(), ['stays']);
   await cluster.delete(nodeKind, 'node-1');

@@ -123,7 +123,7 @@ export const workload = { selector: { matchLabels: labels }, template: templateO
  * Returns the apiVersion, kind and metadata of an object in the namespace default. Its name is also its uid.
  */
 export function head(kind: string, name: string, more: Metadata = {}) {
-  const { group, namespaced } = kinds.find((known) => known.kind === kind) ?? {};
+  const { group, namespaced } = kinds.find((kindInfo) => kindInfo.kind === kind) ?? {};
   const namespace = namespaced ? 'default' : undefined;
   const metadata = {
     name,

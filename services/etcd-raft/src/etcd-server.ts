@@ -106,7 +106,7 @@ export interface EtcdServer {
  * be partitioned and serve stale data (etcd: WithRequireLeader).
  */
 export interface KnownLeader {
-  readonly known: boolean;
+  readonly isKnown: boolean;
   /**
    * Calls `onLost` once, when there has been no leader for three election timeouts, or immediately if that is
    * already so. Returns a function that cancels the call.

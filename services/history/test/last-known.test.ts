@@ -65,11 +65,11 @@ t.test('the last known objects combine the last list with the changes recorded a
     run(history.queryHistory<LastKnownObjects<KubeObject>>('objects', { ...pods, namespace: 'shop' }));
   const versions = ({ items }: LastKnownObjects<KubeObject>) =>
     items.map(({ metadata }) => `${metadata.name} ${metadata.resourceVersion}`);
-  const known = await list();
-  t.strictSame(versions(known), ['edited 13', 'new 14', 'old 5']);
-  t.equal(known.isComplete, true);
-  t.notMatch(JSON.stringify(known), 'Zebra4', 'snapshots have no credentials');
-  t.ok(Math.abs(killedMs - (known.asOfMs ?? 0)) < 3_000, 'the age counts from the loss of the apiserver');
+  const lastKnownPods = await list();
+  t.strictSame(versions(lastKnownPods), ['edited 13', 'new 14', 'old 5']);
+  t.equal(lastKnownPods.isComplete, true);
+  t.notMatch(JSON.stringify(lastKnownPods), 'Zebra4', 'snapshots have no credentials');
+  t.ok(Math.abs(killedMs - (lastKnownPods.asOfMs ?? 0)) < 3_000, 'the age counts from the loss of the apiserver');
   await t.rejects(run(history.queryHistory('objects', pods, tlsOf('ann'))), { code: 'unavailable' });
 
   await run(running.stop());

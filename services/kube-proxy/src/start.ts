@@ -92,23 +92,23 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const sync = async () => {
     pending = undefined;
     // Wait for the informers, because incomplete data would remove listeners that are still needed.
-    if (stopped || !feed.synced || !policies.known) return;
-    const known = { ...feed.current(), nodeName: config.nodeName };
+    if (stopped || !feed.synced || !policies.isSynced) return;
+    const serviceState = { ...feed.current(), nodeName: config.nodeName };
     const node = nodes.get(config.nodeName);
-    const others = otherNodesInput(known, config, () => allNodes.list());
+    const others = otherNodesInput(serviceState, config, () => allNodes.list());
     const desired = desiredListeners({
-      ...known,
+      ...serviceState,
       ...localNodeInput(node, config),
       ...others,
       nodePortHosts: hosts.tcp,
       udpNodePortHosts: hosts.udp,
     });
-    const missing = await addresses.sync(addressesToAssign(desired, known, config), plane.hostsInUse?.());
+    const missing = await addresses.sync(addressesToAssign(desired, serviceState, config), plane.hostsInUse?.());
     if (stopped) return;
     const hostPorts = pods.listeners();
     const listeners = [...hostPorts, ...desired.filter(({ host }) => !missing.has(host))];
-    const applyKernelRules = rules && (() => rules.apply({ ...known, ...others }, { node, hostPorts }));
-    plane.apply(rules?.remaining(listeners) ?? listeners, healthChecks(known), applyKernelRules);
+    const applyKernelRules = rules && (() => rules.apply({ ...serviceState, ...others }, { node, hostPorts }));
+    plane.apply(rules?.remaining(listeners) ?? listeners, healthChecks(serviceState), applyKernelRules);
     // The retry has its own timer, so that it does not delay other changes.
     retry?.cancel();
     if (missing.size > 0) retry = world.timers.setTimeout(scheduleSync, addressRetryMs);

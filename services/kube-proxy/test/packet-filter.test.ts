@@ -62,7 +62,7 @@ function filterWith(policies: NetworkPolicy[], localNode: Node, exitCodes: numbe
     nodeName: 'node-1',
     nodes: { get: () => localNode, handle: () => undefined },
     policies: {
-      known: true,
+      synced: true,
       nodes: () => [localNode],
       onChange: () => undefined,
       current: () =>

@@ -73,7 +73,7 @@ export class ApiActions implements SchedulerActions {
       const status = conditionPatch(pod.status?.conditions, condition, this.#world.clock.nowMs());
       const patch = { metadata: { uid }, status };
       const isMarked = pod.status?.conditions?.some(
-        (known) => known.reason === condition.reason && known.status === 'True',
+        (existingCondition) => existingCondition.reason === condition.reason && existingCondition.status === 'True',
       );
       if (!isMarked) await pods.patch({ namespace, name, subresource: 'status' }, 'strategic', patch);
       await pods.delete({ namespace, name }, { preconditions: { uid } });
@@ -105,9 +105,9 @@ export class ApiActions implements SchedulerActions {
     let claim = cached;
     for (let conflicts = 0; ; conflicts += 1) {
       try {
-        const { finalizers: known = [] } = claim.metadata;
-        if (allocation !== undefined && !known.includes(allocatedClaimFinalizer)) {
-          const finalizers = [...known, allocatedClaimFinalizer];
+        const { finalizers: existingFinalizers = [] } = claim.metadata;
+        if (allocation !== undefined && !existingFinalizers.includes(allocatedClaimFinalizer)) {
+          const finalizers = [...existingFinalizers, allocatedClaimFinalizer];
           claim = await claims.update({ ...claim, metadata: { ...claim.metadata, finalizers } });
         }
         return await claims.updateStatus(

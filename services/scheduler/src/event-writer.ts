@@ -83,11 +83,11 @@ export class EventWriter {
     const nowMs = this.#dependencies.world.clock.nowMs();
     const mayRepeat = input.reason === 'FailedScheduling';
     const key = `${pod.metadata.uid}/${pod.metadata.resourceVersion}`;
-    const known = mayRepeat ? this.#repeatable.get(key) : undefined;
-    if (known !== undefined) {
-      known.count += 1;
-      known.lastMs = nowMs;
-      if (known.count === 2) this.#enqueue(known);
+    const series = mayRepeat ? this.#repeatable.get(key) : undefined;
+    if (series !== undefined) {
+      series.count += 1;
+      series.lastMs = nowMs;
+      if (series.count === 2) this.#enqueue(series);
       return;
     }
     const event = this.#buildEvent(pod, input, nowMs);
@@ -120,10 +120,10 @@ export class EventWriter {
 
   #flushSeries(): void {
     const nowMs = this.#dependencies.world.clock.nowMs();
-    for (const [key, known] of this.#repeatable) {
-      const isFinished = nowMs - known.lastMs > seriesIdleMs;
+    for (const [key, series] of this.#repeatable) {
+      const isFinished = nowMs - series.lastMs > seriesIdleMs;
       if (isFinished) this.#repeatable.delete(key);
-      if (known.count > 2 && (isFinished || nowMs - known.writtenMs >= refreshMs)) this.#enqueue(known);
+      if (series.count > 2 && (isFinished || nowMs - series.writtenMs >= refreshMs)) this.#enqueue(series);
     }
   }
 

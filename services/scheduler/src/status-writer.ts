@@ -32,9 +32,9 @@ export class StatusWriter {
 
   mark(pod: Pod, mark: SchedulingFailure): void {
     const message = truncateMessage(mark.message);
-    const known = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
+    const currentCondition = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
     const nominated = mark.nominatedNode ?? pod.status?.nominatedNodeName ?? '';
-    const isSame = known?.status === 'False' && known.reason === mark.reason && known.message === message;
+    const isSame = currentCondition?.status === 'False' && currentCondition.reason === mark.reason && currentCondition.message === message;
     const isChanging = this.#waiting.has(keyOf(pod)) || this.#inFlight.has(keyOf(pod));
     // The cached pod may not show the nomination of a binding that has just failed.
     const clearsNomination = mark.reason === 'SchedulerError' && mark.nominatedNode === '';

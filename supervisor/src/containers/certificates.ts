@@ -82,7 +82,7 @@ export async function renewContainerCertificate(
   cluster: ClusterOptions,
   { name, net }: { readonly name: string; readonly net: string },
 ): Promise<void> {
-  const request = certificatesInCompose(cluster, net).find((known) => known.name === name);
+  const request = certificatesInCompose(cluster, net).find((candidate) => candidate.name === name);
   if (request === undefined) throw new Error(`${name} has no certificate`);
   const { reissueCertificate } = await import('@kubelab/pki');
   await reissueCertificate(world, clusterPaths(cluster.dataDirectory).pki, request);

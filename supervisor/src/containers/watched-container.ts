@@ -173,7 +173,7 @@ export class WatchedContainers {
     const before = this.#all;
     this.#all = specs.map((spec) => this.named(spec.name) ?? this.#watch(spec));
     await Promise.all(
-      before.filter((known) => !this.#all.includes(known)).map(({ client }) => client.close()),
+      before.filter((container) => !this.#all.includes(container)).map(({ client }) => client.close()),
     );
   }
 

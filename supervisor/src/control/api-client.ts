@@ -15,10 +15,10 @@ export function connectApi(context: WireContext, { cluster, tls }: KnownCluster)
 /** Runs `work` with a client of the cluster's API, and closes the connection afterwards. */
 export async function withApiClient<T>(
   context: WireContext,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
-  const transport = connectApi(context, known);
+  const transport = connectApi(context, knownCluster);
   try {
     return await work(new Client(transport));
   } finally {

@@ -21,8 +21,8 @@ export function createProber(
 ): Prober {
   const clients = new Map<string, WireClient>();
   const clientFor = (spec: ComponentSpec): WireClient => {
-    const known = clients.get(spec.name);
-    if (known !== undefined) return known;
+    const existingClient = clients.get(spec.name);
+    if (existingClient !== undefined) return existingClient;
     const client = dialWire(context, { addresses: [spec.listen], tls, to: spec.name });
     clients.set(spec.name, client);
     return client;

@@ -40,9 +40,9 @@ const urlOf = ({ listen }: MemberAddress) => `https://${addressText(listen)}`;
 export function connectMembers(
   context: WireContext,
   tls: TlsMaterial,
-  known: readonly MemberAddress[],
+  addresses: readonly MemberAddress[],
 ): StoreMembers {
-  const links = known.map((member) => {
+  const links = addresses.map((member) => {
     const client = dialWire(context, { addresses: [member.listen], tls, to: member.name });
     const call = async (method: string, head: object, deadlineMs: number) =>
       (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head;

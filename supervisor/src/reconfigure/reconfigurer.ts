@@ -75,10 +75,10 @@ export class Reconfigurer implements Reconfiguration {
   }
 
   progress(name: string): ChangeProgress {
-    const known = this.#progress.get(name);
+    const lastProgress = this.#progress.get(name);
     const done = this.#phaseOf(name) === undefined;
     // If the recorded progress is done but the instance has a phase, the record belongs to an earlier change.
-    return known === undefined || (known.done && !done) ? { name, steps: [], done } : known;
+    return lastProgress === undefined || (lastProgress.done && !done) ? { name, steps: [], done } : lastProgress;
   }
 
   describe(status: ClusterStatus): ClusterStatus {

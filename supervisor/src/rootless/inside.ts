@@ -24,9 +24,9 @@ export async function runInside(host: SupervisorHost, dataDirectory: string): Pr
   if (channel === undefined)
     throw new UsageError("this command is internal; only 'kubelab up --runtime namespace' starts it", 2);
   const { world } = host;
-  const known = await loadKnownCluster(world, dataDirectory);
-  if (known === undefined) throw new UsageError(`there is no cluster in ${dataDirectory}`);
-  const { cluster: stored, tls } = known;
+  const knownCluster = await loadKnownCluster(world, dataDirectory);
+  if (knownCluster === undefined) throw new UsageError(`there is no cluster in ${dataDirectory}`);
+  const { cluster: stored, tls } = knownCluster;
   const cluster = {
     ...stored,
     egressSocket: egressSocketOf(dataDirectory),

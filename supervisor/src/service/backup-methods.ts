@@ -55,7 +55,7 @@ export function restoreMethods(tracer: Tracer, cluster: SupervisedCluster): Reco
     [restoreMethod]: async ({ head }, { peer }) => {
       requireAdministrator(peer);
       const { id, text, action: requested, names, wholeNode, settles } = propertiesOf(head);
-      const action = actions.find((known) => known === requested);
+      const action = actions.find((candidate) => candidate === requested);
       if (action === undefined || typeof id !== 'string' || typeof text !== 'string' || !Array.isArray(names))
         throw new WireError(
           'invalidArgument',

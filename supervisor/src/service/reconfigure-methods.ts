@@ -24,9 +24,9 @@ export function reconfigureMethods(reconfigurer: Reconfiguration): NonNullable<W
 
 function parseChange(head: unknown): Change {
   const { action, kind, name, own, force } = isRecord(head) ? head : {};
-  const known = findScalableKind(String(kind))?.kind ?? optionalKinds.find((optional) => optional === kind);
-  if (action === 'add' && known !== undefined)
-    return { action, kind: known, own: parseInstanceSettings(own) };
+  const validKind = findScalableKind(String(kind))?.kind ?? optionalKinds.find((optional) => optional === kind);
+  if (action === 'add' && validKind !== undefined)
+    return { action, kind: validKind, own: parseInstanceSettings(own) };
   if (action === 'remove' && typeof name === 'string') return { action, name, force: force === true };
   if (action === 'replace' && typeof name === 'string') return { action, name };
   throw new WireError(

@@ -92,7 +92,7 @@ function parseControlRequest(head: unknown): { name: string; action: ControlActi
   if (!isRecord(head) || typeof head.name !== 'string') {
     throw new WireError('invalidArgument', 'a component name is needed');
   }
-  const action = controlActions.find((known) => known === head.action);
+  const action = controlActions.find((candidate) => candidate === head.action);
   if (action === undefined) {
     throw new WireError('invalidArgument', `action must be one of ${controlActions.join(', ')}`);
   }
@@ -114,12 +114,12 @@ async function affectedInstances(
   if (targets.length === 0 && isRole)
     throw new WireError('unavailable', `there is no ${name} right now; try again`, { retryable: true });
   if (targets.length === 0) {
-    const known = [
+    const validNames = [
       ...all.map((spec) => spec.name),
       'leader',
       ...electedKinds.map((kind) => `active ${kind}`),
     ];
-    throw new WireError('notFound', `unknown component '${name}'; choose from: ${known.join(', ')}`);
+    throw new WireError('notFound', `unknown component '${name}'; choose from: ${validNames.join(', ')}`);
   }
   if (!wholeNode) return targets;
   return targets.flatMap((target) => {

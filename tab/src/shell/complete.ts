@@ -87,7 +87,7 @@ async function kubectlCandidates(
   if (typed.startsWith('--image=')) return imageNames().map((name) => `--image=${name}`);
   const words = args.filter((word, at) => !word.startsWith('-') && !flagsWithValue.test(args[at - 1] ?? ''));
   const typedWords = words.map((word) => `${word} `).join('');
-  const verb = verbs.findLast((known) => typedWords.startsWith(`${titleOf(known)} `));
+  const verb = verbs.findLast((candidate) => typedWords.startsWith(`${titleOf(candidate)} `));
   if (typed.startsWith('-'))
     return [...(verb?.flags ?? []), ...commonFlags].flatMap((flag) => /--[\w-]+/.exec(flag) ?? []);
   const next = verbs

@@ -23,9 +23,9 @@ export async function kubectl(
   dataDirectory: string,
   args: readonly string[],
 ): Promise<number> {
-  const known = await requireCluster(host.world, dataDirectory);
-  const code = await runKubectl(host, known, args);
-  if (code !== 0 && known.cluster.containers === true) await explainEndpointDown(host, known);
+  const knownCluster = await requireCluster(host.world, dataDirectory);
+  const code = await runKubectl(host, knownCluster, args);
+  if (code !== 0 && knownCluster.cluster.containers === true) await explainEndpointDown(host, knownCluster);
   return code;
 }
 
@@ -35,11 +35,11 @@ const endpointInstance = { name: 'endpoint-0', index: 0, description: descriptio
  * In Compose, kubectl reaches the apiservers through the load balancer endpoint-0. If that container is down,
  * prints the Docker command that brings it back.
  */
-async function explainEndpointDown(host: CommandHost, known: KnownCluster): Promise<void> {
-  const address = reachableAddress(known.cluster, endpointInstance, 'wire');
-  if ((await connectFailure(host.world, address, known.tls)) === undefined) return;
+async function explainEndpointDown(host: CommandHost, knownCluster: KnownCluster): Promise<void> {
+  const address = reachableAddress(knownCluster.cluster, endpointInstance, 'wire');
+  if ((await connectFailure(host.world, address, knownCluster.tls)) === undefined) return;
   const { dockerRemedies } = await import('../../features/compose/docker-remedy.js');
-  for (const line of await dockerRemedies(host, known, ({ kind }) => kind === 'endpoint'))
+  for (const line of await dockerRemedies(host, knownCluster, ({ kind }) => kind === 'endpoint'))
     host.terminal.progress(line);
 }
 

@@ -39,14 +39,14 @@ export async function backup(
     { of: await requireCluster(world, dataDirectory), command: 'backup' },
     async ({ lost }) => {
       // Reads the cluster again, because the previous lock holder may have changed the topology.
-      const known = await requireCluster(world, dataDirectory);
-      await requireRunning(world, known);
-      const calls = new ComponentCaller(host.wireContext('kubelab'), known);
+      const knownCluster = await requireCluster(world, dataDirectory);
+      await requireRunning(world, knownCluster);
+      const calls = new ComponentCaller(host.wireContext('kubelab'), knownCluster);
       const isComplete = await interruptible((interrupted) => {
         // On Ctrl-C or loss of the lock, closes the connections. The pending call then fails, and the
         // unfinished file is removed.
         for (const signal of [interrupted, lost]) signal?.addEventListener('abort', () => void calls.close());
-        return save({ host, known, calls }, { path, file }, options).catch((error: unknown) => {
+        return save({ host, knownCluster, calls }, { path, file }, options).catch((error: unknown) => {
           lost?.throwIfAborted();
           throw interrupted.aborted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
         });
@@ -65,15 +65,15 @@ async function save(
   { path, file }: { readonly path: string; readonly file: string },
   options: BackupOptions,
 ): Promise<boolean> {
-  const { host, known, calls } = source;
+  const { host, knownCluster, calls } = source;
   const { world, terminal } = host;
   const { member, revision, ...snapshot } = await openSnapshot(source, options.member);
   const all = await listVolumes(source, { member, revision });
   const volumesToSave = options.volumes ? all : [];
   const saver = new VolumeSaver({
-    nodes: namesIn(known.cluster, 'kubelet'),
+    nodes: namesIn(knownCluster.cluster, 'kubelet'),
     respondingNodes: volumesToSave.length === 0 ? [] : await respondingNodes(source),
-    isFolderShared: known.cluster.containers !== true,
+    isFolderShared: knownCluster.cluster.containers !== true,
     read: (node, head) => calls.download(node, volumeMethods.read, head),
     present: () => listVolumes(source, { member: options.member, revision: 0 }),
   });

@@ -23,13 +23,13 @@ import type { CommandHost } from '../../host/command-host.js';
  * cluster's folder and its certificates. A later call replaces the certificates that are missing or wrong.
  */
 export async function certificates(host: CommandHost, directory: string, port?: number): Promise<void> {
-  const known = await readByHandCluster(host, directory);
-  if (known !== undefined && port !== undefined && port !== known.port)
+  const existingCluster = await readByHandCluster(host, directory);
+  if (existingCluster !== undefined && port !== undefined && port !== existingCluster.port)
     throw new UsageError(
-      `this cluster already uses port ${known.port}, which determines its addresses; run 'kubelab down --wipe' to start over`,
+      `this cluster already uses port ${existingCluster.port}, which determines its addresses; run 'kubelab down --wipe' to start over`,
     );
   const cluster =
-    known ?? (await create(host, emptyCluster(port ?? (await portForNewCluster(host)), directory)));
+    existingCluster ?? (await create(host, emptyCluster(port ?? (await portForNewCluster(host)), directory)));
   const { pki } = clusterPaths(directory);
   const requests = certificatesOf(completeCluster(cluster));
   await ensurePki(host.world, pki, requests).catch((error: Error) => {

@@ -41,7 +41,7 @@ export async function addLearner(host: CommandHost, directory: string, name: str
   const added = components(withJoiningMember(before)).filter((spec) => spec.name === name);
   await changeMembers(host, before, async (members) => {
     // A member that is not in cluster.json yet is listed by its URL instead of its name.
-    const present = (await members.list()).map((known) => known.name);
+    const present = (await members.list()).map((listedMember) => listedMember.name);
     for (const spec of added)
       if (!present.includes(name) && !present.includes(`https://${addressText(spec.listen)}`))
         await members.addLearner(spec);
@@ -63,8 +63,8 @@ export async function promote(host: CommandHost, directory: string, name: string
   if (facts.pid === undefined)
     throw new UsageError(`${name} is not running, so it cannot catch up: '${startCommand(name)}'`);
   const all = await changeMembers(host, cluster, async (members) => {
-    for (const known of await members.list())
-      if (known.name === name && known.isLearner) await members.promote(known.id);
+    for (const listedMember of await members.list())
+      if (listedMember.name === name && listedMember.isLearner) await members.promote(listedMember.id);
     return members.list();
   });
   await changeCluster(host, directory, (latest) => withPhase(latest, name, undefined));
@@ -87,11 +87,11 @@ async function changeMembers<T>(
   change: (members: StoreMembers) => Promise<T>,
 ): Promise<T> {
   const { clock, timers } = host.world;
-  const known = components(cluster).filter(({ kind }) => kind === 'etcd-raft');
+  const memberSpecs = components(cluster).filter(({ kind }) => kind === 'etcd-raft');
   const untilMs = clock.monotonicMs() + retryTimeoutMs;
   for (; ; await timers.sleep(retryMs)) {
     // A new client for each attempt, because the leader may have changed.
-    const members = connectMembers(host.wireContext('kubelab'), await loadAdminTls(host, cluster), known);
+    const members = connectMembers(host.wireContext('kubelab'), await loadAdminTls(host, cluster), memberSpecs);
     try {
       return await change(members);
     } catch (error) {

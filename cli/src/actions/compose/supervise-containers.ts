@@ -55,8 +55,8 @@ export async function superviseContainers(
 ): Promise<void> {
   const { world, terminal } = host;
   const sinceMs = world.clock.nowMs();
-  const known = await requireCluster(world, dataDirectory);
-  const { cluster, tls } = known;
+  const knownCluster = await requireCluster(world, dataDirectory);
+  const { cluster, tls } = knownCluster;
   const context = host.wireContext('supervisor');
   const mounted = await world.disk.list(identities);
   let reconfigurer: Reconfigurer | undefined;
@@ -101,7 +101,7 @@ export async function superviseContainers(
   terminal.print('kubelab is starting; a dashboard link will follow');
   if ((await Promise.race([interrupted, supervisor.untilReady()])) !== 'interrupted') {
     slowStartTimer.cancel();
-    await printComposeWelcome(host, known, world.clock.nowMs() - (await startTimeMs(host, known, sinceMs)));
+    await printComposeWelcome(host, knownCluster, world.clock.nowMs() - (await startTimeMs(host, knownCluster, sinceMs)));
     const directory = host.env.KUBELAB_HEALTH_DIRECTORY;
     const { log } = context.telemetry;
     if (directory !== undefined)
@@ -166,7 +166,7 @@ function waitingLines({ components: all }: ClusterStatus): string[] {
   ];
 }
 
-function printComposeWelcome(host: CommandHost, known: KnownCluster, tookMs: number): Promise<void> {
+function printComposeWelcome(host: CommandHost, knownCluster: KnownCluster, tookMs: number): Promise<void> {
   const kubelab = './kubelab';
   const attempts: SuggestedCommand[] = [
     [
@@ -181,9 +181,9 @@ function printComposeWelcome(host: CommandHost, known: KnownCluster, tookMs: num
     ],
     [`${kubelab} dashboard`, 'print a new link (valid for five minutes)'],
   ];
-  return printWelcome(host.terminal, known, {
+  return printWelcome(host.terminal, knownCluster, {
     tookMs,
-    access: `export KUBECONFIG=${shellPathOnHost(host, known.cluster, 'kubeconfig')}`,
+    access: `export KUBECONFIG=${shellPathOnHost(host, knownCluster.cluster, 'kubeconfig')}`,
     attempts,
     ending:
       "Run these in the checkout (on Windows: .\\kubelab). 'docker compose stop' stops the cluster and keeps its state.",

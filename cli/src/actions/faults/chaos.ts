@@ -33,7 +33,7 @@ export async function chaosInject(
       origin: 'command',
     });
     const { faults } = await callChaos<{ faults: FaultRecord[] }>(client, chaosMethods.list, {});
-    const record = faults.find((known) => known.id === id);
+    const record = faults.find((candidate) => candidate.id === id);
     if (record === undefined) throw new UsageError(`chaos-0 no longer has a record of ${id}`);
     if (options.output === 'json') {
       host.terminal.print(JSON.stringify(record, null, 2));

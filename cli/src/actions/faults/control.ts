@@ -56,15 +56,15 @@ export async function control(
   { wait = false, names, ...action }: ControlOptions,
 ): Promise<void> {
   const request = { ...action, name: names.join(' and ') };
-  const known = await clusterOf(host, dataDirectory);
-  const client = connectSupervisor(host.wireContext('kubelab'), known.cluster, known.tls);
+  const knownCluster = await clusterOf(host, dataDirectory);
+  const client = connectSupervisor(host.wireContext('kubelab'), knownCluster.cluster, knownCluster.tls);
   try {
     const report =
       request.action === 'kill' && wait && names.length === 1
         ? await withWaitNotice(
             host,
             "the cluster's current state",
-            prepareKillReport(host, dataDirectory, known, client, request),
+            prepareKillReport(host, dataDirectory, knownCluster, client, request),
           )
         : undefined;
     const subject = request.wholeNode ? `${request.name}, its kube-proxy and its pods` : request.name;
@@ -155,7 +155,7 @@ export function undoHint(
 async function prepareKillReport(
   host: CommandHost,
   dataDirectory: string,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   client: SupervisorClient,
   request: ControlRequest,
 ): Promise<{ readonly request: ControlRequest; readonly lines: () => Promise<string[]> } | undefined> {
@@ -165,7 +165,7 @@ async function prepareKillReport(
   const victim = more.length === 0 ? all.find((target) => target.name === name) : undefined;
   if (victim === undefined || victim.pid === null) return undefined;
   // The leader may change in the meantime, so the request names the instance.
-  const lines = await prepareReport(host, dataDirectory, { known, supervisor: client }, victim);
+  const lines = await prepareReport(host, dataDirectory, { known: knownCluster, supervisor: client }, victim);
   return { request: { ...request, name: victim.name }, lines };
 }
 

@@ -38,11 +38,11 @@ export async function joinCommand(
   options: JoinOptions,
 ): Promise<void> {
   const { world, terminal } = host;
-  const known = await requireCluster(world, dataDirectory);
-  const { cluster, tls } = known;
+  const knownCluster = await requireCluster(world, dataDirectory);
+  const { cluster, tls } = knownCluster;
   const processNetwork = cluster.containers === true ? undefined : joinNetworkOfProcesses(host, cluster);
-  await requireRunning(world, known);
-  return withApiClient(host.wireContext('kubelab'), known, async (client) => {
+  await requireRunning(world, knownCluster);
+  return withApiClient(host.wireContext('kubelab'), knownCluster, async (client) => {
     const joinNetwork = processNetwork ?? (await joinNetworkOfContainers(client, cluster));
     const token = newToken(world, options.ttl);
     await prepare(client, joinNetwork, tls.caPem, cluster);

@@ -16,16 +16,16 @@ export async function status(
   output: 'table' | 'json',
 ): Promise<number> {
   const { terminal } = host;
-  const known = await clusterOf(host, dataDirectory);
-  const pending = clusterStatus(host, known);
-  const [reported, empty] = await Promise.all([pending, probeApi(host, known, pending)]);
+  const knownCluster = await clusterOf(host, dataDirectory);
+  const pending = clusterStatus(host, knownCluster);
+  const [reported, empty] = await Promise.all([pending, probeApi(host, knownCluster, pending)]);
   const { health, text } = healthOf(reported, empty !== undefined);
   if (output === 'json') {
     terminal.print(JSON.stringify({ ...reported, health, servicesWithoutEndpoints: empty }, null, 2));
   } else {
     for (const line of statusTable(terminal, reported.components)) terminal.print(line);
     terminal.print('');
-    const unfinished = (await hasPendingWork(host.world, known.cluster)) ? [unfinishedChange] : [];
+    const unfinished = (await hasPendingWork(host.world, knownCluster.cluster)) ? [unfinishedChange] : [];
     for (const line of new Set([...remediesOf(reported.components), ...unfinished]))
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));
     for (const line of [...emptyServiceLines(empty ?? []), `${reported.api} ${text}`])

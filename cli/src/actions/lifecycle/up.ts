@@ -138,8 +138,8 @@ async function prepare(
   });
   // Check before writing the kubeconfig, which a docker compose cluster on these ports would still need.
   await requireFreePorts(cluster, async () => (await runningInCompose(world, dataDirectory)) !== undefined);
-  const known = prepared ? await loadOperatorTls(world, dataDirectory) : undefined;
-  const tls = known ?? (await preparePki(world, cluster));
+  const existingTls = prepared ? await loadOperatorTls(world, dataDirectory) : undefined;
+  const tls = existingTls ?? (await preparePki(world, cluster));
   // Takes the command lock, because a `kubelab restore` can outlive a killed supervisor and still be writing
   // to the etcd data directories.
   if (!prepared)
@@ -270,10 +270,10 @@ async function mergeOrWarn(host: CommandHost, cluster: ClusterOptions) {
 
 async function printUpWelcome(
   host: CommandHost,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   options: UpOptions & { readonly tookMs: number; readonly detached: boolean },
 ): Promise<void> {
-  const { cluster } = known;
+  const { cluster } = knownCluster;
   const merged = options.mergeKubeconfig ? await mergeOrWarn(host, cluster) : undefined;
   const access =
     merged === undefined
@@ -296,7 +296,7 @@ async function printUpWelcome(
   const ending = options.detached
     ? `The cluster is running in the background. Check it with '${kubelab} status', stop it with '${kubelab} down'.`
     : 'Ctrl-C stops the cluster and keeps its state.';
-  await printWelcome(host.terminal, known, { tookMs: options.tookMs, access, attempts, ending });
+  await printWelcome(host.terminal, knownCluster, { tookMs: options.tookMs, access, attempts, ending });
   if (options.unavailable.length > 0)
     host.terminal.progress(
       `note: not available here: ${options.unavailable.join(', ')}. Run '${kubelab} doctor' for details.`,

@@ -27,19 +27,19 @@ export const hasDashboard = (cluster: ClusterOptions): boolean =>
 /** Prints the version, sign-in link and next commands of a cluster that has become ready. */
 export async function printWelcome(
   terminal: Terminal,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   { tookMs, access, attempts, ending }: Welcome,
 ): Promise<void> {
   const bold = (text: string) => styled(terminal, 'bold', text);
   const width = Math.max(...attempts.map(([command]) => command.length));
-  const { minor, isStrict } = known.cluster.kubernetesVersion ?? oldestVersion;
+  const { minor, isStrict } = knownCluster.cluster.kubernetesVersion ?? oldestVersion;
   const lines = [
     '',
-    `kubelab is ready at ${bold(apiUrl(known.cluster))} after ${(tookMs / 1000).toFixed(1)} s`,
+    `kubelab is ready at ${bold(apiUrl(knownCluster.cluster))} after ${(tookMs / 1000).toFixed(1)} s`,
     `Kubernetes 1.${minor}, with ${isStrict ? 'strict' : 'lenient'} validation`,
     '',
     `  ${bold(access)}`,
-    ...(hasDashboard(known.cluster) ? [`  ${await linkOrErrorText(known)}`] : []),
+    ...(hasDashboard(knownCluster.cluster) ? [`  ${await linkOrErrorText(knownCluster)}`] : []),
     '',
     'Try:',
     ...attempts.map(([command, about]) => `  ${command.padEnd(width)}  # ${about}`),
@@ -53,9 +53,9 @@ export async function printWelcome(
  * Returns the dashboard's sign-in link. If that fails, returns the error message instead, so that startup
  * still succeeds.
  */
-async function linkOrErrorText(known: KnownCluster): Promise<string> {
+async function linkOrErrorText(knownCluster: KnownCluster): Promise<string> {
   try {
-    return `${await dashboardLink(known)}   (dashboard; one-time sign-in link)`;
+    return `${await dashboardLink(knownCluster)}   (dashboard; one-time sign-in link)`;
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     return error.message;

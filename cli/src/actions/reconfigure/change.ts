@@ -22,8 +22,8 @@ export function changeCluster(
   { wait, words }: { readonly wait: boolean; readonly words: readonly string[] },
 ): Promise<number> {
   return withChangeSession(host, dataDirectory, words, async (session) => {
-    const { known, client, docker } = session;
-    if (change.action === 'add') await checkAddition(known, change);
+    const { knownCluster, client, docker } = session;
+    if (change.action === 'add') await checkAddition(knownCluster, change);
     const request = () => client.reshape(change);
     const names = await (docker?.noting(request) ?? request());
     const state: ChangeState = { action: change.action, names, stage: wait ? 'follow' : 'leave' };
@@ -39,13 +39,13 @@ export function changeCluster(
  */
 export function finishChanges(host: CommandHost, dataDirectory: string): Promise<number> {
   return withChangeSession(host, dataDirectory, ['finish'], async (session) => {
-    const { known, docker } = session;
+    const { knownCluster, docker } = session;
     const resumed = parseChangeState(host.env.KUBELAB_RESUME);
     if (docker !== undefined && resumed !== undefined) {
       await docker.resumed();
       return complete(session, resumed);
     }
-    const names = Object.entries(known.cluster.own ?? {}).flatMap(([name, { phase }]) =>
+    const names = Object.entries(knownCluster.cluster.own ?? {}).flatMap(([name, { phase }]) =>
       phase ? [name] : [],
     );
     const state: ChangeState = { action: 'finish', names, stage: 'follow' };

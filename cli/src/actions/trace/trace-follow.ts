@@ -22,7 +22,7 @@ const clusterStoppedAfterMs = 5_000;
 
 interface FollowOptions {
   readonly context: WireContext;
-  readonly known: KnownCluster;
+  readonly knownCluster: KnownCluster;
   readonly filter: TraceFilter;
   readonly merger: TraceMerger;
   readonly stop: AbortController;
@@ -34,7 +34,7 @@ interface FollowOptions {
  */
 export async function followMessages(
   host: CommandHost,
-  { context, known, filter, merger, stop }: FollowOptions,
+  { context, knownCluster, filter, merger, stop }: FollowOptions,
 ): Promise<void> {
   const { clock, timers } = host.world;
   const { terminal } = host;
@@ -42,9 +42,9 @@ export async function followMessages(
   setMaxListeners(0, stop.signal);
   host.onInterrupt(async () => stop.abort());
   if (hidesRoutine(filter)) terminal.progress(`${routineDescription} are hidden; --all shows them`);
-  const targets = components(known.cluster).map(({ name, listen }) => ({
+  const targets = components(knownCluster.cluster).map(({ name, listen }) => ({
     name,
-    client: dialWire(context, { addresses: [listen], tls: known.tls, to: name }),
+    client: dialWire(context, { addresses: [listen], tls: knownCluster.tls, to: name }),
   }));
   const componentNames = targets.map(({ name }) => name);
   const live = new LiveMessages(componentNames);

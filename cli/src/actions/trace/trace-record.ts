@@ -31,8 +31,8 @@ export async function traceRecord(
   const specs = components(cluster);
   const file = await createRecordingFile(world.disk, options.path);
   const startedAtMs = world.clock.nowMs();
-  const known = specs.map(({ name, kind }) => ({ name, kind }));
-  const header = { startedAtMs, source: 'cluster' as const, components: known };
+  const componentList = specs.map(({ name, kind }) => ({ name, kind }));
+  const header = { startedAtMs, source: 'cluster' as const, components: componentList };
   const writer = new RecordingWriter(header, (text) => file.write(text));
   const stop = new AbortController();
   setMaxListeners(0, stop.signal);

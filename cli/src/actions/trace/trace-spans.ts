@@ -129,6 +129,6 @@ const subjectAttributes = [
 
 /** Returns the unshortened path or key of a span. */
 function fullSubject({ attributes }: SpanRecord): string {
-  const name = subjectAttributes.find((known) => attributes[known] !== undefined);
+  const name = subjectAttributes.find((attribute) => attributes[attribute] !== undefined);
   return name === undefined ? '' : String(attributes[name]);
 }

@@ -25,30 +25,30 @@ export async function trace(
   { object, namespace, ...given }: TraceCommand,
 ): Promise<void> {
   if (object !== undefined) parseObjectName(object);
-  const known = await clusterOf(host, dataDirectory);
-  const specs = components(known.cluster);
+  const knownCluster = await clusterOf(host, dataDirectory);
+  const specs = components(knownCluster.cluster);
   for (const name of [given.from, given.to]) requireKnown(name, specs);
   const follow = given.follow || given.bodies === true;
-  if (follow || object !== undefined) await requireRunning(host.world, known);
+  if (follow || object !== undefined) await requireRunning(host.world, knownCluster);
   const context = host.wireContext('kubelab-trace');
   const about =
-    object === undefined ? undefined : await resolveNamedObject(context, known, { text: object, namespace });
+    object === undefined ? undefined : await resolveNamedObject(context, knownCluster, { text: object, namespace });
   const filter: TraceFilter = { ...given, about, follow };
   const stop = new AbortController();
   const { signal } = stop;
   const merger = new TraceMerger(host, filter, () => stop.abort());
   const warn = (text: string) => host.terminal.progress(text);
-  await withQueries(context, known, async (queries) => {
+  await withQueries(context, knownCluster, async (queries) => {
     const pod = about?.kind.kind === 'Pod' && !filter.bodies ? `${about.namespace}/${about.name}` : undefined;
     const take = merger.add.bind(merger);
     const traffic =
-      pod && readPodTraffic({ context, known, queries, pod, forever: follow, signal, take, warn });
+      pod && readPodTraffic({ context, knownCluster, queries, pod, forever: follow, signal, take, warn });
     if (follow) {
-      await Promise.all([followMessages(host, { context, known, filter, merger, stop }), traffic]);
+      await Promise.all([followMessages(host, { context, knownCluster, filter, merger, stop }), traffic]);
       return;
     }
     const [past] = await Promise.all([pastMessages(queries, specs, filter), traffic]);
-    if (past.logs.size === 0) await requireRunning(host.world, known);
+    if (past.logs.size === 0) await requireRunning(host.world, knownCluster);
     for (const record of past.records) merger.add(record);
     merger.flush(true);
     merger.explainNoOutput();

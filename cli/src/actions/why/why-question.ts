@@ -105,9 +105,9 @@ async function explainObject(
  */
 async function isOnlyInDefault(evidence: Evidence, target: Target): Promise<boolean> {
   if (target.namespace === '' || target.namespace === 'default') return false;
-  const isKnown = async (ref: Target) =>
+  const hasExisted = async (ref: Target) =>
     (await get(evidence, ref.kind, ref)) !== undefined || (await evidence.edits(ref)).length > 0;
-  return !(await isKnown(target)) && isKnown({ ...target, namespace: 'default' });
+  return !(await hasExisted(target)) && hasExisted({ ...target, namespace: 'default' });
 }
 
 /** Returns 0 if an endpoint can be reached. Text output also diagnoses a failing target or Ingress. */
@@ -156,7 +156,7 @@ async function targetOf(
   if (info === undefined || name === undefined) return undefined;
   // A namespace can have the name of a kind, such as `ingress` or `jobs`.
   if ((await get(evidence, 'Pod', { namespace: kindName, name })) !== undefined) return undefined;
-  const kind = diagnosedKinds.find((known) => known === info.kind);
+  const kind = diagnosedKinds.find((candidate) => candidate === info.kind);
   if (kind !== undefined) return { kind, namespace: info.namespaced ? namespace : '', name };
   throw new UsageError(
     `'kubelab why' explains Services, Ingresses, workloads, pods, PVCs and nodes; 'kubelab trace ${object}' shows the changes of any object`,

@@ -4,9 +4,9 @@ import type { ContainerOptions } from '../../features/compose/set-up-files.js';
 import type { AddCommand } from '../../flags/add-command.js';
 import { wholeNumber } from '../../host/option-values.js';
 
-function addPort(text: string, known: Readonly<Record<string, number>>): Record<string, number> {
+function addPort(text: string, mappings: Readonly<Record<string, number>>): Record<string, number> {
   const [defaultPort = '', port = ''] = text.split('=');
-  return { ...known, [wholeNumber(defaultPort)]: wholeNumber(port) };
+  return { ...mappings, [wholeNumber(defaultPort)]: wholeNumber(port) };
 }
 
 /** Registers the internal command that the one-shot `set-up` service of docker-compose.yml runs. */

@@ -19,10 +19,10 @@ export async function withApi(
   dataDirectory: string,
   work: (client: Client, inContainers: boolean) => Promise<void>,
 ): Promise<void> {
-  const known = await requireCluster(host.world, dataDirectory);
-  await requireRunning(host.world, known);
-  return withApiClient(host.wireContext('kubelab'), known, async (client) => {
-    await work(client, known.cluster.containers === true);
+  const knownCluster = await requireCluster(host.world, dataDirectory);
+  await requireRunning(host.world, knownCluster);
+  return withApiClient(host.wireContext('kubelab'), knownCluster, async (client) => {
+    await work(client, knownCluster.cluster.containers === true);
   }).catch((error: unknown) => {
     if (error instanceof ManifestError)
       throw new UsageError(

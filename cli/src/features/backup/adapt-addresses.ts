@@ -26,7 +26,7 @@ function isInRanges(ranges: readonly Cidr[], text: string): boolean {
 /** Returns the address with the same host bits in the range of its family, or undefined if there is none. */
 function remapAddress(ranges: readonly Cidr[], text: string): string | undefined {
   const address = parseIp(text);
-  const range = ranges.find((known) => known.address.version === address?.version);
+  const range = ranges.find((candidate) => candidate.address.version === address?.version);
   return address && range && addressInCidr(range, Number(address.bits % BigInt(sizeOfCidr(range))));
 }
 

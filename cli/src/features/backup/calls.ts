@@ -18,13 +18,13 @@ export class CallFailed extends UsageError {}
  */
 export class ComponentCaller {
   readonly #context: WireContext;
-  readonly #known: KnownCluster;
+  readonly #cluster: KnownCluster;
   readonly #clients = new Map<string, WireClient>();
   #isClosed = false;
 
-  constructor(context: WireContext, known: KnownCluster) {
+  constructor(context: WireContext, knownCluster: KnownCluster) {
     this.#context = context;
-    this.#known = known;
+    this.#cluster = knownCluster;
   }
 
   /** Returns the response's head, or undefined if the call fails or times out. */
@@ -100,9 +100,9 @@ export class ComponentCaller {
 
   #client(name: string): WireClient {
     if (this.#isClosed) throw new CallFailed(`${name} was not called because the command is exiting`);
-    const { cluster, tls } = this.#known;
-    const known = this.#clients.get(name);
-    if (known !== undefined) return known;
+    const { cluster, tls } = this.#cluster;
+    const cachedClient = this.#clients.get(name);
+    if (cachedClient !== undefined) return cachedClient;
     const address =
       components(cluster).find((spec) => spec.name === name)?.listen ?? supervisorAddress(cluster);
     const client = dialComponent(this.#context, { name, listen: address }, tls);

@@ -40,7 +40,7 @@ interface BackupInfo {
  */
 export class RunningClusterDriver implements RestoreDriver {
   readonly #host: CommandHost;
-  readonly #known: KnownCluster;
+  readonly #knownCluster: KnownCluster;
   readonly #calls: ComponentCaller;
   readonly #supervisor: SupervisorClient;
   readonly #id: string;
@@ -51,20 +51,20 @@ export class RunningClusterDriver implements RestoreDriver {
   /** The components that resume() waits for. Set by halt(). */
   #awaited: readonly string[] = [];
 
-  constructor(host: CommandHost, known: KnownCluster, backup: BackupInfo) {
+  constructor(host: CommandHost, knownCluster: KnownCluster, backup: BackupInfo) {
     const context = host.wireContext('kubelab');
     this.#host = host;
-    this.#known = known;
-    this.#calls = new ComponentCaller(context, known);
-    this.#supervisor = connectSupervisor(context, known.cluster, known.tls);
+    this.#knownCluster = knownCluster;
+    this.#calls = new ComponentCaller(context, knownCluster);
+    this.#supervisor = connectSupervisor(context, knownCluster.cluster, knownCluster.tls);
     this.#id = host.world.random.id();
     this.#backup = backup;
-    this.#hasContainers = known.cluster.containers === true;
-    this.#nodes = namesIn(known.cluster, 'kubelet');
+    this.#hasContainers = knownCluster.cluster.containers === true;
+    this.#nodes = namesIn(knownCluster.cluster, 'kubelet');
   }
 
   async prepare(needsNodes: boolean): Promise<readonly string[]> {
-    const { cluster } = this.#known;
+    const { cluster } = this.#knownCluster;
     const staying = Object.keys(storeMembers(cluster));
     await this.#admit(staying.filter((name) => cluster.own?.[name]?.phase !== undefined));
     const members = await this.#statusOf(namesIn(cluster, 'etcd-raft'));
@@ -90,7 +90,7 @@ export class RunningClusterDriver implements RestoreDriver {
   }
 
   member(name: string): RestorableMember {
-    if (!this.#hasContainers) return localMember(this.#host, this.#known.cluster, name);
+    if (!this.#hasContainers) return localMember(this.#host, this.#knownCluster.cluster, name);
     const calls = this.#calls;
     return {
       stage: async (id, snapshot) => void (await calls.upload(name, backupMethods.stage, { id }, snapshot)),
@@ -149,7 +149,7 @@ export class RunningClusterDriver implements RestoreDriver {
   async resume(revision: number): Promise<void> {
     const { before, after } = this.#backup.minors;
     if (after !== before) await this.#changeVersion(after);
-    const members = Object.keys(storeMembers(this.#known.cluster));
+    const members = Object.keys(storeMembers(this.#knownCluster.cluster));
     await this.#control(this.#hasContainers ? 'restart' : 'start', members, {
       text: 'starts the restored etcd members',
     });
@@ -188,7 +188,7 @@ export class RunningClusterDriver implements RestoreDriver {
    * apiserver with the higher version would upgrade the restored data.
    */
   async #changeVersion(minor: number): Promise<void> {
-    const { cluster } = this.#known;
+    const { cluster } = this.#knownCluster;
     const version = { minor, isStrict: false };
     const apiservers = namesIn(cluster, 'apiserver').filter((name) => this.#awaited.includes(name));
     const startTimes = new Map<string, string | undefined>();

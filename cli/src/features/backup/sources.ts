@@ -18,7 +18,7 @@ const volumesPerPage = 500;
 
 export interface BackupSource {
   readonly host: CommandHost;
-  readonly known: KnownCluster;
+  readonly knownCluster: KnownCluster;
   readonly calls: ComponentCaller;
 }
 
@@ -30,7 +30,7 @@ export function backupPath(host: CommandHost, file: string): string {
 
 /** Begins to read a snapshot from the leader, or from the member that the user has named. */
 export async function openSnapshot(source: BackupSource, requestedMember: string | undefined) {
-  const members = namesIn(source.known.cluster, 'etcd-raft');
+  const members = namesIn(source.knownCluster.cluster, 'etcd-raft');
   if (requestedMember !== undefined && !members.includes(requestedMember))
     throw new UsageError(`unknown etcd member '${requestedMember}'; choose from: ${members.join(', ')}`, 2);
   const { clock, timers } = source.host.world;
@@ -86,13 +86,13 @@ async function downloadSnapshot(calls: ComponentCaller, member: string, serializ
  * read.
  */
 export async function listVolumes(
-  { host, known }: BackupSource,
+  { host, knownCluster }: BackupSource,
   { member, revision }: { readonly member: string | undefined; readonly revision: number },
 ): Promise<PersistentVolume[]> {
-  const addresses = components(known.cluster).flatMap(({ name, kind, listen }) =>
+  const addresses = components(knownCluster.cluster).flatMap(({ name, kind, listen }) =>
     kind === 'etcd-raft' && name === (member ?? name) ? [listen] : [],
   );
-  const store = connectStore(host.wireContext('kubelab'), { addresses, tls: known.tls });
+  const store = connectStore(host.wireContext('kubelab'), { addresses, tls: knownCluster.tls });
   const first = Buffer.from(volumesPrefix);
   const range = { rangeEnd: prefixEnd(first), revision, serializable: true, limit: volumesPerPage };
   const volumes: PersistentVolume[] = [];
@@ -113,8 +113,8 @@ export async function listVolumes(
   }
 }
 
-export async function respondingNodes({ known, calls }: BackupSource): Promise<string[]> {
-  const nodes = namesIn(known.cluster, 'kubelet');
+export async function respondingNodes({ knownCluster, calls }: BackupSource): Promise<string[]> {
+  const nodes = namesIn(knownCluster.cluster, 'kubelet');
   const responses = await Promise.all(nodes.map((node) => calls.query(node, 'debug.ready')));
   return nodes.filter((_, index) => responses[index] !== undefined);
 }

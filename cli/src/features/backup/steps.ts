@@ -55,8 +55,8 @@ const revisionMargin = 1_000_000;
  * bump would repeat revisions when one backup is restored twice, and members that have lost their disks
  * cannot report their last revision. So the clock sets a lower bound.
  */
-export function nextRevision(highestKnown: number, nowMs: number): number {
-  return Math.max(highestKnown + revisionMargin, Math.floor((nowMs - epochMs) / 1_000) * revisionsPerSecond);
+export function nextRevision(highestRevision: number, nowMs: number): number {
+  return Math.max(highestRevision + revisionMargin, Math.floor((nowMs - epochMs) / 1_000) * revisionsPerSecond);
 }
 
 export interface RestoreContext {

@@ -66,9 +66,9 @@ export async function observe(host: CommandHost, cluster: ClusterOptions): Promi
   const facts = await observeMachine(host, cluster);
   if (facts.operatorDefect !== undefined) return facts;
   const components = await Promise.all(
-    facts.components.map(async (known) => {
-      if (known.pid === undefined) return known;
-      return { ...known, answer: await queryInstance(host, cluster, requireInstance(cluster, known.name)) };
+    facts.components.map(async (component) => {
+      if (component.pid === undefined) return component;
+      return { ...component, answer: await queryInstance(host, cluster, requireInstance(cluster, component.name)) };
     }),
   );
   const hasApi = components.some(({ kind, answer }) => kind === 'apiserver' && answer?.ready === true);

@@ -63,7 +63,7 @@ export function staticPodProblem(facts: Facts, chosen: readonly ComponentFacts[]
   if (!facts.components.some((component) => component.name === firstNode && isRunning(component)))
     return `static pods need a kubelet, and ${firstNode} is not running: '${startCommand(firstNode)}'`;
   // Treats the chosen components as running, because the kubelet will start them from their manifests.
-  const components = facts.components.map((known) => (chosen.includes(known) ? { ...known, pid: 0 } : known));
+  const components = facts.components.map((candidate) => (chosen.includes(candidate) ? { ...candidate, pid: 0 } : candidate));
   const obstacles = chosen.map((component) => startProblem({ ...facts, components }, component));
   return obstacles.find((obstacle) => obstacle !== undefined) ?? quorumProblem({ components });
 }

@@ -29,11 +29,11 @@ const supervisorTimeoutMs = 400;
  * Fetches the cluster's status from the supervisor, and translates PIDs and addresses to those visible to the
  * user. If a Compose cluster's supervisor is down, queries the containers directly.
  */
-export async function clusterStatus(host: CommandHost, known: KnownCluster): Promise<ClusterStatus> {
-  const { cluster, tls } = known;
+export async function clusterStatus(host: CommandHost, knownCluster: KnownCluster): Promise<ClusterStatus> {
+  const { cluster, tls } = knownCluster;
   const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
   try {
-    if (cluster.containers === true) await requireSupervisor(host, known);
+    if (cluster.containers === true) await requireSupervisor(host, knownCluster);
     const reported = await client.status();
     if (cluster.containers !== true) return await withHostPids(reported);
     const addresses = new Map(components(cluster).map(({ name, listen }) => [name, addressText(listen)]));
@@ -44,7 +44,7 @@ export async function clusterStatus(host: CommandHost, known: KnownCluster): Pro
     return { ...reported, api: apiUrl(cluster), components: all };
   } catch (error) {
     if (!(error instanceof NoSupervisor) || cluster.containers !== true) throw error;
-    const all = await queryContainersDirectly(host, known);
+    const all = await queryContainersDirectly(host, knownCluster);
     const mayRun = all.some(({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy);
     if (!mayRun) throw new UsageError(containersAreDown);
     host.terminal.progress(`warning: ${supervisorIsDown}`);
@@ -55,9 +55,9 @@ export async function clusterStatus(host: CommandHost, known: KnownCluster): Pro
 }
 
 /** Throws NoSupervisor if the supervisor is down or does not respond to a quick probe. */
-async function requireSupervisor(host: CommandHost, known: KnownCluster): Promise<void> {
+async function requireSupervisor(host: CommandHost, knownCluster: KnownCluster): Promise<void> {
   const message = { head: { name: 'supervisor' }, payload: noBytes };
-  const result = await withQueries(host.wireContext('kubelab'), known, (queries) =>
+  const result = await withQueries(host.wireContext('kubelab'), knownCluster, (queries) =>
     queries.one(
       queries.supervisor,
       (client, call) => client.request(supervisorMethods.isDown, message, call),
@@ -67,7 +67,7 @@ async function requireSupervisor(host: CommandHost, known: KnownCluster): Promis
   // An error response proves that the supervisor is running. A busy supervisor also passes, and the status
   // request then waits longer.
   if ('reason' in result && ['down', 'unresponsive'].includes(result.reason))
-    throw new NoSupervisor(known.cluster);
+    throw new NoSupervisor(knownCluster.cluster);
 }
 
 /**

@@ -22,10 +22,10 @@ export async function withDockerRemedy(
   const { message } = error;
   // Most errors name the component that failed, but errors of wire calls may name only its address.
   const mayBeCause = ({ name }: Pick<ComponentStatus, 'name'>) => isRpcError || message.includes(name);
-  const known = await chosenCluster(host.world, dataDirectory);
-  if (known?.cluster.containers !== true || message.includes('docker compose')) return error;
-  if (!components(known.cluster).some(mayBeCause)) return error;
-  const remedies = await dockerRemedies(host, known, mayBeCause);
+  const knownCluster = await chosenCluster(host.world, dataDirectory);
+  if (knownCluster?.cluster.containers !== true || message.includes('docker compose')) return error;
+  if (!components(knownCluster.cluster).some(mayBeCause)) return error;
+  const remedies = await dockerRemedies(host, knownCluster, mayBeCause);
   return remedies.length === 0 ? error : new UsageError([message, ...remedies].join('; '));
 }
 
@@ -35,11 +35,11 @@ export async function withDockerRemedy(
  */
 export async function dockerRemedies(
   host: CommandHost,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   isChosen: (component: ComponentStatus) => boolean,
 ): Promise<string[]> {
   try {
-    const { components: all } = await clusterStatus(host, known);
+    const { components: all } = await clusterStatus(host, knownCluster);
     return [...new Set(all.filter(isChosen).flatMap(({ needsDocker }) => needsDocker ?? []))];
   } catch (error) {
     if (error instanceof UsageError) return [error.message];

@@ -22,14 +22,14 @@ const chunkBytesMax = 256 * 1024;
  */
 export async function withNodeImages<T>(
   host: CommandHost,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   work: (images: ImageManager) => Promise<T>,
 ): Promise<T> {
   const context = host.wireContext('kubelab');
-  const clients = components(known.cluster)
+  const clients = components(knownCluster.cluster)
     .filter(({ kind }) => kind === 'kubelet')
     .map(({ name, listen }) =>
-      dialWire(context, { addresses: [listen], tls: known.tls, to: name, silenceMaxMs }),
+      dialWire(context, { addresses: [listen], tls: knownCluster.tls, to: name, silenceMaxMs }),
     );
   const responding = async (client: WireClient) => {
     await client.request('debug.status', { head: {}, payload: noBytes }, { deadlineMs: responseTimeoutMs });

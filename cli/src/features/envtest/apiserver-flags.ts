@@ -91,7 +91,7 @@ function readServiceCidr(flags: Flags): string {
  */
 function readModes(flags: Flags): AuthorizationMode[] {
   const modes = flags.list('authorization-mode').map((name) => {
-    const mode = authorizationModes.find((known) => known === name);
+    const mode = authorizationModes.find((candidate) => candidate === name);
     if (mode !== undefined) return mode;
     throw flags.invalid('authorization-mode', `a list of ${authorizationModes.join(', ')}`, name);
   });

@@ -9,8 +9,8 @@ import type { Flag, Warn } from './contract.js';
 export class GoFlags<Name extends string> {
   readonly #values = new Map<string, string[]>();
 
-  constructor(known: Readonly<Record<Name, Flag>>, args: readonly string[], warn: Warn) {
-    const flags = new Map<string, Flag>(Object.entries(known));
+  constructor(knownFlags: Readonly<Record<Name, Flag>>, args: readonly string[], warn: Warn) {
+    const flags = new Map<string, Flag>(Object.entries(knownFlags));
     const rest = [...args];
     for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
       // envtest's flag templates may expand to empty arguments.

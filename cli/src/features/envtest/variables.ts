@@ -33,12 +33,12 @@ function readNodes(text: string): number {
 async function readControllers(text: string): Promise<Pick<Components, 'controllers' | 'scheduler'>> {
   if (text === 'all' || text === 'none') return { controllers: text === 'all', scheduler: text === 'all' };
   const { controllers } = await import('@kubelab/controller-manager');
-  const known = ['scheduler', ...controllers.map(({ name }) => name)].sort();
+  const validNames = ['scheduler', ...controllers.map(({ name }) => name)].sort();
   const requestedNames = text.split(',').map((name) => name.trim());
-  const unknown = requestedNames.find((name) => !known.includes(name));
+  const unknown = requestedNames.find((name) => !validNames.includes(name));
   if (unknown !== undefined)
     throw new UsageError(
-      `KUBELAB_ENVTEST_CONTROLLERS has '${unknown}'; it takes all, none, or a list of: ${known.join(', ')}`,
+      `KUBELAB_ENVTEST_CONTROLLERS has '${unknown}'; it takes all, none, or a list of: ${validNames.join(', ')}`,
       2,
     );
   return {

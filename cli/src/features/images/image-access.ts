@@ -31,15 +31,15 @@ export async function withImages<T>(
   work: (images: ImageManager) => Promise<T>,
 ): Promise<T> {
   const { world } = host;
-  const known = await chosenCluster(world, dataDirectory);
-  const cluster = known?.cluster ?? (await optionsOf(world, dataDirectory));
+  const selectedCluster = await chosenCluster(world, dataDirectory);
+  const cluster = selectedCluster?.cluster ?? (await optionsOf(world, dataDirectory));
   requireImages(cluster);
-  if (known === undefined || cluster.containers !== true) return withLocalImages(host, dataDirectory, work);
+  if (selectedCluster === undefined || cluster.containers !== true) return withLocalImages(host, dataDirectory, work);
   // In Docker Compose, the CLI's container mounts the nodes' image volume. Writing to it is much faster than
   // uploading to a kubelet.
   const volume = host.env[imageStoreVariable];
   const direct = volume ? { load: createImageManager(host, { dataDirectory, store: volume }).load } : {};
-  return withNodeImages(host, known, (images) => work({ ...images, ...direct })).catch(rethrowAsUsageError);
+  return withNodeImages(host, selectedCluster, (images) => work({ ...images, ...direct })).catch(rethrowAsUsageError);
 }
 
 /**

@@ -19,14 +19,14 @@ export async function nextIncident(host: Host, history: HistoryClient): Promise<
   if (ongoing !== undefined) return ongoing.id;
   host.terminal.progress('waiting for the next failure; press Ctrl-C to stop');
   const latest = before.at(-1);
-  const known = new Set(before.map(({ id }) => id));
+  const knownIds = new Set(before.map(({ id }) => id));
   const warn = delayWarner(host);
   for (;;) {
     const { incidents, freshness } = await queryAfterPause<IncidentList>(host, history, 'incidents', {
       sinceMs: latest?.lastMs,
     });
     warn(freshness);
-    const next = incidents.find(({ id, state }) => !known.has(id) || state === 'ongoing');
+    const next = incidents.find(({ id, state }) => !knownIds.has(id) || state === 'ongoing');
     if (next !== undefined) return next.id;
   }
 }
@@ -53,11 +53,11 @@ export async function followIncident(
     const numbers = new Map<number, number>();
     const unmatched = new Set(shown);
     for (const row of timelineRows(incident, { all: true })) {
-      const known = shown.find((step) => unmatched.has(step) && isSame(step, row.step));
-      const number = known?.number ?? shown.length + 1;
+      const shownStep = shown.find((step) => unmatched.has(step) && isSame(step, row.step));
+      const number = shownStep?.number ?? shown.length + 1;
       numbers.set(row.step.number, number);
-      if (known !== undefined) {
-        unmatched.delete(known);
+      if (shownStep !== undefined) {
+        unmatched.delete(shownStep);
         continue;
       }
       shown.push({ ...row.step, number });

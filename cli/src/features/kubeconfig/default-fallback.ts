@@ -24,7 +24,7 @@ export async function isOnlyInDefault(
   try {
     const cluster = await clusterOf(host, dataDirectory);
     const context = host.wireContext('kubelab');
-    const isKnownIn = async (candidate: string) => {
+    const existsInNamespace = async (candidate: string) => {
       const checks = objects.map(async (text) => {
         const object = await resolveNamedObject(context, cluster, { text, namespace: candidate });
         return Promise.all([isInApi(context, cluster, object), isInHistory(host, dataDirectory, object)]);
@@ -32,7 +32,7 @@ export async function isOnlyInDefault(
       const results = (await Promise.all(checks)).flat();
       return results.every((result) => result === undefined) ? undefined : results.includes(true);
     };
-    const [isInNamespace, isInDefault] = await Promise.all([isKnownIn(namespace), isKnownIn('default')]);
+    const [isInNamespace, isInDefault] = await Promise.all([existsInNamespace(namespace), existsInNamespace('default')]);
     return isInDefault === true && isInNamespace === false;
   } catch (error) {
     // The command itself reports a wrong name or an unavailable cluster.

@@ -7,8 +7,8 @@ import type { Finding } from '../machine/findings.js';
 
 /** Returns the lines of `kubelab doctor` for a Docker Compose cluster. */
 export async function examineContainers(host: CommandHost, dataDirectory: string): Promise<Finding[]> {
-  const known = await requireCluster(host.world, dataDirectory);
-  return containerFindings(known.cluster, await clusterStatus(host, known));
+  const knownCluster = await requireCluster(host.world, dataDirectory);
+  return containerFindings(knownCluster.cluster, await clusterStatus(host, knownCluster));
 }
 
 /** The first finding says whether pods run as containers. */

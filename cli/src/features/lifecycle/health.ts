@@ -39,10 +39,10 @@ export interface Health {
  */
 export function probeApi(
   host: CommandHost,
-  known: KnownCluster,
+  cluster: KnownCluster,
   status: Promise<{ readonly components: readonly Component[] }>,
 ): Promise<string[] | undefined> {
-  return withApiClient(host.wireContext('kubelab'), known, async (client) => {
+  return withApiClient(host.wireContext('kubelab'), cluster, async (client) => {
     const read = async (signal: AbortSignal) => {
       const { items } = await client.for<Service>(serviceKind).list({}, { signal });
       return servicesWithoutEndpoints(client, items, { signal });

@@ -56,8 +56,8 @@ export function parseClusterNode(root: YamlNode, folder: string): ClusterConfig 
     if (given !== undefined && textOf(given, name) !== expectedValue)
       throw errorAt(given, `${name} must be ${expectedValue}; this file is for another program`);
   }
-  const known = [...scalableKinds.map(({ field }) => field), 'without', ...optionFields];
-  const fields = fieldsOf(root, 'the cluster', [...Object.keys(header), ...known]);
+  const allowedFields = [...scalableKinds.map(({ field }) => field), 'without', ...optionFields];
+  const fields = fieldsOf(root, 'the cluster', [...Object.keys(header), ...allowedFields]);
   const instances: Record<string, InstanceSettings[]> = {};
   for (const scaling of scalableKinds) {
     const node = fields.get(scaling.field)?.node;
@@ -146,12 +146,12 @@ const errorAt = ({ line }: { readonly line: number }, reason: string) => new Use
 
 const isEmpty = (node: YamlNode): boolean => node.is === 'scalar' && node.value === null;
 
-function fieldsOf(node: YamlNode | undefined, what: string, known?: readonly string[]): YamlMap['fields'] {
+function fieldsOf(node: YamlNode | undefined, what: string, allowedFields?: readonly string[]): YamlMap['fields'] {
   if (node === undefined || isEmpty(node)) return new Map();
   if (node.is !== 'map') throw errorAt(node, `${what} must be a map of fields`);
   for (const [name, field] of node.fields)
-    if (known !== undefined && !known.includes(name))
-      throw errorAt(field, `${what} has no field '${name}'; valid fields: ${known.join(', ')}`);
+    if (allowedFields !== undefined && !allowedFields.includes(name))
+      throw errorAt(field, `${what} has no field '${name}'; valid fields: ${allowedFields.join(', ')}`);
   return node.fields;
 }
 

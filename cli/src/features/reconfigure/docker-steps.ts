@@ -77,11 +77,11 @@ const inContainer: ContainerPaths = {
 /** Throws UsageError unless the wrapper runs this command for the cluster's own project and files. */
 export async function dockerStepsFor(
   host: Host,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   paths = inContainer,
 ): Promise<DockerSteps> {
   const { world, env } = host;
-  const { published, dataDirectory } = known.cluster;
+  const { published, dataDirectory } = knownCluster.cluster;
   if (published?.folder === undefined && env.KUBELAB_STEPS === undefined)
     throw new UsageError(
       "a Swarm stack has a fixed set of components; add and remove work only with 'kubelab up' and Docker Compose",
@@ -103,13 +103,13 @@ export async function dockerStepsFor(
       env[fileTopologyVariable],
     ],
     ['KUBELAB_PORT_PREFIX', published?.prefix, env.KUBELAB_PORT_PREFIX ?? ''],
-    ['KUBELAB_DATA', known.tls.caPem, copiedAuthority],
+    ['KUBELAB_DATA', knownCluster.tls.caPem, copiedAuthority],
   ].flatMap(([name, expected, actual]) => (expected === actual ? [] : [name]));
   if (differing.length > 0)
     throw new UsageError(
       `the cluster was started with a different ${differing.join(' and ')}, or with different files. Set the variables as for 'docker compose up', or run 'docker compose up -d' first`,
     );
-  return new DockerSteps(host, known, file, paths);
+  return new DockerSteps(host, knownCluster, file, paths);
 }
 
 async function readTextOrEmpty({ disk }: World, path: string): Promise<string> {
@@ -122,17 +122,17 @@ async function readTextOrEmpty({ disk }: World, path: string): Promise<string> {
  */
 export class DockerSteps {
   readonly #host: Host;
-  readonly #known: KnownCluster;
+  readonly #knownCluster: KnownCluster;
   readonly #file: FileTopology;
   readonly #paths: ContainerPaths;
   readonly #checkout: CheckoutFiles;
 
-  constructor(host: Host, known: KnownCluster, file: FileTopology, paths: ContainerPaths) {
+  constructor(host: Host, knownCluster: KnownCluster, file: FileTopology, paths: ContainerPaths) {
     this.#host = host;
-    this.#known = known;
+    this.#knownCluster = knownCluster;
     this.#file = file;
     this.#paths = paths;
-    this.#checkout = new CheckoutFiles(host, paths.checkout, known.cluster.published?.prefix ?? '');
+    this.#checkout = new CheckoutFiles(host, paths.checkout, knownCluster.cluster.published?.prefix ?? '');
   }
 
   /**
@@ -147,10 +147,10 @@ export class DockerSteps {
     } catch (error) {
       // The change may have been stored although its response was lost.
       if (error instanceof NoSupervisor) await this.#waitForSupervisor(unresponsiveMsMax);
-      const [before, { own: settings = {} }] = [this.#known.cluster.own, await this.#readStoredCluster()];
+      const [before, { own: settings = {} }] = [this.#knownCluster.cluster.own, await this.#readStoredCluster()];
       const started = Object.keys(settings).filter((name) => settings[name]?.phase && !before?.[name]?.phase);
       if (error instanceof NoSupervisor && started.length > 0) return started;
-      if (earlier === undefined && isDeepStrictEqual(await this.#readStoredCluster(), this.#known.cluster))
+      if (earlier === undefined && isDeepStrictEqual(await this.#readStoredCluster(), this.#knownCluster.cluster))
         await this.#removePendingWork();
       throw error;
     }
@@ -190,7 +190,7 @@ export class DockerSteps {
       this.#file,
       await this.#checkout.readTopologyFile(),
     );
-    if (!(await isListening(this.#host.world, this.#known)))
+    if (!(await isListening(this.#host.world, this.#knownCluster)))
       return this.#writeSteps({ start: [], remove }, resume, { startsAll: true });
     const baseServices = serviceNames(topologyOfFile(this.#file));
     const added = active.filter((name) => start.includes(name) || !baseServices.includes(name));
@@ -200,7 +200,7 @@ export class DockerSteps {
   /** Call this first after the wrapper has run the steps. */
   async resumed(): Promise<void> {
     await this.#writePendingWork(noPendingWork);
-    if (!(await this.#waitForSupervisor(supervisorStartMsMax))) throw new NoSupervisor(this.#known.cluster);
+    if (!(await this.#waitForSupervisor(supervisorStartMsMax))) throw new NoSupervisor(this.#knownCluster.cluster);
   }
 
   /** Writes the steps that remove the containers of instances that have left. */
@@ -259,7 +259,7 @@ export class DockerSteps {
   }
 
   async #readStoredCluster(): Promise<ClusterOptions> {
-    const { cluster } = this.#known;
+    const { cluster } = this.#knownCluster;
     return (await readCluster(this.#host.world, cluster.dataDirectory)) ?? cluster;
   }
 
@@ -274,7 +274,7 @@ export class DockerSteps {
   }
 
   #waitForSupervisor(withinMs: number): Promise<boolean> {
-    return this.#waitFor(() => isRunning(this.#host.world, this.#known), withinMs);
+    return this.#waitFor(() => isRunning(this.#host.world, this.#knownCluster), withinMs);
   }
 
   async #waitFor(condition: () => Promise<boolean>, withinMs: number): Promise<boolean> {

@@ -39,7 +39,7 @@ export interface ChangeState {
 export interface Session {
   readonly host: CommandHost;
   readonly dataDirectory: string;
-  readonly known: KnownCluster;
+  readonly knownCluster: KnownCluster;
   readonly client: SupervisorClient;
   readonly docker: DockerSteps | undefined;
   readonly lock: CommandLock;
@@ -64,13 +64,13 @@ export async function withChangeSession(
   }
   await withCommandLock(host, { of: clusterBeforeLock, command: words[0] ?? 'finish' }, async (lock) => {
     // The command that held the lock may have changed the topology.
-    const known = await requireCluster(host.world, dataDirectory);
-    const { cluster, tls } = known;
+    const knownCluster = await requireCluster(host.world, dataDirectory);
+    const { cluster, tls } = knownCluster;
     const docker = cluster.containers
-      ? await (await import('./docker-steps.js')).dockerStepsFor(host, known)
+      ? await (await import('./docker-steps.js')).dockerStepsFor(host, knownCluster)
       : undefined;
     const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
-    await work({ host, dataDirectory, known, client, docker, lock }).finally(() => client.close());
+    await work({ host, dataDirectory, knownCluster, client, docker, lock }).finally(() => client.close());
   });
   return 0;
 }

@@ -82,10 +82,10 @@ export class Baseline {
   }
 
   checkpoints(step: number): readonly Checkpoint[] {
-    const known =
+    const checkpoints =
       this.#checkpoints.get(step) ?? this.runs.map(({ entries }) => this.#checkpoint(entries, step));
-    this.#checkpoints.set(step, known);
-    return known;
+    this.#checkpoints.set(step, checkpoints);
+    return checkpoints;
   }
 
   varying(): string[] {

@@ -137,14 +137,14 @@ class SpawnedTree implements ProcessTree {
   }
 
   /**
-   * `known` holds the pids from the previous poll, so that those processes are still found if they have been
+   * `previousPids` holds the pids from the previous poll, so that those processes are still found if they have been
    * orphaned since.
    */
-  #runningPids(known: readonly number[]): number[] {
+  #runningPids(previousPids: readonly number[]): number[] {
     const { pid, exitCode, signalCode } = this.#child;
     const root = pid !== undefined && exitCode === null && signalCode === null ? [pid] : [];
     if (process.platform === 'win32') return root;
-    const rows = findTree({ pids: [...root, ...known], group: this.#group, variable: this.#markerVariable });
+    const rows = findTree({ pids: [...root, ...previousPids], group: this.#group, variable: this.#markerVariable });
     return rows.map((row) => row.pid);
   }
 }

@@ -32,15 +32,15 @@ export async function collectSpans(
 /** Collects the spans of several traces over one connection to each component. */
 export async function collectTraces(
   host: CommandHost,
-  known: KnownCluster,
+  knownCluster: KnownCluster,
   traceIds: readonly string[],
   {
     isQueried = () => true,
     ...timeouts
   }: QueryOptions & { isQueried?: (spec: ComponentSpec) => boolean } = {},
 ): Promise<CollectedSpans> {
-  const specs = traceIds.length === 0 ? [] : components(known.cluster).filter(isQueried);
-  const { values, missing } = await withQueries(host.wireContext('kubelab-trace'), known, (queries) =>
+  const specs = traceIds.length === 0 ? [] : components(knownCluster.cluster).filter(isQueried);
+  const { values, missing } = await withQueries(host.wireContext('kubelab-trace'), knownCluster, (queries) =>
     queries.all(
       specs,
       (client, call) =>

@@ -68,9 +68,9 @@ export function requireKnown(
   const names = components.map(({ name }) => name);
   const kinds = [...new Set(names.map((name) => name.replace(/-\d+$/, '')))];
   if ([...names, ...kinds, ...otherSenders].includes(requestedName)) return;
-  const known = [...kinds, ...otherSenders].join(', ');
+  const choices = [...kinds, ...otherSenders].join(', ');
   throw new UsageError(
-    `unknown component '${requestedName}'. Choose from: ${known}; add a number for one instance, such as etcd-raft-0`,
+    `unknown component '${requestedName}'. Choose from: ${choices}; add a number for one instance, such as etcd-raft-0`,
     2,
   );
 }

@@ -148,9 +148,9 @@ async function linksOf({ kept, current, store }: Sources): Promise<RevisionLink[
   const insert = async (first: KeyValue | null | undefined, index: number) => {
     for (let kv = first; kv && remainingReads > 0; remainingReads -= 1) {
       const { modRevision: revision, version } = kv;
-      const known = links.findLast((link) => link.revision === revision);
-      if (known !== undefined) {
-        known.version = version;
+      const existingLink = links.findLast((link) => link.revision === revision);
+      if (existingLink !== undefined) {
+        existingLink.version = version;
         return;
       }
       const earlier: KeyValue | null | undefined = version === 1 ? null : await store.read(revision - 1);

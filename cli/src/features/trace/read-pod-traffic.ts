@@ -21,7 +21,7 @@ const noArguments = { head: {}, payload: noBytes };
 
 interface PodTrafficOptions {
   readonly context: WireContext;
-  readonly known: KnownCluster;
+  readonly knownCluster: KnownCluster;
   readonly queries: ComponentQueries;
   /** `NAMESPACE/NAME` */
   readonly pod: string;
@@ -65,11 +65,11 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
 
 /** Returns undefined if the cluster has no such component. Throws WireError if it does not respond. */
 async function request(
-  { queries, known }: PodTrafficOptions,
+  { queries, knownCluster }: PodTrafficOptions,
   kind: 'history' | 'chaos',
   method: string,
 ): Promise<Message | undefined> {
-  const specs = components(known.cluster).filter((spec) => spec.kind === kind);
+  const specs = components(knownCluster.cluster).filter((spec) => spec.kind === kind);
   const { values, missing } = await queries.all(specs, (client, call) =>
     client.request(method, noArguments, call),
   );
@@ -85,13 +85,13 @@ async function readSockets(options: PodTrafficOptions): Promise<readonly Observe
 }
 
 async function readCuts(options: PodTrafficOptions): Promise<PodCut[]> {
-  const { context, known } = options;
+  const { context, knownCluster } = options;
   const response = await request(options, 'chaos', chaosMethods.list);
   const { faults } = propertiesOf(response?.head);
   const records: readonly FaultRecord[] = Array.isArray(faults) ? faults : [];
   // Skip listing pods if no active fault blocks pod traffic, which is the common case.
   if (activePodCuts(records, [], labelMatcher).length === 0) return [];
-  const listed = await withApiClient(context, known, (client) =>
+  const listed = await withApiClient(context, knownCluster, (client) =>
     withQueryTimeout(context.world, (signal) => client.for<Pod>(podKind).list({}, { signal })),
   );
   if (!('value' in listed)) throw new WireError('unavailable', 'the API did not list the pods in time');

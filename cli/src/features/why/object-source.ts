@@ -120,11 +120,11 @@ function parseRead({ method, path }: ApiRequest): ReadRequest {
 async function readHistory({ history, gaps }: Sources, request: ApiRequest): Promise<ApiResponse> {
   const { kind, namespace, name } = parseRead(request);
   const query = { group: kind.group, resource: kind.resource, namespace };
-  const known = await history.query<LastKnownObjects<KubeObject>>('objects', query, deadlineMs);
-  if (!known.isComplete)
+  const recordedObjects = await history.query<LastKnownObjects<KubeObject>>('objects', query, deadlineMs);
+  if (!recordedObjects.isComplete)
     gaps.push('history-0 knows only the objects whose writes it has recorded, so others may exist');
   const selector = parseFieldSelector(request.query?.fieldSelector ?? '');
-  const items = known.items.filter((item) => matchesFields(selector, item, false));
+  const items = recordedObjects.items.filter((item) => matchesFields(selector, item, false));
   const body = name === '' ? { metadata: {}, items } : items.find(({ metadata }) => metadata.name === name);
   if (body === undefined) throw statusErrors.notFound(kind, name);
   return { code: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify(body)) };

@@ -65,12 +65,12 @@ export async function withSession<T>(
   dataDirectory: string,
   work: (session: WhySession) => Promise<T>,
 ): Promise<T> {
-  const known = await clusterOf(host, dataDirectory);
-  const specs = components(known.cluster);
+  const knownCluster = await clusterOf(host, dataDirectory);
+  const specs = components(knownCluster.cluster);
   const context = host.wireContext('kubelab');
-  return withQueries(context, known, async (queries) => {
+  return withQueries(context, knownCluster, async (queries) => {
     const gaps: string[] = [];
-    const probes = Promise.all([probeApi(host.world, queries, specs), activeFaults(queries, known, gaps)]);
+    const probes = Promise.all([probeApi(host.world, queries, specs), activeFaults(queries, knownCluster, gaps)]);
     return withOptionalHistory(host, dataDirectory, async (history, withoutHistory) => {
       const tryQuery: OptionalQuery = (method, request) =>
         history.query<never>(method, request, historyDeadlineMs).catch((error: unknown) => {
@@ -84,7 +84,7 @@ export async function withSession<T>(
         tryQuery<Reachability>('reachability', {}),
       ]);
       if (api.apiserver === undefined && withoutHistory !== undefined)
-        await requireRunning(host.world, known);
+        await requireRunning(host.world, knownCluster);
       const { transport, lastKnown } = await openObjectSource({ context, queries, history, gaps }, api);
       const client = new Client(transport);
       // Secrets are read in order to redact log lines. Do not rely on stale Secrets, because their current

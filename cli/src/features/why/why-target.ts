@@ -116,12 +116,12 @@ export function serviceDestinations(
     );
   const chosen = chosenPort(ports, { port, protocol });
   if (chosen === undefined) {
-    const known = ports.map(
+    const portTexts = ports.map(
       (servicePort) =>
         `${servicePort.port}/${servicePort.protocol ?? 'TCP'}${servicePort.name ? ` (${servicePort.name})` : ''}`,
     );
     const problem = port === undefined ? 'more than one port; name one' : `no port ${port}/${protocol}`;
-    return noDestinations(`the Service has ${problem}: ${known.join(', ')}`);
+    return noDestinations(`the Service has ${problem}: ${portTexts.join(', ')}`);
   }
   const chosenProtocol = (chosen.protocol ?? 'TCP') as Protocol;
   const all = serviceSlices.flatMap((slice) => {

@@ -35,8 +35,8 @@ function widgetServer(apiVersion: string, widgets: Set<KubeObject>): Handler {
       send(out, { apiVersion: 'v1', kind: 'Status', status: 'Failure', code, reason }, code);
     if (path === `/apis/${apiVersion}`)
       return send(out, { apiVersion: 'v1', kind: 'APIResourceList', groupVersion: apiVersion, resources });
-    const [isKnown, namespace, name] = /(?:namespaces\/([^/]+)\/)?widgets(?:\/(.+))?$/.exec(path) ?? [];
-    if (!isKnown || query.includes('sendInitialEvents')) return status(404, 'NotFound');
+    const [widgetPathMatch, namespace, name] = /(?:namespaces\/([^/]+)\/)?widgets(?:\/(.+))?$/.exec(path) ?? [];
+    if (!widgetPathMatch || query.includes('sendInitialEvents')) return status(404, 'NotFound');
     if (query.includes('watch='))
       return out.writeHead(200, { 'content-type': 'application/json' }).flushHeaders();
     const items = [...widgets].filter(

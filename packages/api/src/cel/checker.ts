@@ -85,8 +85,8 @@ class Checker {
    * calls would otherwise take exponential time.
    */
   typeOf(expr: Expr): Type {
-    const known = this.exprTypes.get(expr);
-    if (known !== undefined) return this.mapping.resolve(known);
+    const cachedType = this.exprTypes.get(expr);
+    if (cachedType !== undefined) return this.mapping.resolve(cachedType);
     const type = this.#check(expr);
     this.exprTypes.set(expr, type);
     return type;
@@ -140,7 +140,7 @@ class Checker {
   /** Returns undefined if there is no variable or type with the name. */
   #resolveName(expr: Expr, written: string): Type | undefined {
     const name = written.replace(/^\./, '');
-    const local = this.#locals.findLast(([known]) => known === written);
+    const local = this.#locals.findLast(([localName]) => localName === written);
     if (local !== undefined) return local[1];
     const variable = this.#declarations.variables.get(name);
     if (variable !== undefined) this.variables.add(name);
@@ -152,7 +152,7 @@ class Checker {
 
   #select(expr: Select): Type {
     const name = qualifiedName(expr);
-    const isLocal = this.#locals.some(([known]) => known === name?.split('.')[0]);
+    const isLocal = this.#locals.some(([localName]) => localName === name?.split('.')[0]);
     const named = name === undefined || isLocal ? undefined : this.#resolveName(expr, name);
     if (named !== undefined) return named;
     const type = this.#field(expr.at, expr.operand, expr.field);
@@ -234,10 +234,10 @@ class Checker {
       const part = expr(item);
       let type = this.typeOf(part);
       if (item.isOptional) {
-        const known = this.mapping.resolve(type);
-        if (!isOptional(known) && known.kind !== 'dyn')
-          type = this.#mismatch(part.at, optionalOf(known), known);
-        else type = known.params[0] ?? types.dyn;
+        const resolvedType = this.mapping.resolve(type);
+        if (!isOptional(resolvedType) && resolvedType.kind !== 'dyn')
+          type = this.#mismatch(part.at, optionalOf(resolvedType), resolvedType);
+        else type = resolvedType.params[0] ?? types.dyn;
       }
       if (joined === undefined) joined = type;
       else if (this.mapping.assign([joined], [type])) joined = mostGeneral(joined, type);
@@ -250,8 +250,8 @@ class Checker {
     const type = this.#declarations.structOf(name);
     if (type === undefined) return this.#undeclared(at, name);
     for (const { field, value, at: position, isOptional: isOptionalField } of fields) {
-      const known = this.typeOf(value);
-      const actual = isOptionalField && isOptional(known) ? (known.params[0] ?? types.dyn) : known;
+      const valueType = this.typeOf(value);
+      const actual = isOptionalField && isOptional(valueType) ? (valueType.params[0] ?? types.dyn) : valueType;
       const expected = declaredType(type, field);
       if (expected === undefined) this.#report(position, `undefined field '${field}'`);
       else if (!this.mapping.assign([actual], [expected])) {

@@ -66,9 +66,9 @@ function byDomain<T>(driver: string, values: Readonly<Record<string, T>>, conver
   for (const [name, value] of Object.entries(values)) {
     const slash = name.indexOf('/');
     const domain = slash < 0 ? driver : name.slice(0, slash);
-    const known = domains.get(domain) ?? new EntryMap();
-    known.set(name.slice(slash + 1), convert(value));
-    domains.set(domain, known);
+    const domainValues = domains.get(domain) ?? new EntryMap();
+    domainValues.set(name.slice(slash + 1), convert(value));
+    domains.set(domain, domainValues);
   }
   return new DomainMap(domains);
 }

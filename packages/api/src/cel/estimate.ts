@@ -52,8 +52,8 @@ class Estimator {
   }
 
   of(expr: Expr): Estimate {
-    const known = this.#cache.get(expr);
-    if (known !== undefined) return known;
+    const cachedEstimate = this.#cache.get(expr);
+    if (cachedEstimate !== undefined) return cachedEstimate;
     const baseEstimate = this.#estimate(expr);
     const estimate = { ...baseEstimate, size: baseEstimate.size ?? sizeFor(baseEstimate.source) ?? this.#sizeOfType(expr) };
     this.#cache.set(expr, estimate);
@@ -127,7 +127,7 @@ class Estimator {
 
   #ident(expr: Expr): Estimate {
     const name = expr.node === 'ident' ? expr.name : '';
-    const local = this.#locals.findLast(([known]) => known === name);
+    const local = this.#locals.findLast(([localName]) => localName === name);
     if (local !== undefined) {
       const size = sizeFor(local[1].source) ?? this.#sizeOfType(expr) ?? local[1].size;
       return { ...local[1], size, cost: accessCost };

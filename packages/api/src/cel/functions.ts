@@ -52,9 +52,9 @@ export type Functions = ReadonlyMap<string, readonly Overload[]>;
 export function functionsOf(libraries: readonly Library[]): Functions {
   const overloadsByName = new Map<string, Overload[]>();
   for (const overload of libraries.flat()) {
-    const known = overloadsByName.get(overload.name);
-    if (known === undefined) overloadsByName.set(overload.name, [overload]);
-    else known.push(overload);
+    const overloads = overloadsByName.get(overload.name);
+    if (overloads === undefined) overloadsByName.set(overload.name, [overload]);
+    else overloads.push(overload);
   }
   return overloadsByName;
 }

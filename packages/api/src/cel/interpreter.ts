@@ -160,10 +160,10 @@ class Planner {
     const isMember = target !== undefined && overloads[0]?.isMember === true;
     const operands = isMember ? [this.step(target), ...steps] : steps;
     const parts = isMember ? [target, ...args] : args;
-    const isKnown =
+    const isOverloadResolved =
       overloads.length === 1 && parts.every((arg) => isStaticallyChecked(this.#checked.typeOf(arg)));
     // Any number can be an index, so only the list or map selects the overload of an index operator.
-    return invoke(operands, overloads, isKnown ? 0 : name.startsWith('_[') ? 1 : operands.length);
+    return invoke(operands, overloads, isOverloadResolved ? 0 : name.startsWith('_[') ? 1 : operands.length);
   }
 
   /**

@@ -91,7 +91,7 @@ export function parseType(text: string): Type {
   if (name === 'type') return typeOf(params[0] ?? types.dyn);
   if (name === 'optional') return optionalOf(params[0] ?? types.dyn);
   if (/^[A-Z]$/.test(name)) return param(name);
-  const simple = Object.entries(types).find(([known]) => known === name);
+  const simple = Object.entries(types).find(([builtInName]) => builtInName === name);
   return simple === undefined ? opaque(name, ...params) : simple[1];
 }
 

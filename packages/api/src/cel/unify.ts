@@ -29,8 +29,8 @@ export class TypeBindings {
 
   /** Replaces type parameters by their types. Unbound parameters become dyn if `toDyn` is set. */
   resolve(type: Type, toDyn = false): Type {
-    const known = this.#find(type);
-    if (known !== undefined) return this.resolve(known, toDyn);
+    const boundType = this.#find(type);
+    if (boundType !== undefined) return this.resolve(boundType, toDyn);
     if (type.kind === 'param') return toDyn ? types.dyn : type;
     if (type.params.length === 0) return type;
     const params = type.params.map((param) => this.resolve(param, toDyn));
@@ -68,15 +68,15 @@ export class TypeBindings {
    */
   #substitute(type: Type, parameter: Type): boolean {
     if (sameType(type, parameter)) return true;
-    const known = this.#find(parameter);
-    if (known === undefined) {
+    const boundType = this.#find(parameter);
+    if (boundType === undefined) {
       if (this.#refersTo(type, parameter)) return false;
       this.#bindings.set(parameter.name, type);
       return true;
     }
-    if (sameType(type, known)) return true;
-    if (!this.#isAssignable(type, known)) return false;
-    const general = mostGeneral(type, known);
+    if (sameType(type, boundType)) return true;
+    if (!this.#isAssignable(type, boundType)) return false;
+    const general = mostGeneral(type, boundType);
     if (!this.#refersTo(general, parameter)) this.#bindings.set(parameter.name, general);
     return true;
   }
@@ -84,8 +84,8 @@ export class TypeBindings {
   #refersTo(type: Type, parameter: Type): boolean {
     if (type.kind === 'param') {
       if (type.name === parameter.name) return true;
-      const known = this.#find(type);
-      return known !== undefined && this.#refersTo(known, parameter);
+      const boundType = this.#find(type);
+      return boundType !== undefined && this.#refersTo(boundType, parameter);
     }
     return type.params.some((param) => this.#refersTo(param, parameter));
   }
@@ -111,9 +111,9 @@ function isLessSpecific(a: Type, b: Type): boolean {
 /** Replaces the type parameters of a declaration by new ones. */
 export function instantiate(type: Type, replacements: Map<string, Type>, mapping: TypeBindings): Type {
   if (type.kind === 'param') {
-    const known = replacements.get(type.name) ?? mapping.fresh();
-    replacements.set(type.name, known);
-    return known;
+    const boundType = replacements.get(type.name) ?? mapping.fresh();
+    replacements.set(type.name, boundType);
+    return boundType;
   }
   const params = type.params.map((param) => instantiate(param, replacements, mapping));
   const [first = types.dyn, second = types.dyn] = params;

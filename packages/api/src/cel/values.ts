@@ -107,8 +107,8 @@ export class EntryMap extends MapValue {
   }
 
   override get(key: Value): Value | undefined {
-    const known = keyOf(key);
-    return known === undefined ? undefined : this.#entries.get(known)?.[1];
+    const normalizedKey = keyOf(key);
+    return normalizedKey === undefined ? undefined : this.#entries.get(normalizedKey)?.[1];
   }
 
   override *keys(): Iterable<Value> {
@@ -117,10 +117,10 @@ export class EntryMap extends MapValue {
 
   /** Call this only while building the map, because CEL values are immutable. */
   set(key: Value, value: Value): void {
-    const known = keyOf(key);
-    if (known === undefined || typeof key === 'number')
+    const normalizedKey = keyOf(key);
+    if (normalizedKey === undefined || typeof key === 'number')
       throw new EvaluationError(`unsupported key type: ${typeNameOf(key)}`);
-    this.#entries.set(known, [key, value]);
+    this.#entries.set(normalizedKey, [key, value]);
   }
 }
 
@@ -148,8 +148,8 @@ class JsonMap extends MapValue {
 
   override get(key: Value): Value | undefined {
     if (typeof key !== 'string') return undefined;
-    const known = this.#cache.get(key);
-    if (known !== undefined) return known;
+    const cachedValue = this.#cache.get(key);
+    if (cachedValue !== undefined) return cachedValue;
     const { kind, fields, params } = this.#type;
     const field = fields?.get(key);
     if (kind === 'struct' && field === undefined) return undefined;

@@ -133,8 +133,8 @@ const plans = new Map<string, Map<string, Plan>>();
 function planOf(cluster: Versioned, typeName: string): Plan {
   const version = versionText(cluster.kubernetesVersion ?? oldestVersion);
   const byType = plans.get(version) ?? new Map<string, Plan>();
-  const known = byType.get(typeName);
-  if (known !== undefined) return known;
+  const cachedPlan = byType.get(typeName);
+  if (cachedPlan !== undefined) return cachedPlan;
   const typePlan: Plan = { rules: rulesOfType(cluster, typeName), fields: [] };
   plans.set(version, byType.set(typeName, typePlan));
   for (const { name, type, inner } of goType(typeName).fields.values()) {

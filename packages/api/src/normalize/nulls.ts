@@ -31,8 +31,8 @@ type Rewrite = (object: JsonObject, nullable: readonly GoField[]) => JsonObject;
 const plans = new Map<string, Plan>();
 
 function planOf(typeName: string): Plan {
-  const known = plans.get(typeName);
-  if (known !== undefined) return known;
+  const cachedPlan = plans.get(typeName);
+  if (cachedPlan !== undefined) return cachedPlan;
   plans.set(typeName, { nullable: [], below: [] }); // Ends the recursion for types that contain themselves.
   const fields = [...goType(typeName).fields.values()];
   const below = fields

@@ -60,8 +60,8 @@ class Comparison implements Changes {
     const defaultType = type.is === 'map' ? type.of : deducedType;
     const compare = (name: string, was: unknown, is: unknown) => {
       if (was === is) return;
-      const known = fields?.get(name);
-      this.value(known?.element ?? `f:${name}`, known?.field.type ?? defaultType, known?.field, { was, is });
+      const declaredField = fields?.get(name);
+      this.value(declaredField?.element ?? `f:${name}`, declaredField?.field.type ?? defaultType, declaredField?.field, { was, is });
     };
     for (const name in after) compare(name, getField(before, name), after[name]);
     for (const name in before) if (!Object.hasOwn(after, name)) compare(name, before[name], undefined);

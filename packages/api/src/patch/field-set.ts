@@ -65,8 +65,8 @@ const elementsByType = new WeakMap<ObjectType, ReadonlyMap<string, NamedField>>(
 /** Caches the path element of each field of a type, because a look-up is faster than concatenation. */
 export function elementsOf(typeName: string): ReadonlyMap<string, NamedField> {
   const fields = objectType(typeName);
-  const known = elementsByType.get(fields);
-  if (known !== undefined) return known;
+  const cachedElements = elementsByType.get(fields);
+  if (cachedElements !== undefined) return cachedElements;
   const elements = new Map(
     [...fields].map(([name, field]) => [name, { element: interned(`f:${name}`), field }]),
   );
@@ -85,9 +85,9 @@ function objectSet(
   for (const name in object) {
     const value = object[name];
     if (value === undefined) continue;
-    const known = fields.get(name);
-    const inner = valueSet(known?.field.type ?? deducedType, known?.field, value, members);
-    if (inner !== undefined) set[known?.element ?? `f:${name}`] = inner;
+    const declaredField = fields.get(name);
+    const inner = valueSet(declaredField?.field.type ?? deducedType, declaredField?.field, value, members);
+    if (inner !== undefined) set[declaredField?.element ?? `f:${name}`] = inner;
   }
   return set;
 }
@@ -182,15 +182,15 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   if (isEmpty(b)) return a;
   const result: Record<string, FieldSet> = { ...a };
   for (const [key, set] of Object.entries(b)) {
-    const known = result[key];
-    if (known === undefined) result[key] = set;
+    const existingSet = result[key];
+    if (existingSet === undefined) result[key] = set;
     else {
-      const joined = union(known, set);
+      const joined = union(existingSet, set);
       result[key] =
         !isEmpty(joined) &&
         key !== self &&
-        (isMember(known) || isMember(set)) &&
-        (isEmpty(known) || isEmpty(set))
+        (isMember(existingSet) || isMember(set)) &&
+        (isEmpty(existingSet) || isEmpty(set))
           ? { [self]: emptySet, ...joined }
           : joined;
     }
@@ -263,7 +263,7 @@ export function without(object: JsonObject, omittedNames: ReadonlySet<string>): 
 }
 
 /** For each list, an index from path element to item. */
-export type KnownItems = Map<readonly unknown[], ReadonlyMap<string, unknown>>;
+export type ItemCache = Map<readonly unknown[], ReadonlyMap<string, unknown>>;
 
 /**
  * Returns the list item that a path element identifies. The first call for a list indexes all its items, to
@@ -273,10 +273,10 @@ export function itemAt(
   list: readonly unknown[],
   element: string,
   field: Field | undefined,
-  known: KnownItems,
+  itemCache: ItemCache,
 ): unknown {
-  const items = known.get(list) ?? itemsByElement(list, element.startsWith('v:') ? undefined : field);
-  known.set(list, items);
+  const items = itemCache.get(list) ?? itemsByElement(list, element.startsWith('v:') ? undefined : field);
+  itemCache.set(list, items);
   return items.get(element);
 }
 

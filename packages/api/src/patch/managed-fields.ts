@@ -109,8 +109,8 @@ const emptyObjects = new WeakMap<KindInfo, KubeObject>();
  * object has.
  */
 function emptyObject(kind: KindInfo): KubeObject {
-  const known = emptyObjects.get(kind);
-  if (known !== undefined) return known;
+  const cachedObject = emptyObjects.get(kind);
+  if (cachedObject !== undefined) return cachedObject;
   const empty = { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name: '' } };
   if (kind.custom === undefined) normalize(kind.schema, empty);
   const encoded = withNulls(kind, empty);
@@ -422,8 +422,8 @@ function mergeTypedList(of: FieldType, field: Field | undefined, live: unknown, 
   const keyOf = (item: unknown) => elementOf(field, item);
   const keys = live.map(keyOf);
   // If several items have the same key, the first item wins.
-  const known = new Map(live.map((item, at) => [keys[at], item] as const).reverse());
+  const liveItemsByKey = new Map(live.map((item, at) => [keys[at], item] as const).reverse());
   return mergeOrder(keys, intent.map(keyOf)).map(({ key, from, index }) =>
-    from === 'live' ? live[index] : mergeTyped(of, undefined, known.get(key), intent[index]),
+    from === 'live' ? live[index] : mergeTyped(of, undefined, liveItemsByKey.get(key), intent[index]),
   );
 }

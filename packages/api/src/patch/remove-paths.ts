@@ -2,7 +2,7 @@ import { parseExact } from '../json/exact-json.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
 import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';
-import { type FieldSet, itemAt, type KnownItems, paths, subtree, union } from './field-set.js';
+import { type FieldSet, itemAt, type ItemCache, paths, subtree, union } from './field-set.js';
 
 interface RemovalOptions {
   /** The fields that other managers own. */
@@ -31,7 +31,7 @@ export function removePaths(
   const root: FieldType = { is: 'object', name: typeName };
   const retained = union(owned, intentFields);
   const isKept = (outer: readonly string[]) => subtree(retained, outer) !== undefined;
-  const removal: Removal = { typeName, known: new Map(), sizes: new Map(), isKept, isCustom };
+  const removal: Removal = { typeName, itemCache: new Map(), sizes: new Map(), isKept, isCustom };
   for (const path of paths(abandoned).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(applied, path) ?? subtree(intentFields, path)) !== undefined;
@@ -63,7 +63,7 @@ type Container = JsonObject | unknown[];
 
 interface Removal {
   readonly typeName: string;
-  readonly known: KnownItems;
+  readonly itemCache: ItemCache;
   readonly isCustom: boolean;
   /** The number of members that are left in each container from which something was removed. */
   readonly sizes: Map<Container, number>;
@@ -77,7 +77,7 @@ interface Removal {
  * fields.
  */
 function removePath(removal: Removal, object: JsonObject, path: readonly string[]): void {
-  const { typeName, known, sizes, isKept } = removal;
+  const { typeName, itemCache, sizes, isKept } = removal;
   const alwaysRetained = removal.isCustom ? ['f:metadata'] : builtInStructs;
   const steps: { readonly inside: Container; readonly remove: () => void }[] = [];
   let value: unknown = object;
@@ -97,7 +97,7 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     } else {
       const inside = value;
       if (!Array.isArray(inside)) return;
-      const index = inside.indexOf(itemAt(inside, element, field, known));
+      const index = inside.indexOf(itemAt(inside, element, field, itemCache));
       if (index < 0) return;
       steps.push({ inside, remove: () => void inside.splice(index, 1) });
       type = type.is === 'list' ? type.of : type;

@@ -158,12 +158,12 @@ function keyBy(mergeKey: string | undefined): (item: unknown) => unknown {
  */
 function positionsIn(list: readonly unknown[], mergeKey: string | undefined): (item: unknown) => number {
   const keyOf = keyBy(mergeKey);
-  const known = new Map<string, number>();
+  const indexByKey = new Map<string, number>();
   for (const [at, item] of list.entries()) {
     const key = equalityText(keyOf(item));
-    if (!known.has(key)) known.set(key, at);
+    if (!indexByKey.has(key)) indexByKey.set(key, at);
   }
-  return (item) => known.get(equalityText(keyOf(item))) ?? -1;
+  return (item) => indexByKey.get(equalityText(keyOf(item))) ?? -1;
 }
 
 /** If the patch contains an order, all items that it sets must appear there, in the same order. */

@@ -20,8 +20,8 @@ const shortTypes = new Map<string, string>();
  * `batch.v1.JobSpec`.
  */
 export function shortType(name: string): string {
-  const known = shortTypes.get(name);
-  if (known !== undefined) return known;
+  const cached = shortTypes.get(name);
+  if (cached !== undefined) return cached;
   const short = name.split('.').slice(-3).join('.');
   // Only built-in types are cached. Custom resource types can be deleted, and their entries would leak.
   if (name.startsWith('io.k8s.')) shortTypes.set(name, short);
@@ -33,8 +33,8 @@ export const typesWithRules = Object.keys(tables);
 
 /** Returns the defaults and enum values of an API type. */
 export function rulesOf(typeName: string): Required<TypeRules> {
-  const known = rulesByType.get(typeName);
-  if (known !== undefined) return known;
+  const cached = rulesByType.get(typeName);
+  if (cached !== undefined) return cached;
   const rules = { defaults: {}, enums: {}, ...tables[shortType(typeName)] };
   rulesByType.set(typeName, rules);
   return rules;

@@ -34,7 +34,7 @@ export function requirementsOf(selector: SelectorLike | undefined | null): Requi
   const expressions = (selector.matchExpressions ?? []).map(
     ({ key, operator, values }): Requirement => ({
       key,
-      operator: knownOperator(operator),
+      operator: parseOperator(operator),
       values: values ?? [],
     }),
   );
@@ -57,12 +57,12 @@ function byKey(a: string, b: string): number {
   return Number(first > second) - Number(first < second);
 }
 
-function knownOperator(text: string): Requirement['operator'] {
-  const known = (['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt'] as const).find(
+function parseOperator(text: string): Requirement['operator'] {
+  const matchingOperator = (['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt'] as const).find(
     (operator) => operator === text,
   );
-  if (known === undefined) throw statusErrors.badRequest(`"${text}" is not a valid label selector operator`);
-  return known;
+  if (matchingOperator === undefined) throw statusErrors.badRequest(`"${text}" is not a valid label selector operator`);
+  return matchingOperator;
 }
 
 export function matchesAll(requirements: readonly Requirement[], labels: Labels): boolean {
@@ -198,9 +198,9 @@ export function assertSelectable(
   for (const { field } of requirements) {
     // A cluster-scoped kind rejects `metadata.namespace` if it is a custom resource or has additional
     // selectable fields.
-    const isKnown =
+    const allowsCommonField =
       field === 'metadata.name' || namespaced !== false || (kindFields.length === 0 && custom === undefined);
-    if ((commonFields.includes(field) && isKnown) || kindFields.includes(field)) continue;
+    if ((commonFields.includes(field) && allowsCommonField) || kindFields.includes(field)) continue;
     throw statusErrors.badRequest(
       unsupportedField(`${group} ${kind}`, field, kindFields.length > 0 || custom !== undefined),
     );

@@ -22,6 +22,6 @@ export function aggregatedRules(
   );
   const rules: PolicyRule[] = [];
   for (const rule of sources.flatMap((source) => source.rules ?? []))
-    if (!rules.some((known) => deepEqual(known, rule))) rules.push(rule);
+    if (!rules.some((existingRule) => deepEqual(existingRule, rule))) rules.push(rule);
   return rules;
 }

@@ -32,6 +32,6 @@ function isTimeZone(name: string): boolean {
 
 function inIanaCase(word: string): string {
   const lowerCase = word.toLowerCase();
-  const irregular = irregularWords.find((known) => known.toLowerCase() === lowerCase);
+  const irregular = irregularWords.find((candidate) => candidate.toLowerCase() === lowerCase);
   return irregular ?? lowerCase.charAt(0).toUpperCase() + lowerCase.slice(1);
 }

@@ -32,7 +32,7 @@ export interface ClaimChain {
 
 export function chainsOf(
   pod: Pod,
-  known: {
+  objects: {
     /** The PVCs in the pod's namespace. */
     readonly claims: readonly PersistentVolumeClaim[];
     readonly volumes: readonly PersistentVolume[];
@@ -40,10 +40,10 @@ export function chainsOf(
   },
 ): ClaimChain[] {
   return [...new Set(claimNamesOf(pod))].map((name) => {
-    const claim = known.claims.find(({ metadata }) => metadata.name === name);
+    const claim = objects.claims.find(({ metadata }) => metadata.name === name);
     const volumeName = claim?.status?.phase === 'Bound' ? claim.spec?.volumeName : undefined;
-    const volume = known.volumes.find(({ metadata }) => metadata.name === volumeName);
-    const attachments = known.attachments.filter(
+    const volume = objects.volumes.find(({ metadata }) => metadata.name === volumeName);
+    const attachments = objects.attachments.filter(
       ({ spec }) => volume !== undefined && spec.source.persistentVolumeName === volumeName,
     );
     return { name, claim, volume, attachments };

@@ -23,12 +23,12 @@ export function warningsFor(
 }
 
 function finalizerWarnings({ metadata }: KubeObject, old: KubeObject | undefined): string[] {
-  const known = new Set(old?.metadata.finalizers);
+  const oldFinalizers = new Set(old?.metadata.finalizers);
   const advice = (name: string) =>
     `prefer a domain-qualified finalizer name ${name.includes('.') ? 'including a path (/) ' : ''}` +
     'to avoid accidental conflicts with other finalizer writers';
   return (metadata.finalizers ?? [])
-    .filter((name) => !known.has(name) && qualifiedFinalizer(name).length > 0)
+    .filter((name) => !oldFinalizers.has(name) && qualifiedFinalizer(name).length > 0)
     .sort()
     .map((name) => `metadata.finalizers: "${name}": ${advice(name)}`);
 }

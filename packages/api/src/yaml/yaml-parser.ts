@@ -200,12 +200,12 @@ function lineOf({ mark }: YAMLException): number {
 function toUserFileError(error: YAMLException, key = ''): UserFileError {
   const { reason } = error;
   if (reason.startsWith('nesting exceeded')) return tooDeep(lineOf(error));
-  const known: Readonly<Record<string, string>> = {
+  const goYamlMessages: Readonly<Record<string, string>> = {
     'duplicated mapping key': `key ${JSON.stringify(key)} already set in map`,
     'object-based map does not support complex keys': 'a key has to be a string',
   };
   const alias = /^unidentified alias "(.*)"$/.exec(reason)?.[1];
-  const text = alias === undefined ? (known[reason] ?? reason) : `unknown anchor '${alias}' referenced`;
+  const text = alias === undefined ? (goYamlMessages[reason] ?? reason) : `unknown anchor '${alias}' referenced`;
   return new UserFileError({ line: lineOf(error) }, text);
 }
 
@@ -223,10 +223,10 @@ const aliasedValuesMax = 400_000;
  * can expand to billions of values.
  */
 function withoutAliases(document: unknown): unknown {
-  const known = new Map<object, { readonly size: number; readonly height: number }>();
+  const measurements = new Map<object, { readonly size: number; readonly height: number }>();
   const measure = (value: unknown, level: number): { readonly size: number; readonly height: number } => {
     if (typeof value !== 'object' || value === null) return { size: 1, height: 0 };
-    const measured = known.get(value);
+    const measured = measurements.get(value);
     if (level + (measured?.height ?? 1) > depthMax) throw tooDeep();
     if (measured !== undefined) return measured;
     let [size, height] = [1, 1];
@@ -235,7 +235,7 @@ function withoutAliases(document: unknown): unknown {
       size += inner.size;
       height = Math.max(height, inner.height + 1);
     }
-    known.set(value, { size, height });
+    measurements.set(value, { size, height });
     return { size, height };
   };
   if (measure(document, 0).size > aliasedValuesMax)

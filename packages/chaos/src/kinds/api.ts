@@ -86,7 +86,7 @@ export const api: FaultType<ApiFault> = {
     // The option --name chooses the cluster, so the field `name` comes from --object-name.
     fields(words, { objectName, ...others }) {
       const effect = canonicalName(apiEffects, words.join(' '));
-      if (!apiEffects.some((known) => known === effect))
+      if (!apiEffects.some((candidate) => candidate === effect))
         throw new ArgumentError(`api needs one effect after it: ${apiEffects.map(hyphenated).join(', ')}`);
       return { effect, ...others, name: objectName };
     },
@@ -191,7 +191,7 @@ function parseEffect(fields: FieldReader): EffectSettings {
 function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault, 'verbs'> {
   const possible = possibleVerbs(effect);
   const verbs = fields.readNames('verbs', apiVerbs.length, 'verbs: [update, patch]')?.map((given) => {
-    const verb = possible.find((known) => known === given);
+    const verb = possible.find((candidate) => candidate === given);
     if (verb !== undefined) return verb;
     const cause = effect.code === undefined ? `the effect ${effect.effect}` : `the code ${effect.code}`;
     throw new FaultError(

@@ -33,7 +33,7 @@ export const dns: FaultType<DnsFault> = {
     const delay = fields.duration('delay', { most: faultLimits.delayMsMax });
     const names = fields.readNames('names', faultLimits.namesMax, 'names: [db, api.example.com]');
     const given = fields.text('answer');
-    const answer = dnsAnswers.find((known) => known === given);
+    const answer = dnsAnswers.find((candidate) => candidate === given);
     if (given !== undefined && answer === undefined)
       throw new FaultError(
         fields.path('answer'),
@@ -88,7 +88,7 @@ export const dns: FaultType<DnsFault> = {
       input.number('delayMs', 'Later by', 'ms'),
       {
         ...input.choice('answer', 'Answer', ['right', ...dnsAnswers], 'none'),
-        read: (typed) => ({ answer: dnsAnswers.find((known) => known === typed) }),
+        read: (typed) => ({ answer: dnsAnswers.find((candidate) => candidate === typed) }),
       },
       {
         ...input.text('names', 'Only for these names', 'db, api.example.com'),

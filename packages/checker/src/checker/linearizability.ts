@@ -228,8 +228,8 @@ class Search<State, Operation> {
     if (after === undefined) return 'no';
     const key = this.#model.stateKey(after);
     const unchanged = key === this.#model.stateKey(this.#state);
-    const isKnown = entryIndex < this.#completed;
-    if (unchanged && !isKnown) return 'no';
+    const isCompleted = entryIndex < this.#completed;
+    if (unchanged && !isCompleted) return 'no';
     // A read that fits now can be placed now. A write that changes nothing here may still have to come later.
     const forced = unchanged && !this.#model.changes(entry.operation);
     const frame = { entryIndex, state: this.#state, highest: this.#highest, forced };

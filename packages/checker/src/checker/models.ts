@@ -186,13 +186,13 @@ export const txnModel: Model<ReadonlyMap<string, string>, TxnOperation> = {
     if (observer.group !== operation.group) return false;
     const seen = (key: string, value: Value) =>
       [...observer.found, ...(observer.succeeded === false ? [] : observer.compare)].some(
-        ([known, found]) => known === key && found === value,
+        ([otherKey, found]) => otherKey === key && found === value,
       );
     const failedWithoutReading =
       observer.succeeded === false && observer.found.length < observer.compare.length;
     return operation.puts.some(
       ([key, value]) =>
-        seen(key, value) || (failedWithoutReading && observer.compare.some(([known]) => known === key)),
+        seen(key, value) || (failedWithoutReading && observer.compare.some(([otherKey]) => otherKey === key)),
     );
   },
   describe: (operation) => {

@@ -96,10 +96,10 @@ export function checkWatches(
   for (const watch of watches) {
     if (watch.violation !== undefined) return watch.violation;
     for (const event of watch.events) {
-      const known = history.get(idOf(event));
-      if (known === undefined) history.set(idOf(event), { event, source: watch.options.name });
-      else if (known.event.type !== event.type || known.event.value !== event.value)
-        return `${watch.options.name} saw ${describeEvent(event)}, ${known.source} ${describeEvent(known.event)}`;
+      const knownEntry = history.get(idOf(event));
+      if (knownEntry === undefined) history.set(idOf(event), { event, source: watch.options.name });
+      else if (knownEntry.event.type !== event.type || knownEntry.event.value !== event.value)
+        return `${watch.options.name} saw ${describeEvent(event)}, ${knownEntry.source} ${describeEvent(knownEntry.event)}`;
     }
   }
   const inOrder = [...history.values()].sort((a, b) => a.event.revision - b.event.revision);

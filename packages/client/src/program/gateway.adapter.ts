@@ -86,7 +86,7 @@ async function serve(
 async function readApiRequest(incoming: IncomingMessage, token: string): Promise<ApiRequest> {
   const { authorization = '', traceparent } = incoming.headers;
   if (!/^Bearer \S+$/i.test(authorization)) throw statusErrors.unauthorized();
-  const method = methods.find((known) => known === incoming.method);
+  const method = methods.find((candidate) => candidate === incoming.method);
   if (method === undefined) throw statusErrors.badRequest(`the method ${incoming.method} is not passed on`);
   const headers: Record<string, string | string[]> = {};
   for (const [name, values = []] of Object.entries(incoming.headersDistinct))

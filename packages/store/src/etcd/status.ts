@@ -133,8 +133,8 @@ export interface GrpcStatus {
 export function toGrpcStatus(error: unknown): GrpcStatus {
   if (!(error instanceof StoreError)) return { code: grpcCodes.internal, details: textOf(error) };
   const { grpc, texts } = table[error.code];
-  const known = codeOfText.get(error.message) === error.code;
-  const details = known || error.code === 'invalidArgument' ? error.message : `${prefix}${texts[0]}`;
+  const isKnownText = codeOfText.get(error.message) === error.code;
+  const details = isKnownText || error.code === 'invalidArgument' ? error.message : `${prefix}${texts[0]}`;
   return { code: grpcCodes[grpc], details };
 }
 
@@ -157,11 +157,11 @@ const neverSent =
  * before it failed.
  */
 export function fromGrpcStatus(status: GrpcStatus, options: { readonly write: boolean }): StoreError {
-  const known = codeOfText.get(status.details);
+  const knownCode = codeOfText.get(status.details);
   const unsent =
     (status.code === grpcCodes.unavailable && neverSent.test(status.details)) ||
     status.details === `${prefix}rpc not supported for learner`;
-  const code = known ?? codeOfStatus(status.code);
+  const code = knownCode ?? codeOfStatus(status.code);
   const lost = code === 'unavailable' || code === 'timeout' || code === 'answerTooLarge';
   const retryable = unsent || code === 'noLeader' || code === 'tooManyRequests';
   return new StoreError(code, status.details, {

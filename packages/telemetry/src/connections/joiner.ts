@@ -94,16 +94,16 @@ export class ConnectionJoiner {
     if (hops.at(-2)?.abandoned?.includes(hop.source)) return undefined;
     const { id, startMs, durationMs, sentBytes, receivedBytes, outcome, reason } = hop;
     const end = { durationMs, sentBytes, receivedBytes, outcome, reason };
-    const known = this.#joined.get(id);
-    if (known !== undefined && known.id !== id)
+    const reportedConnection = this.#joined.get(id);
+    if (reportedConnection !== undefined && reportedConnection.id !== id)
       // A component that crashes cannot record that the connection closed, so use the outcome of the previous
       // hop.
-      return known.outcome === 'open' && outcome !== 'open'
-        ? { ...known, ...end, isUpdate: true }
+      return reportedConnection.outcome === 'open' && outcome !== 'open'
+        ? { ...reportedConnection, ...end, isUpdate: true }
         : undefined;
     const service = serviceOf(hop);
-    const questions = known?.questions ?? this.#takeQueries(hops[0], service);
-    return { id, service, startMs, questions, hops, isUpdate: known !== undefined, ...end };
+    const questions = reportedConnection?.questions ?? this.#takeQueries(hops[0], service);
+    return { id, service, startMs, questions, hops, isUpdate: reportedConnection !== undefined, ...end };
   }
 
   #addQuery({ timeMs, to: server, kind, key }: MessageRecord, source: string): void {

@@ -49,13 +49,13 @@ export function apiRequestContent(
   bytes: Uint8Array,
   parse?: Parse,
 ): MessageContent {
-  const isKnown = resourceOf(path) !== undefined;
+  const isShownResource = resourceOf(path) !== undefined;
   const parameters = Object.entries(query).flatMap(([name, value]) =>
-    isKnown && value !== undefined && shownParameters.test(name) ? [`${name}=${value}`] : [],
+    isShownResource && value !== undefined && shownParameters.test(name) ? [`${name}=${value}`] : [],
   );
   const shownPath = path.replace(proxiedPath, `$1${hidden}`);
   const request = `${method} ${shownPath}${parameters.length === 0 ? '' : `?${parameters.join('&')}`}`;
-  const contentType = isKnown ? headers['content-type'] : undefined;
+  const contentType = isShownResource ? headers['content-type'] : undefined;
   return { body: { request, contentType, body: bodyOf(path, bytes, parse) } };
 }
 

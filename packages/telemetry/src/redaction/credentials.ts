@@ -73,10 +73,10 @@ export interface Range {
 
 /**
  * For configuration and program output: also masks `password=VALUE`, `"token": "VALUE"` and the ranges in
- * `known`. Every rule sees the original text, because a partly masked credential is no longer recognizable.
+ * `knownRanges`. Every rule sees the original text, because a partly masked credential is no longer recognizable.
  */
-export function redactFreeText(text: string, known: readonly Range[] = []): string {
-  return maskRanges(text, [...known, ...credentialRanges(text), ...namedValues(text, assignment)]);
+export function redactFreeText(text: string, knownRanges: readonly Range[] = []): string {
+  return maskRanges(text, [...knownRanges, ...credentialRanges(text), ...namedValues(text, assignment)]);
 }
 
 function credentialRanges(text: string): Range[] {

@@ -317,7 +317,7 @@ export function textMap(id: number): Field<Record<string, string>, Readonly<Reco
 /** A repeated enum. Numbers without a name are ignored, like in etcd. */
 export function manyChoices<const Names extends readonly string[]>(id: number, names: Names) {
   const numbers = repeated(id, intKind);
-  const known = (list: readonly number[]) =>
+  const toNames = (list: readonly number[]) =>
     list.flatMap((index): Names[number][] => {
       const name: Names[number] | undefined = names[index];
       return name === undefined ? [] : [name];
@@ -325,7 +325,7 @@ export function manyChoices<const Names extends readonly string[]>(id: number, n
   const field: Field<Names[number][], readonly Names[number][], false> = {
     ...numbers,
     initial: () => [],
-    read: (reader, wire, before = []) => [...before, ...known(numbers.read(reader, wire, undefined))],
+    read: (reader, wire, before = []) => [...before, ...toNames(numbers.read(reader, wire, undefined))],
     write: (writer, list) =>
       numbers.write(
         writer,

@@ -52,8 +52,8 @@ interface Credentials {
 const parsedCredentials = new WeakMap<TlsMaterial, Credentials>();
 
 function credentialsOf(tls: TlsMaterial): Credentials {
-  const known = parsedCredentials.get(tls);
-  if (known !== undefined) return known;
+  const cachedCredentials = parsedCredentials.get(tls);
+  if (cachedCredentials !== undefined) return cachedCredentials;
   const context = createSecureContext({
     ca: tls.caPem,
     cert: tls.certPem,
@@ -83,10 +83,10 @@ const sessions = new WeakMap<TlsMaterial, Map<string, VerifiedServer & { readonl
 const sessionsMax = 256;
 
 function sessionsOf(tls: TlsMaterial): Map<string, VerifiedServer & { readonly session: Buffer }> {
-  const known = sessions.get(tls) ?? new Map<string, VerifiedServer & { readonly session: Buffer }>();
-  if (known.size > sessionsMax) known.clear();
-  sessions.set(tls, known);
-  return known;
+  const sessionCache = sessions.get(tls) ?? new Map<string, VerifiedServer & { readonly session: Buffer }>();
+  if (sessionCache.size > sessionsMax) sessionCache.clear();
+  sessions.set(tls, sessionCache);
+  return sessionCache;
 }
 
 /** Reads the server's certificate only once, because a second read returns nothing (seen with Node.js 20). */
@@ -339,8 +339,8 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
       return reject(abortedError(options));
     }
     const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
-    const known = sessionsOf(options.tls);
-    const latest = known.get(authority);
+    const sessionCache = sessionsOf(options.tls);
+    const latest = sessionCache.get(authority);
     const resumable = latest !== undefined && Date.now() < latest.expiresAtMs ? latest : undefined;
     let session: Buffer | undefined;
     const settings: ClientOptions = {
@@ -383,7 +383,7 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
       settled();
       // Closes the TCP socket explicitly: if the credentials were unreadable, no TLS socket owns it.
       plain.destroy();
-      known.delete(authority);
+      sessionCache.delete(authority);
       const timeout = /timed out/i.test(error.message);
       const failure = networkError(error, `cannot connect to ${host}:${port}`);
       reject(timeout ? new NetworkError('timeout', failure.message, { cause: error }) : failure);
@@ -395,7 +395,7 @@ function upgrade(options: ConnectOptions, plain: Socket): Promise<Connection> {
       const secure = asTls(socket);
       const server =
         resumable !== undefined && secure.isSessionReused() ? resumable : serverOf(secure, options.tls);
-      if (session !== undefined) known.set(authority, { ...server, session });
+      if (session !== undefined) sessionCache.set(authority, { ...server, session });
       return resolve(new RealConnection(ws, secure, server.identity));
     });
   });

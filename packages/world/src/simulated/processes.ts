@@ -72,9 +72,9 @@ export class SimulatedProcesses {
   }
 
   #behaviour(command: string): Behaviour {
-    const known = this.#behaviours.get(command);
-    if (known === undefined) throw new Error(`no simulated command is called ${command}`);
-    return known;
+    const behaviour = this.#behaviours.get(command);
+    if (behaviour === undefined) throw new Error(`no simulated command is called ${command}`);
+    return behaviour;
   }
 
   #spawn({ runMs, exitCode }: Behaviour): ChildProcess {

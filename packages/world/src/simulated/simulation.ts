@@ -183,8 +183,8 @@ export class Simulation {
   }
 
   #host(name: string): Host {
-    const known = this.#hosts.get(name);
-    if (known !== undefined) return known;
+    const existingHost = this.#hosts.get(name);
+    if (existingHost !== undefined) return existingHost;
     const random = new SeededRandom(this.#seed, name);
     const kernel = this.#kernelFor(name, new SeededRandom(this.#seed, `disk of ${name}`));
     const host: Host = {

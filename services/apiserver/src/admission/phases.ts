@@ -49,8 +49,8 @@ export function phasesOf(
   return (attributes) => {
     const { kind, operation } = attributes;
     const phases = byKind.get(kind) ?? new Map<Operation, Phase>();
-    const known = phases.get(operation);
-    if (known !== undefined) return known;
+    const cached = phases.get(operation);
+    if (cached !== undefined) return cached;
     const phase = select(attributes);
     byKind.set(kind, phases.set(operation, phase));
     return phase;

@@ -202,9 +202,9 @@ export class ApiServices {
         this.#documents = undefined;
       }
     for (const [name, apiService] of apiServicesByName) {
-      const known = this.#extensions.get(name);
-      if (known !== undefined) {
-        known.apiService = apiService;
+      const existingExtension = this.#extensions.get(name);
+      if (existingExtension !== undefined) {
+        existingExtension.apiService = apiService;
         continue;
       }
       const isRemote = apiService.spec?.service !== undefined && !isBuiltIn(name);
@@ -266,8 +266,8 @@ export class ApiServices {
     if (key === registerKey) return this.#mayPublish ? this.#register() : undefined;
     const extension = this.#extensions.get(key);
     if (extension !== undefined) return this.#check(key, extension);
-    const known = this.#cached<APIService>(apiServiceKind, '', key);
-    if (known !== undefined) await this.#updateAvailability(known, local);
+    const localApiService = this.#cached<APIService>(apiServiceKind, '', key);
+    if (localApiService !== undefined) await this.#updateAvailability(localApiService, local);
     return undefined;
   }
 
@@ -305,12 +305,12 @@ export class ApiServices {
   }
 
   /** Updates the APIService's Available condition if it has changed. */
-  async #updateAvailability(known: APIService, state: Availability): Promise<void> {
+  async #updateAvailability(apiService: APIService, state: Availability): Promise<void> {
     const { world } = this.#dependencies.context;
-    const condition = (known.status?.conditions ?? []).find(({ type }) => type === 'Available');
+    const condition = (apiService.status?.conditions ?? []).find(({ type }) => type === 'Available');
     const isSame = (['status', 'reason', 'message'] as const).every((key) => condition?.[key] === state[key]);
     if (isSame) return;
-    const ref = { kind: apiServiceKind, namespace: '', name: known.metadata.name };
+    const ref = { kind: apiServiceKind, namespace: '', name: apiService.metadata.name };
     await this.#dependencies.apiObjects.mutate(serverScope(world), ref, 'status', (object) => {
       const conditions = withAvailability(object as APIService, state, world.clock.nowMs());
       Reflect.set(object, 'status', { ...(object as APIService).status, conditions });
@@ -322,10 +322,10 @@ export class ApiServices {
     const { world } = context;
     const { kind, namespace, name } = trustRef;
     const local = { clientCaPem, frontProxy };
-    const known = await apiObjects.storage.get(kind, namespace, name);
+    const existingConfigMap = await apiObjects.storage.get(kind, namespace, name);
     const dataOf = (object: KubeObject | undefined) =>
       authenticationData((object as ConfigMap | undefined)?.data ?? {}, local, world.clock.nowMs());
-    if (known === undefined) {
+    if (existingConfigMap === undefined) {
       const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: dataOf(undefined) };
       await apiObjects.create(serverScope(world), kind, namespace, object);
       return;
@@ -343,8 +343,8 @@ export class ApiServices {
     const scope = serverScope(context.world);
     const cache = apiObjects.storage.cache(apiServiceKind);
     await cache.waitFor(0);
-    const known = new Set(cache.all().map(({ object }) => object.metadata.name));
-    const missing = localServices(custom.groupVersions()).filter(({ metadata }) => !known.has(metadata.name));
+    const registeredNames = new Set(cache.all().map(({ object }) => object.metadata.name));
+    const missing = localServices(custom.groupVersions()).filter(({ metadata }) => !registeredNames.has(metadata.name));
     const creations = missing.map((apiService) => apiObjects.create(scope, apiServiceKind, '', apiService));
     for (const outcome of await Promise.allSettled(creations))
       if (outcome.status === 'rejected' && !isReason(outcome.reason, 'AlreadyExists')) throw outcome.reason;

@@ -73,12 +73,12 @@ class Fields {
   readonly #node: YamlNode;
   readonly #values = new Map<string, YamlNode>();
 
-  constructor(node: YamlNode, what: string, known: readonly string[]) {
+  constructor(node: YamlNode, what: string, knownFields: readonly string[]) {
     if (node.is !== 'map') throw policyError(node, `${what} must be a map of YAML`);
     this.#node = node;
     for (const [name, field] of node.fields) {
-      if (!known.includes(name))
-        throw policyError(field, `${what} has no field ${JSON.stringify(name)}; it has ${known.join(', ')}`);
+      if (!knownFields.includes(name))
+        throw policyError(field, `${what} has no field ${JSON.stringify(name)}; it has ${knownFields.join(', ')}`);
       if (field.node.is !== 'scalar' || field.node.value !== null) this.#values.set(name, field.node);
     }
   }

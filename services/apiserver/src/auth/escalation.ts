@@ -132,8 +132,8 @@ function covers(held: PolicyRule, needed: PolicyRule): boolean {
   if (!within(held.verbs, needed.verbs)) return false;
   const [url] = needed.nonResourceURLs ?? [];
   if (url !== undefined) {
-    return (held.nonResourceURLs ?? []).some((known) =>
-      known.endsWith('*') ? url.startsWith(known.slice(0, -1)) : known === url,
+    return (held.nonResourceURLs ?? []).some((pattern) =>
+      pattern.endsWith('*') ? url.startsWith(pattern.slice(0, -1)) : pattern === url,
     );
   }
   const resourceNames = held.resourceNames ?? [];
@@ -151,10 +151,10 @@ function compacted(rules: readonly PolicyRule[]): PolicyRule[] {
   const rulesByKey = new Map<string, PolicyRule>();
   for (const { verbs, ...rest } of rules) {
     const key = JSON.stringify([rest.apiGroups, rest.resources, rest.resourceNames, rest.nonResourceURLs]);
-    const known = rulesByKey.get(key)?.verbs ?? [];
+    const earlierVerbs = rulesByKey.get(key)?.verbs ?? [];
     // Rules for non-resource URLs are not joined, as in Kubernetes.
     const ruleKey = rest.nonResourceURLs === undefined ? key : `${key}${verbs.join()}`;
-    rulesByKey.set(ruleKey, { ...rest, verbs: [...new Set([...known, ...verbs])] });
+    rulesByKey.set(ruleKey, { ...rest, verbs: [...new Set([...earlierVerbs, ...verbs])] });
   }
   return [...rulesByKey.values()];
 }

@@ -96,8 +96,8 @@ export class NodeGraph {
   }
 
   #referencesOf(stored: StoredObject, pod: Pod): ReadonlySet<string> {
-    const known = this.#referencesByPod.get(stored);
-    if (known !== undefined) return known;
+    const cached = this.#referencesByPod.get(stored);
+    if (cached !== undefined) return cached;
     const isMirror = pod.metadata.annotations?.[mirrorAnnotation] !== undefined;
     const references = new Set(isMirror ? [] : referencedObjects(pod));
     this.#referencesByPod.set(stored, references);

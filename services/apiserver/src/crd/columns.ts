@@ -18,10 +18,10 @@ export function customColumns({ additionalPrinterColumns = [] }: CustomResourceD
 
 function columnOf({ name, type, jsonPath, priority, description, format }: ColumnDefinition): Column {
   const path = parseJsonPath(jsonPath, 'kubernetes');
-  const known = types.find((candidate) => candidate === type);
+  const columnType = types.find((candidate) => candidate === type);
   return {
     name,
-    type: known ?? 'number',
+    type: columnType ?? 'number',
     priority: priority ?? 0,
     description: description ?? '',
     format: format ?? '',

@@ -112,8 +112,8 @@ export class CustomResources {
    * this waits for the latest state.
    */
   async find(group: string, version: string, resource: string): Promise<KindInfo | undefined> {
-    const known = this.#byResource.get(`${group}/${version}/${resource}`);
-    if (known !== undefined || !group.includes('.')) return known?.kind;
+    const servedVersion = this.#byResource.get(`${group}/${version}/${resource}`);
+    if (servedVersion !== undefined || !group.includes('.')) return servedVersion?.kind;
     await this.#cache.waitFor(await this.#apiObjects.storage.currentRevision());
     await this.#synced;
     return this.#byResource.get(`${group}/${version}/${resource}`)?.kind;

@@ -21,8 +21,8 @@ export class OpenApiDocumentCache {
     this.#v3 = new Map(
       groups.map(({ group, version, served }) => {
         const name = `apis/${group}/${version}`;
-        const known = this.#v3.get(name);
-        if (known !== undefined && isSame(known.served, served)) return [name, known];
+        const cacheEntry = this.#v3.get(name);
+        if (cacheEntry !== undefined && isSame(cacheEntry.served, served)) return [name, cacheEntry];
         return [name, { served, document: customDocument(cluster, group, version, served) }];
       }),
     );

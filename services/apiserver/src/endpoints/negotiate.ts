@@ -234,8 +234,8 @@ export function taggedReply(
 ): ApiReply {
   const etag = `"${hash}"`;
   const headers: Record<string, string> = { 'cache-control': 'public', ...response.headers, etag };
-  const known = (call.headers['if-none-match'] ?? '').split(',').map((tag) => tag.trim().replace(/^W\//, ''));
-  if (!known.includes(etag)) return { ...response, headers };
+  const clientEtags = (call.headers['if-none-match'] ?? '').split(',').map((tag) => tag.trim().replace(/^W\//, ''));
+  if (!clientEtags.includes(etag)) return { ...response, headers };
   const { 'content-type': _none, ...rest } = headers;
   return { code: 304, headers: rest, body: new Uint8Array(0) };
 }

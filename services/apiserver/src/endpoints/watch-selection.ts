@@ -19,9 +19,9 @@ export function watchSelection(
   { query }: Pick<ApiCall, 'query'>,
 ): ObjectFilter {
   const text = JSON.stringify([namespace, name, query.labelSelector, query.fieldSelector]);
-  const known = selections.get(kind) ?? new Map<string, ObjectFilter>();
-  const selects = known.get(text) ?? selection(kind, namespace, name, { query }).selects;
-  if (known.size >= selectionsMax) known.clear();
-  if (text.length <= textLengthMax) selections.set(kind, known.set(text, selects));
+  const filters = selections.get(kind) ?? new Map<string, ObjectFilter>();
+  const selects = filters.get(text) ?? selection(kind, namespace, name, { query }).selects;
+  if (filters.size >= selectionsMax) filters.clear();
+  if (text.length <= textLengthMax) selections.set(kind, filters.set(text, selects));
   return selects;
 }

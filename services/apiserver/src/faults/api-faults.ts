@@ -52,7 +52,7 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   observe(user: string, observer: ClientObserver): () => void {
     this.#observers.set(user, [...(this.#observers.get(user) ?? []), observer]);
     return () => {
-      const others = this.#observers.get(user)?.filter((known) => known !== observer) ?? [];
+      const others = this.#observers.get(user)?.filter((other) => other !== observer) ?? [];
       if (others.length === 0) this.#observers.delete(user);
       else this.#observers.set(user, others);
     };
@@ -62,8 +62,8 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     for (const active of this.#desired) if (!faults.some(({ id }) => id === active.id)) this.#heal(active);
     const { log } = this.#context.telemetry;
     this.#desired = faults.map((desired) => {
-      const known = this.#faults.get(desired.id);
-      if (known !== undefined) return known;
+      const existingFault = this.#faults.get(desired.id);
+      if (existingFault !== undefined) return existingFault;
       const isCounted = (desired.fault.skip ?? desired.fault.count) !== undefined;
       return this.#activate(
         desired,
@@ -101,10 +101,10 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   watch(
     call: ApiCall,
     info: ResourceInfo,
-    known: ObservedRequest | undefined,
+    knownRequest: ObservedRequest | undefined,
     outlet: WatchOutlet,
   ): WatchGate {
-    let request = known;
+    let request = knownRequest;
     const watch: FaultyWatch = new FaultyWatch({
       world: this.#context.world,
       call,

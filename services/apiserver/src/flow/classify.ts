@@ -42,8 +42,8 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
   /** Returns the schemas that can match the user. Most schemas are for other users, so this list is short. */
   #candidatesOf(user: UserInfo): readonly Candidate<T>[] {
     const key = `${user.name}\n${user.groups.join('\n')}`;
-    const known = this.#candidates.get(key);
-    if (known !== undefined) return known;
+    const cached = this.#candidates.get(key);
+    if (cached !== undefined) return cached;
     const candidates = this.#sorted.flatMap((candidate) => {
       const rules = (candidate.schema.spec?.rules ?? []).filter(({ subjects }) =>
         subjects.some((subject) => isSubject(subject, user)),

@@ -70,9 +70,9 @@ export class Compactor {
   async #runRound(): Promise<void> {
     const { store, writtenBytes } = this.#storage;
     const { header, kvs } = await store.range({ key: compactionKey });
-    const known = kvs[0]?.modRevision ?? 0;
+    const keyRevision = kvs[0]?.modRevision ?? 0;
     const { succeeded } = await store.txn({
-      compare: [{ key: compactionKey, target: 'modRevision', result: 'equal', number: known }],
+      compare: [{ key: compactionKey, target: 'modRevision', result: 'equal', number: keyRevision }],
       success: [{ type: 'put', key: compactionKey, value: bytesOf(String(header.revision)) }],
       failure: [],
     });

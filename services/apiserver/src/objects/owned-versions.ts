@@ -25,20 +25,20 @@ class ConversionNeeded extends Error {
  * after each response of the conversion webhook, so it can remain a pure function.
  */
 export async function withVersions<T>(kind: KindInfo, work: (convert: ConvertVersion) => T): Promise<T> {
-  const known = new Map<string, readonly KubeObject[]>();
+  const conversions = new Map<string, readonly KubeObject[]>();
   const keyOf = (objects: readonly KubeObject[], to: KindInfo) => jsonText([to.version, objects]);
   for (;;) {
     try {
       return work((given, to) => {
         const objects = given.map(withoutManagedFields);
-        const convertedObjects = known.get(keyOf(objects, to));
+        const convertedObjects = conversions.get(keyOf(objects, to));
         if (convertedObjects === undefined) throw new ConversionNeeded(objects, to);
         return convertedObjects;
       });
     } catch (error) {
       if (!(error instanceof ConversionNeeded) || kind.custom?.convert === undefined) throw error;
       const { objects, to } = error;
-      known.set(keyOf(objects, to), await kind.custom.convert(objects, groupVersionOf(to)));
+      conversions.set(keyOf(objects, to), await kind.custom.convert(objects, groupVersionOf(to)));
     }
   }
 }

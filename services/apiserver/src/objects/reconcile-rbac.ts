@@ -30,10 +30,10 @@ export function reconciledRole(
       next.rules = [...retained, ...missing];
   } else {
     // The aggregation controller writes the rules of this role.
-    const known = existing.aggregationRule?.clusterRoleSelectors ?? [];
+    const currentSelectors = existing.aggregationRule?.clusterRoleSelectors ?? [];
     const selectors = desired.aggregationRule.clusterRoleSelectors ?? [];
-    const missing = selectors.filter((selector) => !known.some((other) => deepEqual(selector, other)));
-    if (missing.length > 0) next.aggregationRule = { clusterRoleSelectors: [...known, ...missing] };
+    const missing = selectors.filter((selector) => !currentSelectors.some((other) => deepEqual(selector, other)));
+    if (missing.length > 0) next.aggregationRule = { clusterRoleSelectors: [...currentSelectors, ...missing] };
   }
   return deepEqual(next, existing) ? existing : next;
 }
@@ -48,12 +48,12 @@ export function reconciledBinding(
 ): ClusterRoleBinding | undefined {
   if (isProtected(existing)) return existing;
   if (!deepEqual(existing.roleRef, desired.roleRef)) return undefined;
-  const known = existing.subjects ?? [];
+  const currentSubjects = existing.subjects ?? [];
   const missing = (desired.subjects ?? []).filter(
-    (subject) => !known.some((other) => deepEqual(subject, other)),
+    (subject) => !currentSubjects.some((other) => deepEqual(subject, other)),
   );
   const next: ClusterRoleBinding = { ...existing, metadata: mergedMetadata(existing, desired) };
-  if (missing.length > 0) next.subjects = [...known, ...missing];
+  if (missing.length > 0) next.subjects = [...currentSubjects, ...missing];
   return deepEqual(next, existing) ? existing : next;
 }
 
@@ -65,9 +65,9 @@ export function withoutSubjects(
   existing: ClusterRoleBinding,
   withdrawn: readonly Subject[],
 ): ClusterRoleBinding | undefined {
-  const known = existing.subjects ?? [];
-  const subjects = without(known, withdrawn);
-  if (isProtected(existing) || subjects.length === known.length) return existing;
+  const currentSubjects = existing.subjects ?? [];
+  const subjects = without(currentSubjects, withdrawn);
+  if (isProtected(existing) || subjects.length === currentSubjects.length) return existing;
   return subjects.length === 0 ? undefined : { ...existing, subjects };
 }
 
@@ -79,9 +79,9 @@ function isProtected({ metadata }: KubeObject): boolean {
   return metadata.annotations?.[autoupdate] === 'false';
 }
 
-function missingRules(known: readonly PolicyRule[], desired: readonly PolicyRule[]): PolicyRule[] {
-  if (deepEqual(known, desired)) return [];
-  return desired.filter((rule) => uncovered(known, [rule]).length > 0);
+function missingRules(currentRules: readonly PolicyRule[], desired: readonly PolicyRule[]): PolicyRule[] {
+  if (deepEqual(currentRules, desired)) return [];
+  return desired.filter((rule) => uncovered(currentRules, [rule]).length > 0);
 }
 
 function mergedMetadata(existing: KubeObject, desired: KubeObject): KubeObject['metadata'] {

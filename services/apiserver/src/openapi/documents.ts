@@ -71,9 +71,9 @@ class BuiltInDocuments implements Documents {
   }
 
   #once(name: string, make: () => Promise<Document>): Promise<Document> {
-    const known = this.#cache.get(name) ?? make();
-    this.#cache.set(name, known);
-    return known;
+    const pendingDocument = this.#cache.get(name) ?? make();
+    this.#cache.set(name, pendingDocument);
+    return pendingDocument;
   }
 }
 
@@ -96,9 +96,9 @@ export function documentsWith(cluster: Versioned, custom: CustomDocuments): Docu
     v2: (form, turn) => {
       const cache = mergedDocuments.get(custom.v2) ?? new Map<string, Promise<Document>>();
       mergedDocuments.set(custom.v2, cache);
-      const known = cache.get(form) ?? swaggerWith(builtIn, custom.v2, form, turn);
-      cache.set(form, known);
-      return known;
+      const pendingDocument = cache.get(form) ?? swaggerWith(builtIn, custom.v2, form, turn);
+      cache.set(form, pendingDocument);
+      return pendingDocument;
     },
   };
 }

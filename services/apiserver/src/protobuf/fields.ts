@@ -50,8 +50,8 @@ type Compiled = readonly FieldEncoding[];
 const compiledSpecs = new Map<MessageSpec, Compiled>();
 
 export function compiled(spec: MessageSpec): Compiled {
-  const known = compiledSpecs.get(spec);
-  if (known !== undefined) return known;
+  const cached = compiledSpecs.get(spec);
+  if (cached !== undefined) return cached;
   const fields = [...spec.fields.values()].sort((a, b) => b.number - a.number);
   // A spread would give each field a hidden class of its own, and V8 would look up each property by name.
   const encodings = fields.map(({ name, number, shape, type, embedded, pointer }) => {

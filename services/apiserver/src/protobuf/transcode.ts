@@ -56,8 +56,8 @@ function layoutOfKind(kind: KindInfo): Layout | undefined {
 }
 
 function layoutOf(spec: MessageSpec): Layout {
-  const known = layouts.get(spec);
-  if (known !== undefined) return known;
+  const cached = layouts.get(spec);
+  if (cached !== undefined) return cached;
   const members = compiled(spec).map((field, index): Member => {
     const inner = plainMessage(field.type, spec.scope);
     return {

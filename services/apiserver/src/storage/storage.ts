@@ -210,8 +210,8 @@ export class Storage {
 
   /** Returns the cache of a kind. It is loaded when it is first used. */
   cache(kind: KindInfo): WatchCache {
-    const known = this.#caches.get(kind.schema);
-    if (known !== undefined) return known;
+    const existingCache = this.#caches.get(kind.schema);
+    if (existingCache !== undefined) return existingCache;
     if (kind.custom !== undefined)
       throw apiError('NotFound', 'the server could not find the requested resource', { details: {} });
     return this.#createCache(kind);
@@ -305,11 +305,11 @@ export class Storage {
    */
   async pageAt(kind: KindInfo, options: PageOptions): Promise<Listing> {
     const { namespace, after, revision, limit } = options;
-    const known = this.#caches.get(kind.schema)?.pageAt(revision, namespace, after);
-    if (known !== undefined) {
+    const cachedObjects = this.#caches.get(kind.schema)?.pageAt(revision, namespace, after);
+    if (cachedObjects !== undefined) {
       // The cache may still know a compacted revision. This cheap read makes the store reject it.
       await withStatusErrors(this.store.range({ key: bytesOf(internalPrefix), revision }));
-      return { objects: known, undecodable: [], revision };
+      return { objects: cachedObjects, undecodable: [], revision };
     }
     const prefix = collectionPrefix(kind, namespace === '' ? undefined : namespace);
     const key = after === '' ? prefix : bytesOf(`${after}\0`);

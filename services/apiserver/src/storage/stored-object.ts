@@ -168,8 +168,8 @@ export class StoredObject {
 
   /** Returns the watch event in the encoding named by `form`. The result is cached during a delivery. */
   encoded(form: string, encode: () => Uint8Array): Uint8Array {
-    const known = this.#events?.get(form);
-    if (known !== undefined) return known;
+    const cachedEvent = this.#events?.get(form);
+    if (cachedEvent !== undefined) return cachedEvent;
     const made = encode();
     this.#events?.set(form, made);
     return made;

@@ -166,8 +166,8 @@ export class WatchCache implements FeedListener {
    * decode.
    */
   pageAt(revision: number, namespace: string, after: string): StoredObject[] | undefined {
-    const isKnown = this.#loaded && this.revision >= revision && revision >= this.earliestRevision;
-    if (!isKnown || this.#undecodable.size > 0) return undefined;
+    const isInWindow = this.#loaded && this.revision >= revision && revision >= this.earliestRevision;
+    if (!isInWindow || this.#undecodable.size > 0) return undefined;
     const scope = namespace === '' ? undefined : namespace;
     const prefix = collectionPrefixText(this.kind, scope);
     return undoEvents(this.#objects.slice(prefix, after), this.#window.after(revision), { prefix, after });

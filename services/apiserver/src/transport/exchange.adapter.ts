@@ -99,8 +99,8 @@ const usersBySocket = new WeakMap<TLSSocket, UserInfo>();
 
 function certificateUserOf(socket: Duplex): UserInfo | 'invalid' | undefined {
   if (!(socket instanceof TLSSocket)) return undefined;
-  const known = usersBySocket.get(socket);
-  if (known !== undefined) return known;
+  const cachedUser = usersBySocket.get(socket);
+  if (cachedUser !== undefined) return cachedUser;
   const { subject, fingerprint256 } = peerCertificate(socket);
   if (subject === undefined) return undefined;
   if (!socket.authorized) return 'invalid';

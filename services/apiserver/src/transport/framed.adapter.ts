@@ -16,8 +16,8 @@ export function useManualChunking(response: ServerResponse): void {
 
 /** Frames a chunk of a chunked body (RFC 9112, section 7.1). */
 export function chunkOf(bytes: Uint8Array): Uint8Array {
-  const known = framed.get(bytes);
-  if (known !== undefined) return known;
+  const cached = framed.get(bytes);
+  if (cached !== undefined) return cached;
   const head = Buffer.from(`${bytes.byteLength.toString(16)}${lineEnd}`);
   const chunk = Buffer.concat([head, bytes, Buffer.from(lineEnd)]);
   framed.set(bytes, chunk);

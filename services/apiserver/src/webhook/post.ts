@@ -109,8 +109,8 @@ const failures: Readonly<Record<number, string>> = {
 };
 
 function failureOf({ code, text, contentType = 'text/plain' }: WebhookReply): string {
-  const known = statusMessage(text) ?? failures[code];
-  if (known !== undefined) return known;
+  const knownMessage = statusMessage(text) ?? failures[code];
+  if (knownMessage !== undefined) return knownMessage;
   const detail = contentType.startsWith('text/') ? text.slice(0, 2048).trim() : 'unknown';
   if ([403, 406, 415].includes(code)) return detail;
   return code >= 500

@@ -41,8 +41,8 @@ function withoutZeros(value: unknown): unknown {
 }
 
 function sampleOf(kind: KindInfo): Record<string, unknown> {
-  const known = samples[`${groupVersionOf(kind)} ${kind.kind}`] ?? samples[kind.kind] ?? {};
-  const { name = 'sample', headers: _headers, cells: _cells, ...fields } = known;
+  const sample = samples[`${groupVersionOf(kind)} ${kind.kind}`] ?? samples[kind.kind] ?? {};
+  const { name = 'sample', headers: _headers, cells: _cells, ...fields } = sample;
   return { apiVersion: groupVersionOf(kind), kind: kind.kind, metadata: { name }, ...fields };
 }
 

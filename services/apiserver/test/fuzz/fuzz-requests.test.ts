@@ -184,7 +184,7 @@ const segment = fc.oneof(
   fc.constantFrom('%2f', '%', '%zz', '..', '.', '%00', 'é', 'x'.repeat(300)),
   text.map((segment) => segment.replaceAll('/', '')),
 );
-const known = fc.constantFrom(
+const knownPath = fc.constantFrom(
   '/api/v1/configmaps',
   '/api/v1/namespaces/default/configmaps',
   '/api/v1/namespaces/default/configmaps/c1',
@@ -210,7 +210,7 @@ const known = fc.constantFrom(
   '/metrics',
 );
 const path = fc.oneof(
-  { weight: 4, arbitrary: known },
+  { weight: 4, arbitrary: knownPath },
   { weight: 1, arbitrary: fc.array(segment, { maxLength: 8 }).map((parts) => `/${parts.join('/')}`) },
 );
 const method = fc.constantFrom('GET', 'GET', 'GET', 'GET', 'POST', 'PUT', 'PATCH') satisfies fc.Arbitrary<

@@ -56,10 +56,10 @@ async function otherClientsOf(
   { sources, targets }: Readonly<Record<'sources' | 'targets', readonly Pod[]>>,
   namespaces: readonly Namespace[],
 ): Promise<(readonly [text: string, party: Party])[]> {
-  const known = new Set([...sources, ...targets].map(({ metadata }) => metadata.uid));
+  const selectedUids = new Set([...sources, ...targets].map(({ metadata }) => metadata.uid));
   const others = (await client.for<Pod>(podKind).list()).items.filter(
     ({ metadata, spec, status }) =>
-      !known.has(metadata.uid) &&
+      !selectedUids.has(metadata.uid) &&
       !metadata.deletionTimestamp &&
       !spec?.hostNetwork &&
       status?.phase === 'Running',

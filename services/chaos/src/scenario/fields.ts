@@ -26,10 +26,10 @@ export function textsOf(map: YamlMap, field: string): string[] {
   });
 }
 
-export function rejectUnknownFields(map: YamlMap, known: readonly string[], what: string): void {
+export function rejectUnknownFields(map: YamlMap, allowedFields: readonly string[], what: string): void {
   for (const [name, field] of map.fields)
-    if (!known.includes(name))
-      throw errorAt(field, `${what} has no field '${name}'; valid fields are ${known.join(', ')}`);
+    if (!allowedFields.includes(name))
+      throw errorAt(field, `${what} has no field '${name}'; valid fields are ${allowedFields.join(', ')}`);
 }
 
 export function errorAt({ line }: { readonly line: number }, message: string): ScenarioError {

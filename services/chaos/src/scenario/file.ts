@@ -27,9 +27,9 @@ export async function readWithFiles<T>(
   disk: Disk,
   path: string,
   parse: (text: string, files: ScenarioFiles) => T,
-  known?: string,
+  preloadedText?: string,
 ): Promise<ScenarioFile<T>> {
-  const text = known ?? (await readUserFile(disk, path));
+  const text = preloadedText ?? (await readUserFile(disk, path));
   try {
     const files: Record<string, string> = {};
     for (const name of filesOf(text)) {

@@ -24,7 +24,7 @@ export interface LedgerCounts {
   readonly forgotten: number;
 }
 
-interface KnownEvent {
+interface StoredEvent {
   readonly event: SeenEvent;
   readonly source: string;
   readonly seenBy: Set<string>;
@@ -40,7 +40,7 @@ interface Position {
 }
 
 /** Limit of stored events: half an hour of the verdict's writes. */
-const knownMax = 20_000;
+const storedEventsMax = 20_000;
 /**
  * Events are checked for gaps once they are this many versions old. A busy store advances that far within
  * seconds.
@@ -55,7 +55,7 @@ const settleEvery = 50;
  * events that every watch has moved past are checked and discarded.
  */
 export class WatchLedger {
-  readonly #known = new Map<number, KnownEvent>();
+  readonly #eventsByVersion = new Map<number, StoredEvent>();
   readonly #positions = new Map<string, Position>();
   /** All versions up to this one have been checked and discarded. */
   #settledTo = 0;
@@ -82,9 +82,9 @@ export class WatchLedger {
   end(watch: string): void {
     const position = this.#positions.get(watch);
     if (position === undefined) return;
-    for (const [version, known] of this.#known) {
-      if (version <= position.completeTo) this.#judgeFor(watch, position, known);
-      known.seenBy.delete(watch);
+    for (const [version, storedEvent] of this.#eventsByVersion) {
+      if (version <= position.completeTo) this.#judgeFor(watch, position, storedEvent);
+      storedEvent.seenBy.delete(watch);
     }
     this.#positions.delete(watch);
     this.#settle();
@@ -111,18 +111,18 @@ export class WatchLedger {
       position.completeTo = Math.max(position.completeTo, resourceVersion);
       return;
     }
-    const known = this.#register(event, watch);
-    if (known.seenBy.has(watch) || resourceVersion === position.lastVersion) {
+    const storedEvent = this.#register(event, watch);
+    if (storedEvent.seenBy.has(watch) || resourceVersion === position.lastVersion) {
       this.#duplicates += 1;
       this.#recordProblem(`${delivery} twice`);
     } else if (resourceVersion <= position.completeTo) {
       this.#backwards += 1;
       this.#recordProblem(`${delivery} after it had delivered everything up to ${position.completeTo}`);
-    } else if (known.event.type !== event.type || known.event.content !== event.content) {
+    } else if (storedEvent.event.type !== event.type || storedEvent.event.content !== event.content) {
       this.#gaps += 1;
-      this.#recordProblem(`${delivery}; ${known.source} saw it as ${describe(known.event)}`);
+      this.#recordProblem(`${delivery}; ${storedEvent.source} saw it as ${describe(storedEvent.event)}`);
     }
-    known.seenBy.add(watch);
+    storedEvent.seenBy.add(watch);
     position.lastVersion = Math.max(position.lastVersion, resourceVersion);
     position.completeTo = Math.max(position.completeTo, resourceVersion);
     this.#settle();
@@ -161,14 +161,14 @@ export class WatchLedger {
     };
   }
 
-  #register(event: SeenEvent, source: string): KnownEvent {
-    const known = this.#known.get(event.resourceVersion);
-    if (known !== undefined) return known;
-    const fresh: KnownEvent = { event, source, seenBy: new Set() };
-    this.#known.set(event.resourceVersion, fresh);
+  #register(event: SeenEvent, source: string): StoredEvent {
+    const storedEvent = this.#eventsByVersion.get(event.resourceVersion);
+    if (storedEvent !== undefined) return storedEvent;
+    const fresh: StoredEvent = { event, source, seenBy: new Set() };
+    this.#eventsByVersion.set(event.resourceVersion, fresh);
     // If a watch had already passed this version before it was known, the later check for gaps finds the
     // missing event.
-    if (this.#known.size > knownMax) this.#dropOldest();
+    if (this.#eventsByVersion.size > storedEventsMax) this.#dropOldest();
     return fresh;
   }
 
@@ -180,10 +180,10 @@ export class WatchLedger {
     const completes = [...this.#positions.values()].map(({ completeTo }) => completeTo);
     const until = Math.min(Number.MAX_SAFE_INTEGER, ...completes) - behind;
     if (completes.length === 0 || (behind > 0 && until < this.#settledTo + settleEvery)) return;
-    for (const [version, known] of this.#known) {
+    for (const [version, storedEvent] of this.#eventsByVersion) {
       if (version > until) continue;
-      for (const [watch, position] of this.#positions) this.#judgeFor(watch, position, known);
-      this.#known.delete(version);
+      for (const [watch, position] of this.#positions) this.#judgeFor(watch, position, storedEvent);
+      this.#eventsByVersion.delete(version);
     }
     this.#settledTo = Math.max(this.#settledTo, until);
   }
@@ -191,7 +191,7 @@ export class WatchLedger {
   #judgeFor(
     watch: string,
     { startVersion, completeTo }: Position,
-    { event, source, seenBy }: KnownEvent,
+    { event, source, seenBy }: StoredEvent,
   ): void {
     if (event.resourceVersion <= startVersion || seenBy.has(watch)) return;
     this.#gaps += 1;
@@ -205,8 +205,8 @@ export class WatchLedger {
    * can be checked only from here on.
    */
   #dropOldest(): void {
-    const oldest = [...this.#known.keys()].sort((a, b) => a - b).slice(0, knownMax / 10);
-    for (const version of oldest) this.#known.delete(version);
+    const oldest = [...this.#eventsByVersion.keys()].sort((a, b) => a - b).slice(0, storedEventsMax / 10);
+    for (const version of oldest) this.#eventsByVersion.delete(version);
     const until = oldest.at(-1) ?? 0;
     this.#settledTo = Math.max(this.#settledTo, until);
     for (const position of this.#positions.values()) {

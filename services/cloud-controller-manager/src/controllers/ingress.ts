@@ -203,13 +203,13 @@ class IngressReconciler {
     const classes = this.#context.informer<IngressClass>(ingressClassKind).list();
     const client = this.#context.client.for<IngressClass>(ingressClassKind);
     const isDefault = ({ metadata }: IngressClass) => metadata.annotations?.[defaultAnnotation] === 'true';
-    const known = classes.find(({ metadata }) => metadata.name === className);
-    const hasOther = classes.some((ingressClass) => ingressClass !== known && isDefault(ingressClass));
-    if (known !== undefined && hasOther && isDefault(known)) {
+    const builtInClass = classes.find(({ metadata }) => metadata.name === className);
+    const hasOther = classes.some((ingressClass) => ingressClass !== builtInClass && isDefault(ingressClass));
+    if (builtInClass !== undefined && hasOther && isDefault(builtInClass)) {
       const patch = { metadata: { annotations: { [defaultAnnotation]: 'false' } } };
       await client.patch({ name: className }, 'merge', patch, call);
     }
-    if (known === undefined && !this.#hasClass)
+    if (builtInClass === undefined && !this.#hasClass)
       await client.create(
         {
           apiVersion: 'networking.k8s.io/v1',

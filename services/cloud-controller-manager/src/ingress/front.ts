@@ -82,7 +82,7 @@ export class IngressFront {
     this.#server = new IngressServer({
       host: options.host,
       defaultCertificate: options.certificate,
-      whenKnown: checks && ((then) => checks.whenKnown(then)),
+      whenRoutesReady: checks && ((then) => checks.whenHealthKnown(then)),
       route: (host, path) => this.#route(host, path),
       certificate: (host) => this.#certificate(host),
       reports: this.#reports,

@@ -25,7 +25,7 @@ export class NodeChecks {
   }
 
   /** Updates the list of checked nodes, and calls the callback once their health is known. */
-  whenKnown(callback: () => void): void {
+  whenHealthKnown(callback: () => void): void {
     this.#checks.follow(
       currentOf(this.#nodeNames).flatMap((name) => {
         const { addresses, daemonEndpoints } = this.#nodes.get(name)?.status ?? {};
@@ -34,7 +34,7 @@ export class NodeChecks {
         return host === undefined || port < 1 || port > 65_535 ? [] : [{ name, address: { host, port } }];
       }),
     );
-    this.#checks.whenKnown(callback);
+    this.#checks.whenFresh(callback);
   }
 
   /**

@@ -69,9 +69,9 @@ export class RouteTable {
   }
 
   #host(name: string): Host {
-    const known = this.#hosts.get(name) ?? { paths: [] };
-    this.#hosts.set(name, known);
-    return known;
+    const hostRules = this.#hosts.get(name) ?? { paths: [] };
+    this.#hosts.set(name, hostRules);
+    return hostRules;
   }
 }
 

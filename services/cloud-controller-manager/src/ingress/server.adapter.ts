@@ -39,7 +39,7 @@ export interface IngressServerOptions {
   /** For clients that name no host, and for hosts without a certificate. */
   readonly defaultCertificate: Certificate | undefined;
   /** Runs the callback as soon as `route` has current data. By default, the callback runs immediately. */
-  readonly whenKnown?: ((then: () => void) => void) | undefined;
+  readonly whenRoutesReady?: ((then: () => void) => void) | undefined;
   /** Returns undefined if no rule matches. */
   readonly route: (host: string, path: string) => Route | undefined;
   /** Selects the certificate for the client's SNI name. Returns undefined to use the default certificate. */
@@ -109,7 +109,7 @@ export class IngressServer {
   }
 
   #prepare(server: Server): void {
-    const { whenKnown = (then) => then() } = this.#options;
+    const { whenRoutesReady = (then) => then() } = this.#options;
     rejectUnreadableRequests(server);
     server.maxConnections = connectionsMax;
     server.requestTimeout = 0; // No time limit for uploads. The headers timeout still applies.
@@ -119,12 +119,12 @@ export class IngressServer {
     });
     server.on('request', (request, response) => {
       this.#latest.set(request.socket, response);
-      whenKnown(() => void this.#serve(request, response));
+      whenRoutesReady(() => void this.#serve(request, response));
     });
     server.on('upgrade', (request, socket, head) => {
       if (isWebSocket(request)) {
         socket.on('error', () => socket.destroy());
-        whenKnown(() => void this.#upgrade(request, socket, head));
+        whenRoutesReady(() => void this.#upgrade(request, socket, head));
         return;
       }
       const serveAsHttp = () => serveWithoutUpgrade(server, request, { socket, head });

@@ -44,11 +44,11 @@ export interface ServerAddress {
  */
 export async function publishServer(
   client: Client,
-  known: Service | undefined,
+  existingService: Service | undefined,
   server: ServerAddress,
   call: CallContext,
 ): Promise<void> {
-  if (known === undefined) await client.for<Service>(serviceKind).create(service(), call);
+  if (existingService === undefined) await client.for<Service>(serviceKind).create(service(), call);
   const slices = client.for<EndpointSlice>(endpointSliceKind);
   const desiredSlice = slice(server);
   try {

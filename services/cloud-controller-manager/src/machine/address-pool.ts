@@ -55,8 +55,8 @@ export class AddressPool {
    * exhausted.
    */
   take(holder: string): string | undefined {
-    const known = this.#addresses.get(holder);
-    if (known !== undefined) return known;
+    const existingAddress = this.#addresses.get(holder);
+    if (existingAddress !== undefined) return existingAddress;
     const count = sizeOfCidr(this.#cidr) - 2;
     for (let step = 1; step <= count; step += 1) {
       const offset = 1 + ((this.#last - 1 + step + count) % count);

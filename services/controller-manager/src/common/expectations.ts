@@ -20,8 +20,8 @@ export class Expectations {
   }
 
   created(key: string): void {
-    const known = this.#byKey.get(key);
-    if (known !== undefined) known.creations -= 1;
+    const expectation = this.#byKey.get(key);
+    if (expectation !== undefined) expectation.creations -= 1;
   }
 
   deleted(key: string, uid: string): void {
@@ -33,9 +33,9 @@ export class Expectations {
    * never arrive, so callers must reconcile again after this time.
    */
   waitMs(key: string, nowMs: number): number {
-    const known = this.#byKey.get(key);
-    if (known === undefined || (known.creations <= 0 && known.deletions.size === 0)) return 0;
-    return Math.max(0, known.atMs + expectationMs - nowMs);
+    const expectation = this.#byKey.get(key);
+    if (expectation === undefined || (expectation.creations <= 0 && expectation.deletions.size === 0)) return 0;
+    return Math.max(0, expectation.atMs + expectationMs - nowMs);
   }
 
   forget(key: string): void {

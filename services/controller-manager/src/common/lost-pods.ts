@@ -36,9 +36,9 @@ const byInformer = new WeakMap<Informer<Pod>, LostPods>();
  */
 export function lostPodsOf(context: ControllerContext): LostPods {
   const pods = context.informer<Pod>(podKind);
-  const known = byInformer.get(pods) ?? new LostPods(context, pods);
-  byInformer.set(pods, known);
-  return known;
+  const tracker = byInformer.get(pods) ?? new LostPods(context, pods);
+  byInformer.set(pods, tracker);
+  return tracker;
 }
 
 /** Remembers which pods an owner has lost, so that an incident report can name their replacements. */

@@ -32,10 +32,10 @@ export function protect<T extends KubeObject>(
     const object = objects.get(key);
     if (object === undefined || !needsWork(object)) return undefined;
     if (isDeleted(object) && (await isInUse(object, call))) return undefined;
-    const { resourceVersion, finalizers: known = [] } = object.metadata;
+    const { resourceVersion, finalizers: currentFinalizers = [] } = object.metadata;
     const finalizers = isDeleted(object)
-      ? known.filter((entry) => entry !== finalizer)
-      : [...known, finalizer];
+      ? currentFinalizers.filter((entry) => entry !== finalizer)
+      : [...currentFinalizers, finalizer];
     await ignoringNotFound(
       context.client
         .for(kind)

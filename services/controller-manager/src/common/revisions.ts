@@ -80,16 +80,16 @@ export async function syncRevisions(
   ownerKind: KindInfo,
   call: CallContext,
 ): Promise<Revisions> {
-  const known = await ownedRevisions(context, owner, ownerKind, call);
+  const existingRevisions = await ownedRevisions(context, owner, ownerKind, call);
   const client = context.client.for<ControllerRevision>(controllerRevisionKind);
   const data = dataOf(owner);
-  const highest = known.at(-1)?.revision ?? 0;
+  const highest = existingRevisions.at(-1)?.revision ?? 0;
   let collisionCount = owner.status?.collisionCount ?? 0;
-  const equal = known.filter((revision) => isSameTemplate(templateOf(revision), owner.spec?.template)).at(-1);
+  const equal = existingRevisions.filter((revision) => isSameTemplate(templateOf(revision), owner.spec?.template)).at(-1);
   if (equal !== undefined) {
-    if (equal.revision === highest) return { all: known, update: equal, collisionCount };
+    if (equal.revision === highest) return { all: existingRevisions, update: equal, collisionCount };
     const update = await client.update({ ...equal, revision: highest + 1 }, call);
-    const rest = known.filter((revision) => revision.metadata.uid !== update.metadata.uid);
+    const rest = existingRevisions.filter((revision) => revision.metadata.uid !== update.metadata.uid);
     return { all: [...rest, update], update, collisionCount };
   }
   for (;;) {
@@ -98,7 +98,7 @@ export async function syncRevisions(
       { owner, ownerKind, data, collisionCount, revision: highest + 1 },
       call,
     );
-    if (created !== undefined) return { all: [...known, created], update: created, collisionCount };
+    if (created !== undefined) return { all: [...existingRevisions, created], update: created, collisionCount };
     collisionCount += 1;
   }
 }

@@ -225,15 +225,15 @@ async function ownerStateOf(
   owner: OwnerReference,
   call: CallContext,
 ): Promise<OwnerState> {
-  const known = graph.node(owner.uid);
-  const ownerKind = known?.kind.kind === owner.kind ? known.kind : kindOf(context, owner);
+  const ownerNode = graph.node(owner.uid);
+  const ownerKind = ownerNode?.kind.kind === owner.kind ? ownerNode.kind : kindOf(context, owner);
   if (ownerKind === undefined) {
     const removed = graph.kindOfDeleted(owner.uid);
     const isSame = removed?.kind === owner.kind && groupVersionOf(removed) === owner.apiVersion;
     return isSame && (kind.namespaced || !removed.namespaced) ? 'absent' : 'unknown';
   }
   const { namespace = '' } = object.metadata;
-  if (ownerKind.namespaced && known !== undefined && known.object.metadata.namespace !== namespace) {
+  if (ownerKind.namespaced && ownerNode !== undefined && ownerNode.object.metadata.namespace !== namespace) {
     const reference = `[${owner.apiVersion}/${owner.kind}, namespace: ${namespace}, name: ${owner.name}, uid: ${owner.uid}]`;
     const message = `ownerRef ${reference} does not exist in namespace ${JSON.stringify(namespace)}`;
     const { resourceVersion: _version, ...metadata } = object.metadata;
@@ -247,8 +247,8 @@ async function ownerStateOf(
   // Ask the apiserver before anything is deleted, because the watch may be behind.
   const target = ownerKind.namespaced ? namespace : undefined;
   const found =
-    known?.kind === ownerKind && known.object.metadata.name === owner.name
-      ? known.object
+    ownerNode?.kind === ownerKind && ownerNode.object.metadata.name === owner.name
+      ? ownerNode.object
       : await ignoringNotFound(context.client.for(ownerKind).get(target, owner.name, call));
   if (found === undefined || found.metadata.uid !== owner.uid) return 'absent';
   return waitsForDependents(found) ? 'waiting' : 'solid';
@@ -258,7 +258,7 @@ function kindOf(context: ControllerContext, { apiVersion, kind }: OwnerReference
   const [first = '', second] = apiVersion.split('/');
   const group = second === undefined ? '' : first;
   // Kubernetes also knows each kind by its name in lowercase.
-  const name = kinds.find((known) => known.kind.toLowerCase() === kind)?.kind ?? kind;
+  const name = kinds.find((builtInKind) => builtInKind.kind.toLowerCase() === kind)?.kind ?? kind;
   return findKind({ group, version: second ?? first, kind: name }) ?? findCustomKind(context, group, kind);
 }
 

@@ -129,10 +129,10 @@ async function recount(
     const counted = countedKinds(quota);
     // Only resources of a served kind are counted from 0. Other resources keep the usage in the status, if
     // any.
-    const known = Object.keys(hard).filter((resource) => counted.some((kind) => countedBy(resource, kind)));
+    const countableResources = Object.keys(hard).filter((resource) => counted.some((kind) => countedBy(resource, kind)));
     let used: Resources = {
       ...limitedTo(quota.status?.used ?? {}, hard),
-      ...Object.fromEntries(known.map((resource) => [resource, '0'])),
+      ...Object.fromEntries(countableResources.map((resource) => [resource, '0'])),
     };
     const nowMs = context.world.clock.nowMs();
     for (const kind of counted) {

@@ -109,7 +109,7 @@ export function pollStatus(
   };
   const stopListening = calls.onConnection((name, change) => {
     if (change === 'added' || change === 'removed') {
-      for (const known of [states, missedPolls, respondedAtMs, addedAtMs]) known.delete(name);
+      for (const map of [states, missedPolls, respondedAtMs, addedAtMs]) map.delete(name);
       if (change === 'added') addedAtMs.set(name, clock.nowMs());
       listener.changed();
     } else if (change === 'opened') void poll(name);

@@ -49,15 +49,15 @@ export class Traffic {
 
   #edge(from: string, to: string): number | undefined {
     const key = `${from}>${to}`;
-    const known = this.#edgeNumbers.get(key);
-    if (known !== undefined || this.#edges.length >= edgesMax) return known;
+    const existingNumber = this.#edgeNumbers.get(key);
+    if (existingNumber !== undefined || this.#edges.length >= edgesMax) return existingNumber;
     this.#edgeNumbers.set(key, this.#edges.length);
     return this.#edges.push([from, to]) - 1;
   }
 
   #kind(name: string): number {
-    const known = this.#kindNumbers.get(name);
-    if (known !== undefined) return known;
+    const existingNumber = this.#kindNumbers.get(name);
+    if (existingNumber !== undefined) return existingNumber;
     if (this.#kinds.length >= kindsMax - 1 && name !== otherKind) return this.#kind(otherKind);
     this.#kindNumbers.set(name, this.#kinds.length);
     return this.#kinds.push(name) - 1;

@@ -37,8 +37,8 @@ export class AnswerCache {
     const isEmpty = rcode === 3 || answer.message.readUInt16BE(6) === 0;
     const keepMs = Math.min(ttlSeconds * 1_000, isEmpty ? keepEmptyMs : keepMsMax);
     if (keepMs === 0) return;
-    const known = this.#entries.get(key);
-    if (known !== undefined) this.#drop(key, known);
+    const existingEntry = this.#entries.get(key);
+    if (existingEntry !== undefined) this.#drop(key, existingEntry);
     this.#put(key, { answer, atMs: nowMs, untilMs: nowMs + keepMs });
     for (const [oldest, entry] of this.#entries) {
       if (this.#entries.size <= entriesMax && this.#bytes <= bytesMax) break;

@@ -143,8 +143,8 @@ export class Publisher {
   async #createService(attempt = 1): Promise<void> {
     const { client, services, clusterIp, log } = this.#options;
     const desiredService = dnsService(clusterIp);
-    const known = services.get(`${dnsNamespace}/${desiredService.metadata.name}`);
-    if (known !== undefined) return;
+    const existingService = services.get(`${dnsNamespace}/${desiredService.metadata.name}`);
+    if (existingService !== undefined) return;
     try {
       await client.for<Service>(serviceKind).create(desiredService);
     } catch (error) {
@@ -170,9 +170,9 @@ export class Publisher {
   }
 
   async #markNotReady(peer: string, isGone: () => Promise<boolean>): Promise<void> {
-    const known = this.#options.slices.get(`${dnsNamespace}/${sliceNameOf(peer)}`);
-    const host = known?.endpoints?.[0]?.addresses[0];
-    const port = known?.ports?.[0]?.port;
+    const peerSlice = this.#options.slices.get(`${dnsNamespace}/${sliceNameOf(peer)}`);
+    const host = peerSlice?.endpoints?.[0]?.addresses[0];
+    const port = peerSlice?.ports?.[0]?.port;
     if (host === undefined || port === undefined || !(await isGone())) return;
     await this.#write(dnsSlice(peer, { host, port }, false));
   }
@@ -182,11 +182,11 @@ export class Publisher {
     const { client, slices } = this.#options;
     const api = client.for<EndpointSlice>(endpointSliceKind);
     const context = this.#isReady ? {} : { deadlineMs: lastWriteMs };
-    const known = slices.get(`${dnsNamespace}/${desiredSlice.metadata.name}`);
-    if (known !== undefined && isSame(known, desiredSlice)) return;
-    const { resourceVersion } = known?.metadata ?? {};
+    const existingSlice = slices.get(`${dnsNamespace}/${desiredSlice.metadata.name}`);
+    if (existingSlice !== undefined && isSame(existingSlice, desiredSlice)) return;
+    const { resourceVersion } = existingSlice?.metadata ?? {};
     const metadata = { ...desiredSlice.metadata, ...(resourceVersion === undefined ? {} : { resourceVersion }) };
-    if (known === undefined) await api.create(desiredSlice, context);
+    if (existingSlice === undefined) await api.create(desiredSlice, context);
     else await api.update({ ...desiredSlice, metadata }, context);
   }
 }
@@ -200,8 +200,8 @@ function reasonOf(error: unknown): string | undefined {
   return error instanceof ApiError ? error.reason : undefined;
 }
 
-function isSame(known: EndpointSlice, desiredSlice: EndpointSlice): boolean {
-  const [a, b] = [known, desiredSlice].map(({ endpoints: [endpoint] = [], ports: [port] = [] }) =>
+function isSame(existingSlice: EndpointSlice, desiredSlice: EndpointSlice): boolean {
+  const [a, b] = [existingSlice, desiredSlice].map(({ endpoints: [endpoint] = [], ports: [port] = [] }) =>
     [endpoint?.addresses, endpoint?.conditions?.ready, port?.port].join(),
   );
   return a === b;

@@ -126,10 +126,10 @@ export class Responder {
     if ((query.edns?.version ?? 0) > 0) return write(rcodes.badVersion);
     if (['AXFR', 'IXFR'].includes(query.question.type) && isAboutCluster(zone, query.question))
       return write(rcodes.refused);
-    const known = objects();
-    if (known === undefined && isAboutCluster(zone, query.question)) return write(rcodes.serverFailure);
+    const clusterObjects = objects();
+    if (clusterObjects === undefined && isAboutCluster(zone, query.question)) return write(rcodes.serverFailure);
     const answer: Answer =
-      known === undefined ? { kind: 'outside' } : withTtl(answerOf(known, zone, query.question), ttl);
+      clusterObjects === undefined ? { kind: 'outside' } : withTtl(answerOf(clusterObjects, zone, query.question), ttl);
     switch (answer.kind) {
       case 'records': {
         const answers = rotateRandomly(answer.answers, random);

@@ -94,7 +94,7 @@ function registerUnary(grpc: Server, call: UnaryCall, context: Context): void {
     recordMessage(call.path, incoming.request.byteLength, caller, context);
     const rejection =
       accessError(caller, call.path, context) ??
-      (requiresLeader(incoming) && !context.leader.known ? storeError('noLeader') : undefined);
+      (requiresLeader(incoming) && !context.leader.isKnown ? storeError('noLeader') : undefined);
     (rejection === undefined ? call.answer(incoming.request, caller) : Promise.reject(rejection))
       .then(
         (response) => reply(null, response),

@@ -411,7 +411,7 @@ function encodeState({ revision, compactRevision, appliedIndex }: BackendState):
 
 function decodeState(path: string, bytes: Buffer): BackendState {
   const format = bytes.readUInt8(0);
-  if (format > formatVersion) throw new NewerFormatError(path, { foundFormat: format, known: formatVersion });
+  if (format > formatVersion) throw new NewerFormatError(path, { foundFormat: format, supportedFormat: formatVersion });
   if (format < formatVersion) throw new Error(`${path} is damaged: its format is ${format}`);
   return {
     revision: bytes.readDoubleBE(1),

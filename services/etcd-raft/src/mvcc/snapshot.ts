@@ -154,7 +154,7 @@ class SnapshotReader {
         throw new SnapshotError('not a kubelab snapshot');
       const format = bytes.readUInt8(magic.byteLength);
       if (format > formatVersion)
-        throw new NewerFormatError("the snapshot's state", { foundFormat: format, known: formatVersion });
+        throw new NewerFormatError("the snapshot's state", { foundFormat: format, supportedFormat: formatVersion });
       if (format < formatVersion) throw new SnapshotError(`the snapshot has the unknown format ${format}`);
       offset = magic.byteLength + 1;
       this.#hasReadHeader = true;

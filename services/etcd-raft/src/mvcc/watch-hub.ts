@@ -353,8 +353,8 @@ export class WatchHub {
   }
 
   #groupOf({ identity, filter }: Watcher): Group {
-    const known = this.#groups.get(identity);
-    if (known !== undefined) return known;
+    const existingGroup = this.#groups.get(identity);
+    if (existingGroup !== undefined) return existingGroup;
     const group: Group = { ...filter, identity, members: new Set(), gathered: [] };
     this.#groups.set(identity, group);
     if (group.isSingle)

@@ -270,7 +270,7 @@ function openLinks(
   const unknownMembers = new UnknownMembers(context, tls, (members) => {
     updatePeers([
       ...currentMembers(),
-      ...members.filter(({ id }) => !currentMembers().some((known) => known.id === id)),
+      ...members.filter(({ id }) => !currentMembers().some((member) => member.id === id)),
     ]);
   });
   const addresses = () =>
@@ -313,20 +313,20 @@ async function resolveIdentity(
     throw new Error(
       `${name} is not in its initial cluster (${Object.keys(initialCluster).join(', ')}): add it to --initial-cluster`,
     );
-  const known = await readDataDirectory(world, dataDirectory);
+  const storedRecord = await readDataDirectory(world, dataDirectory);
   const isRestoredHere =
-    known?.restored === true &&
-    known.initialMembers.some(
-      ({ id, peerUrls }) => id === known.id && peerUrls.includes(urlOf(localAddress)),
+    storedRecord?.restored === true &&
+    storedRecord.initialMembers.some(
+      ({ id, peerUrls }) => id === storedRecord.id && peerUrls.includes(urlOf(localAddress)),
     );
   // For a new cluster, the flags determine the ids. A member that joined or was restored uses its stored
   // record; a joining member without a record queries the cluster.
   const expectedRecord =
     config.initialClusterState !== 'existing' && !isRestoredHere
       ? newCluster(config)
-      : known === undefined
+      : storedRecord === undefined
         ? await joinCluster(context, config, localAddress)
-        : { ...known, name };
+        : { ...storedRecord, name };
   const record = await claimDataDirectory(world, dataDirectory, expectedRecord);
   return { record, others: record.joined ?? record.initialMembers };
 }

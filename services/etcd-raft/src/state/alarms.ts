@@ -28,8 +28,8 @@ export class AlarmTable {
       .entries(prefix)
       .flatMap(([key]) => {
         const [alarm, memberId] = key.slice(prefix.length).split('/');
-        const known = alarmTypes.find((type) => type === alarm);
-        return known === undefined || memberId === undefined ? [] : [{ memberId, alarm: known }];
+        const alarmType = alarmTypes.find((type) => type === alarm);
+        return alarmType === undefined || memberId === undefined ? [] : [{ memberId, alarm: alarmType }];
       });
   }
 

@@ -158,8 +158,8 @@ export class AuthStore {
   }
 
   #permissions(user: User): RangePermissions {
-    const known = this.#permissionsByUser.get(user.name);
-    if (known !== undefined) return known;
+    const cachedPermissions = this.#permissionsByUser.get(user.name);
+    if (cachedPermissions !== undefined) return cachedPermissions;
     const merged = mergePermissions(user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []));
     this.#permissionsByUser.set(user.name, merged);
     return merged;

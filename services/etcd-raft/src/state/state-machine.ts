@@ -79,7 +79,7 @@ export class StoreState implements StateMachine {
   get durable(): { readonly index: number; readonly configuration: Configuration } | undefined {
     const index = this.store.durableIndex;
     if (index === 0) return undefined;
-    const durablePosition = this.#configurations.findLastIndex((known) => known.index <= index);
+    const durablePosition = this.#configurations.findLastIndex((entry) => entry.index <= index);
     if (durablePosition > 0) this.#configurations.splice(0, durablePosition);
     const configuration = this.#configurations[0]?.configuration;
     return configuration === undefined || durablePosition < 0 ? undefined : { index, configuration };

@@ -46,15 +46,15 @@ export class Tokens {
       this.#verified.clear();
       this.#key = this.#auth.tokenKey;
     }
-    const known = this.#verified.get(token) ?? this.#read(token);
-    if (known === undefined || known.expiresAtMs <= nowMs) return undefined;
-    const user = this.#auth.user(known.user);
-    if (user === undefined || user.passwordRevision !== known.passwordRevision) return undefined;
+    const claims = this.#verified.get(token) ?? this.#read(token);
+    if (claims === undefined || claims.expiresAtMs <= nowMs) return undefined;
+    const user = this.#auth.user(claims.user);
+    if (user === undefined || user.passwordRevision !== claims.passwordRevision) return undefined;
     this.#verified.delete(token);
-    this.#verified.set(token, { ...known, expiresAtMs: Math.max(known.expiresAtMs, nowMs + tokenTtlMs) });
+    this.#verified.set(token, { ...claims, expiresAtMs: Math.max(claims.expiresAtMs, nowMs + tokenTtlMs) });
     const [oldest] = this.#verified.keys();
     if (oldest !== undefined && this.#verified.size > verifiedMax) this.#verified.delete(oldest);
-    return known.user;
+    return claims.user;
   }
 
   #read(token: string): Token | undefined {

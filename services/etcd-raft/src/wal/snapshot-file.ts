@@ -349,7 +349,7 @@ function decodeHead(path: string, payload: Uint8Array): SnapshotMetadata | undef
     const reader = new ByteReader(payload);
     if (reader.uint() !== magic) return undefined;
     const foundFormat = reader.uint();
-    if (foundFormat > version) throw new NewerFormatError(path, { foundFormat, known: version });
+    if (foundFormat > version) throw new NewerFormatError(path, { foundFormat, supportedFormat: version });
     if (foundFormat < version) return undefined;
     return { index: reader.uint(), term: reader.uint(), configuration: readConfiguration(reader) };
   } catch (error) {

@@ -273,7 +273,7 @@ function decodeRecord(path: string, bytes: Uint8Array, head: boolean): WalRecord
     throw new BytesError('it is of format 1, which is no longer read');
   if ((bits & recordFlags.segmentHead) !== 0) {
     const foundFormat = reader.uint();
-    if (foundFormat > version) throw new NewerFormatError(path, { foundFormat, known: version });
+    if (foundFormat > version) throw new NewerFormatError(path, { foundFormat, supportedFormat: version });
     if (foundFormat < version) throw new BytesError(`it is of format ${foundFormat}, which is no longer read`);
   }
   if ((bits & ~(recordFlags.hardState | recordFlags.snapshot | recordFlags.segmentHead)) !== 0)

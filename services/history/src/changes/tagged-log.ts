@@ -104,9 +104,9 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
     hashes: ReadonlySet<number> | undefined,
     required: readonly number[],
   ): boolean {
-    const known = this.#filters.get(segment);
-    if (known?.bytes !== segment.bytes) return false;
-    const lacks = (hash: number) => !known.filter.mayHave(hash);
+    const cachedFilter = this.#filters.get(segment);
+    if (cachedFilter?.bytes !== segment.bytes) return false;
+    const lacks = (hash: number) => !cachedFilter.filter.mayHave(hash);
     return required.some(lacks) || (hashes !== undefined && [...hashes].every(lacks));
   }
 

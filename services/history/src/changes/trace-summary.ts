@@ -52,15 +52,15 @@ function errorOf({ error, attributes }: SpanRecord): string | undefined {
 
 /** Merges the summary of part of a trace into that trace's entry in `summaries`. */
 export function addSummary(summaries: Map<string, TraceSummary>, part: TraceSummary): void {
-  const known = summaries.get(part.traceId);
-  if (known === undefined) {
+  const existingSummary = summaries.get(part.traceId);
+  if (existingSummary === undefined) {
     summaries.set(part.traceId, part);
     return;
   }
   // Break ties by depth, because in a simulation a span and its children have the same start time.
   const isEarlier =
-    (part.startMs - known.startMs || depthOf(part) - depthOf(known) || known.lastMs - part.lastMs) < 0;
-  const [early, late] = isEarlier ? [part, known] : [known, part];
+    (part.startMs - existingSummary.startMs || depthOf(part) - depthOf(existingSummary) || existingSummary.lastMs - part.lastMs) < 0;
+  const [early, late] = isEarlier ? [part, existingSummary] : [existingSummary, part];
   const union = (a: readonly string[] = [], b: readonly string[] = []) =>
     [...new Set([...a, ...b])].slice(0, namesMax);
   summaries.set(part.traceId, {

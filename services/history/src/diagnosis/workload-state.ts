@@ -93,7 +93,7 @@ export function controllerOf({ metadata }: KubeObject) {
 /** Returns the object that defines a pod: its Deployment, for example, or the pod itself. */
 export async function sourceOf(evidence: Evidence, object: KubeObject, levels = 2): Promise<KubeObject> {
   const { kind: ownerKind, name = '' } = controllerOf(object) ?? {};
-  const kind = [...workloadKinds, 'CronJob' as const].find((known) => known === ownerKind);
+  const kind = [...workloadKinds, 'CronJob' as const].find((candidate) => candidate === ownerKind);
   const owner =
     kind && levels > 0 && (await get(evidence, kind, { namespace: object.metadata.namespace ?? '', name }));
   return owner ? sourceOf(evidence, owner, levels - 1) : object;

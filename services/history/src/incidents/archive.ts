@@ -120,11 +120,11 @@ export class Archive implements Part {
   /** Adds or replaces an incident in memory. The file is written by save(). */
   put(incident: StoredIncident, identity: Omit<Entry, 'summary'>): void {
     const { steps: _steps, omitted: _omitted, ...summary } = incident;
-    const known = this.#entries.get(incident.id);
+    const existingEntry = this.#entries.get(incident.id);
     const isSame =
-      JSON.stringify([known?.summary, known?.marks]) === JSON.stringify([summary, identity.marks]);
-    const unsaved = isSame ? known?.unsaved : incident;
-    this.#entries.set(incident.id, { summary, bytes: known?.bytes ?? 0, unsaved, ...identity });
+      JSON.stringify([existingEntry?.summary, existingEntry?.marks]) === JSON.stringify([summary, identity.marks]);
+    const unsaved = isSame ? existingEntry?.unsaved : incident;
+    this.#entries.set(incident.id, { summary, bytes: existingEntry?.bytes ?? 0, unsaved, ...identity });
   }
 
   /** Rejects with DiskError. */

@@ -105,13 +105,13 @@ export function availabilityIn(
   const { api, gateways, services } = measure(model);
   const within = (spans: readonly Span[]) =>
     mergeSpans(spans.filter((span) => overlap(span, period))).map(intervalOf);
-  const known = { fromMs: Math.min(oldestMs, evidence.nowMs), toMs: evidence.nowMs };
+  const recordedSpan = { fromMs: Math.min(oldestMs, evidence.nowMs), toMs: evidence.nowMs };
   const unknown = { state: 'not-observed', evidence: [] } as const;
-  const expired = { ...unknown, fromMs: 0, toMs: known.fromMs };
-  const future = { ...unknown, fromMs: known.toMs, toMs: forever };
+  const expired = { ...unknown, fromMs: 0, toMs: recordedSpan.fromMs };
+  const future = { ...unknown, fromMs: recordedSpan.toMs, toMs: forever };
   const timelineOf = (states: TargetStates) =>
     toTimeline(
-      during({ ...states, spans: [expired, ...clipped(states.spans, known), future] }, period),
+      during({ ...states, spans: [expired, ...clipped(states.spans, recordedSpan), future] }, period),
       statesMax,
     );
   return {

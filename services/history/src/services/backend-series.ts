@@ -83,6 +83,6 @@ export class BackendSeries {
 
 function completeList(names: readonly (string | undefined)[]): string[] {
   const distinct = new Set(names);
-  const known = [...distinct].filter((name) => name !== undefined);
-  return known.length === distinct.size && known.length <= namesMax ? known.sort() : [];
+  const knownNames = [...distinct].filter((name) => name !== undefined);
+  return knownNames.length === distinct.size && knownNames.length <= namesMax ? knownNames.sort() : [];
 }

@@ -38,7 +38,7 @@ interface KnownObject {
 export class ObjectFeed {
   readonly #context: RecorderContext;
   readonly #client: Client;
-  readonly #known: ReadonlyMap<KindInfo, Map<string, KnownObject>>;
+  readonly #knownByKind: ReadonlyMap<KindInfo, Map<string, KnownObject>>;
   readonly #report: (update: ObjectUpdate) => void;
   #timer: Timer | undefined;
 
@@ -50,7 +50,7 @@ export class ObjectFeed {
   ) {
     this.#context = context;
     this.#client = client;
-    this.#known = new Map(kinds.map((kind) => [kind, new Map()]));
+    this.#knownByKind = new Map(kinds.map((kind) => [kind, new Map()]));
     this.#report = report;
   }
 
@@ -68,23 +68,23 @@ export class ObjectFeed {
 
   take(foundChange: StoredChange): void {
     const { group, resource, revision, timeMs, type } = foundChange.change;
-    for (const [kind, known] of this.#known) {
+    for (const [kind, knownObjects] of this.#knownByKind) {
       if (kind.resource !== resource || kind.group !== group) continue;
       const { object } = recordOf(foundChange);
       if (!isKubeObject(object)) return;
-      const last = known.get(keyOf(object));
+      const last = knownObjects.get(keyOf(object));
       // Compare times too: after an etcd restore, a later write can have a lower revision.
       if (last === undefined || revision > last.revision || timeMs > last.timeMs)
-        this.#note(known, revision, { object, timeMs, isDeleted: type === 'deleted', isListed: false });
+        this.#note(knownObjects, revision, { object, timeMs, isDeleted: type === 'deleted', isListed: false });
     }
   }
 
-  #note(known: Map<string, KnownObject>, revision: number, update: ObjectUpdate): void {
+  #note(knownObjects: Map<string, KnownObject>, revision: number, update: ObjectUpdate): void {
     const { object, timeMs, isDeleted } = update;
     const { name, namespace = '', labels = {} } = object.metadata;
     const stub = { apiVersion: object.apiVersion, kind: object.kind, metadata: { name, namespace, labels } };
-    known.delete(keyOf(object));
-    if (!isDeleted && known.size < objectsMax) known.set(keyOf(object), { revision, timeMs, stub });
+    knownObjects.delete(keyOf(object));
+    if (!isDeleted && knownObjects.size < objectsMax) knownObjects.set(keyOf(object), { revision, timeMs, stub });
     this.#report(update);
   }
 
@@ -103,18 +103,18 @@ export class ObjectFeed {
   }
 
   async #list(): Promise<void> {
-    for (const [kind, known] of this.#known) {
+    for (const [kind, knownObjects] of this.#knownByKind) {
       const { items, resourceVersion } = await this.#client.for<KubeObject>(kind).list();
       const seen = { timeMs: this.#context.telemetry.tracer.nowMs(), isListed: true };
       for (const object of items) {
         const revision = Number(object.metadata.resourceVersion);
-        if (revision > (known.get(keyOf(object))?.revision ?? 0))
-          this.#note(known, revision, { object, isDeleted: false, ...seen });
+        if (revision > (knownObjects.get(keyOf(object))?.revision ?? 0))
+          this.#note(knownObjects, revision, { object, isDeleted: false, ...seen });
       }
       const listed = new Set(items.map(keyOf));
-      for (const [key, { revision, stub }] of known)
+      for (const [key, { revision, stub }] of knownObjects)
         if (!listed.has(key) && revision <= Number(resourceVersion))
-          this.#note(known, revision, { object: stub, isDeleted: true, ...seen });
+          this.#note(knownObjects, revision, { object: stub, isDeleted: true, ...seen });
     }
   }
 }

@@ -194,8 +194,8 @@ export class OutageWatch {
     const target = { ...refOf(workload), kind };
     const { ready, updated } = countsOf(workload);
     const { generation = 0 } = workload.metadata;
-    const known = this.#suspects.get(subjectOf(target));
-    const isNew = known?.rollout?.generation !== generation;
+    const knownSuspect = this.#suspects.get(subjectOf(target));
+    const isNew = knownSuspect?.rollout?.generation !== generation;
     // The Services of the workload may now fail for a different reason, so recheck the namespace's suspected
     // Services.
     if (isNew || isDeleted)
@@ -204,8 +204,8 @@ export class OutageWatch {
           this.doubt(other.target, timeMs);
     const isFinished = ['Complete', 'Failed'].some((type) => conditionOf(workload, type)?.status === 'True');
     const isFine = isDeleted || isFinished || isComplete(workload);
-    if (known?.told === undefined && (isFine || isNew)) this.#suspects.delete(subjectOf(target));
-    if (known?.told === undefined && isFine) return;
+    if (knownSuspect?.told === undefined && (isFine || isNew)) this.#suspects.delete(subjectOf(target));
+    if (knownSuspect?.told === undefined && isFine) return;
     const suspect = this.doubt(target, timeMs);
     const best = isNew ? -1 : (suspect.rollout?.progress ?? -1);
     suspect.rollout = { generation, progress: Math.max(best, ready + updated), isOn: isRollingOut(workload) };
@@ -326,10 +326,10 @@ export class OutageWatch {
       ({ metadata }) => metadata.labels?.[exerciseLabel],
     );
     // Symptoms of one change share a report, which needs the causal chain only once.
-    const isKnown =
+    const isCauseReported =
       changes.length > 0 &&
       [...this.#suspects.values()].some(({ told }) => told?.causes.includes(causeKeyOf(outage)));
-    const finding = isKnown ? { ...outage.finding, links: [] } : outage.finding;
+    const finding = isCauseReported ? { ...outage.finding, links: [] } : outage.finding;
     for (const step of failingSteps({ ...outage, finding }, isExercise))
       this.#dependencies.telemetry.tracer.step(step);
     const edited = [...changes, ...links.filter(({ kind }) => kind !== 'Pod' && kind !== 'ReplicaSet')].map(

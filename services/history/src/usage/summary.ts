@@ -27,11 +27,11 @@ export class MergedSamples {
       if (typeof value !== 'number') continue;
       const { merge } = usageMetrics[figure];
       const amount = merge === 'mean' ? value * samples : value;
-      const known = this.#metrics.get(figure);
-      if (known === undefined) this.#metrics.set(figure, { value: amount, samples });
+      const accumulator = this.#metrics.get(figure);
+      if (accumulator === undefined) this.#metrics.set(figure, { value: amount, samples });
       else {
-        known.value = merge === 'max' ? Math.max(known.value, amount) : known.value + amount;
-        known.samples += samples;
+        accumulator.value = merge === 'max' ? Math.max(accumulator.value, amount) : accumulator.value + amount;
+        accumulator.samples += samples;
       }
     }
   }
@@ -41,10 +41,10 @@ export class MergedSamples {
    * that replaces another in the middle of the step does not double the group's value.
    */
   value(metric: MetricName, of: 'single' | 'group'): number | undefined {
-    const known = this.#metrics.get(metric);
-    if (known === undefined || usageMetrics[metric].merge !== 'mean') return known?.value;
+    const accumulator = this.#metrics.get(metric);
+    if (accumulator === undefined || usageMetrics[metric].merge !== 'mean') return accumulator?.value;
     const times = (this.lastMs - this.firstMs) / sampleStepMs + 1;
-    return known.value / (of === 'group' ? Math.min(times, known.samples) : known.samples);
+    return accumulator.value / (of === 'group' ? Math.min(times, accumulator.samples) : accumulator.samples);
   }
 }
 

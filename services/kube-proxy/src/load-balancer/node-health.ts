@@ -37,7 +37,7 @@ export class NodeHealth implements BackendHealth {
   }
 
   whenKnown(then: () => void): void {
-    this.#checks.whenKnown(then);
+    this.#checks.whenFresh(then);
   }
 
   usable(listener: DesiredListener): DesiredListener {

@@ -56,7 +56,7 @@ export class NodeServices {
 
   /** Resolves after the first attempt to write the rules, even if it fails. */
   async apply(
-    known: KnownServices,
+    serviceState: KnownServices,
     { node, hostPorts }: { readonly node: Node | undefined; readonly hostPorts: readonly DesiredListener[] },
   ): Promise<void> {
     const { nodeName, network, nodes } = this.#options;
@@ -64,7 +64,7 @@ export class NodeServices {
     const allNodes = network === 'loopback' ? nodes() : [];
     if (allNodes === undefined) return;
     const listeners = desiredListeners({
-      ...known,
+      ...serviceState,
       nodeName,
       zone: node === undefined ? undefined : topologyOf(node).zone,
       nodePortHosts:

@@ -156,9 +156,9 @@ function portMatches(ports: readonly Ports[], direction: Direction, pod: PodFact
         : direction === 'egress'
           ? []
           : resolveNamedPort(pod, entry).map(String);
-    const known = ranges.get(entry.protocol) ?? new Set();
-    ranges.set(entry.protocol, known);
-    for (const text of texts) known.add(text);
+    const protocolRanges = ranges.get(entry.protocol) ?? new Set();
+    ranges.set(entry.protocol, protocolRanges);
+    for (const text of texts) protocolRanges.add(text);
   }
   return [...ranges].flatMap(([protocol, texts]) => {
     if (texts.size === 0) return [];
@@ -232,8 +232,8 @@ function listedPortMatches({ index, family, pod, rule, name, sets }: RuleInput):
     for (const entry of isPeer(other) ? named : [])
       for (const number of resolveNamedPort(index.factsOf(other), entry)) add(other, entry.protocol, number);
   for (const server of servers)
-    for (const { protocol, port, known } of isPeer(server.pod) ? server.ports : []) {
-      const requested = { protocol, port: known };
+    for (const { protocol, port, policyPort } of isPeer(server.pod) ? server.ports : []) {
+      const requested = { protocol, port: policyPort };
       if (
         ports === undefined ||
         ports.some((allowed) => includesPort(allowed, index.factsOf(server.pod), requested))

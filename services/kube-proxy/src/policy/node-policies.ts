@@ -31,7 +31,7 @@ export class NodePolicies {
   /** Checks a proxied connection against the policies. */
   readonly permits: Permits;
   /** False until the initial list of policies has loaded. Until then, no connection should be accepted. */
-  known = false;
+  isSynced = false;
 
   constructor(options: NodePoliciesOptions) {
     const { world, log, client, slices, nodes, place } = options;
@@ -63,7 +63,7 @@ export class NodePolicies {
   start(onSynced: () => void): void {
     this.#feed.start();
     void this.#feed.whenSynced().then(() => {
-      this.known = true;
+      this.isSynced = true;
       this.#filter.soon();
       onSynced();
     });

@@ -24,7 +24,7 @@ const retryMs = 1_000;
 export interface PacketFilterOptions {
   readonly world: World;
   readonly log: Logger;
-  readonly policies: Pick<PolicyFeed, 'current' | 'known' | 'nodes' | 'onChange'>;
+  readonly policies: Pick<PolicyFeed, 'current' | 'synced' | 'nodes' | 'onChange'>;
   readonly nodes: Pick<Informer<Node>, 'get' | 'handle'>;
   readonly nodeName: string;
   readonly watch?: TableWatch | undefined;
@@ -72,7 +72,7 @@ export class PacketFilter {
     const node = nodes.get(nodeName);
     const podCidr = node?.spec?.podCIDR;
     const condition = node?.status?.conditions?.find(({ type }) => type === packetFilterCondition);
-    if (this.#stopped || podCidr === undefined || condition?.status !== 'True' || !policies.known) return;
+    if (this.#stopped || podCidr === undefined || condition?.status !== 'True' || !policies.synced) return;
     this.#tables ??= [...new Set([podCidr, ...(node?.spec?.podCIDRs ?? [])])].map((range) => {
       const name = `${range.includes(':') ? 'ip6' : 'ip'} ${filterTableName(podCidr)}`;
       return { podCidr: range, table: new TableWriter(world, name, { watch, lost: () => this.soon() }) };

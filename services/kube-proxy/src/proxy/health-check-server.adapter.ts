@@ -34,8 +34,8 @@ export class HealthCheckServer {
       close(listener);
     }
     for (const [port, check] of desiredChecks) {
-      const known = this.#listeners.get(port);
-      if (known !== undefined) known.check = check;
+      const existingListener = this.#listeners.get(port);
+      if (existingListener !== undefined) existingListener.check = check;
       else this.#listeners.set(port, this.#open(check));
     }
   }

@@ -117,9 +117,9 @@ export function slicesByService(slices: readonly EndpointSlice[]): Map<string, E
   const byService = new Map<string, EndpointSlice[]>();
   for (const slice of slices) {
     const key = `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel] ?? ''}`;
-    const known = byService.get(key);
-    if (known === undefined) byService.set(key, [slice]);
-    else known.push(slice);
+    const serviceSlices = byService.get(key);
+    if (serviceSlices === undefined) byService.set(key, [slice]);
+    else serviceSlices.push(slice);
   }
   return byService;
 }
@@ -184,11 +184,11 @@ function serviceListeners(
 
 /** Calculates the endpoints once for each node and type of address. */
 function endpointsByNode(slices: readonly EndpointSlice[], port: ServicePort) {
-  const known = new Map<string, PortEndpoints>();
+  const cache = new Map<string, PortEndpoints>();
   return (node: NodeTopology, addressType: AddressType): PortEndpoints => {
     const key = `${addressType} ${node.nodeName}`;
-    const endpoints = known.get(key) ?? portEndpoints(slices, port, { node, addressType });
-    known.set(key, endpoints);
+    const endpoints = cache.get(key) ?? portEndpoints(slices, port, { node, addressType });
+    cache.set(key, endpoints);
     return endpoints;
   };
 }

@@ -18,10 +18,10 @@ export async function publishDrivers(
   const { metadata } = await nodes.get(undefined, name);
   const labels = { ...metadata.labels };
   for (const [key, value] of drivers.flatMap(({ topology }) => Object.entries(topology))) {
-    const known = Object.hasOwn(labels, key) ? labels[key] : value;
-    if (known !== value)
+    const existingValue = Object.hasOwn(labels, key) ? labels[key] : value;
+    if (existingValue !== value)
       throw new RegistrationError(
-        `detected topology value collision: driver reported "${key}":"${value}" but existing label is "${key}":"${known}"`,
+        `detected topology value collision: driver reported "${key}":"${value}" but existing label is "${key}":"${existingValue}"`,
       );
     labels[key] = value;
   }

@@ -155,10 +155,10 @@ export class VolumeManager implements CsiVolumes {
     const volumePath = this.#records.targetOf(record);
     await this.#mutex.take(uniqueVolumeName(source), async () => {
       const operation = { request, source, settings, driver, record };
-      const known = this.#published.get(volumePath);
-      if (known === undefined || !(await this.#options.world.disk.exists(volumePath)))
+      const publishContext = this.#published.get(volumePath);
+      if (publishContext === undefined || !(await this.#options.world.disk.exists(volumePath)))
         await this.#mount(operation);
-      else if (settings?.requiresRepublish === true) await this.#publish(operation, known);
+      else if (settings?.requiresRepublish === true) await this.#publish(operation, publishContext);
       await expandIfDue(this.#options, request, driver, {
         volumePath,
         stagingTargetPath: this.#stagingPathOf(record),

@@ -61,8 +61,8 @@ export class Freezer {
     const processes = [...(earlier?.processes ?? [])];
     await world.disk.makeDirectory(this.#folder);
     for (let search = 0; search < searchesMax; search += 1) {
-      const known = new Set(processes.map(keyOf));
-      const newProcesses = (await this.#processesOf(containers)).filter((process) => !known.has(keyOf(process)));
+      const knownKeys = new Set(processes.map(keyOf));
+      const newProcesses = (await this.#processesOf(containers)).filter((process) => !knownKeys.has(keyOf(process)));
       if (newProcesses.length === 0 && search > 0) return containers;
       processes.push(...newProcesses);
       await writeRecord(world, path, { containers, processes });

@@ -240,8 +240,8 @@ function hollowNodeStatus(
 ): NonNullable<Node['status']> {
   const { name, host, port, capacity, now } = dependencies;
   const condition = (type: string, status: string, reason: string, message: string) => {
-    const known = node?.status?.conditions?.find((existing) => existing.type === type);
-    const since = known?.status === status ? (known.lastTransitionTime ?? now) : now;
+    const previousCondition = node?.status?.conditions?.find((existing) => existing.type === type);
+    const since = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
     return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
   };
   const noPressure = (type: string, reason: string, message: string) =>

@@ -187,14 +187,14 @@ export class HollowPods {
   #schedule(key: string, delayMs: number | undefined): void {
     const { wheel, world } = this.#options;
     const nowMs = world.clock.monotonicMs();
-    const known = this.#scheduled.get(key);
+    const pendingReconcile = this.#scheduled.get(key);
     if (delayMs === undefined) {
-      known?.entry.cancel();
+      pendingReconcile?.entry.cancel();
       this.#scheduled.delete(key);
       return;
     }
-    if (known !== undefined && known.atMs > nowMs && known.atMs <= nowMs + delayMs) return;
-    known?.entry.cancel();
+    if (pendingReconcile !== undefined && pendingReconcile.atMs > nowMs && pendingReconcile.atMs <= nowMs + delayMs) return;
+    pendingReconcile?.entry.cancel();
     const entry = wheel.schedule(delayMs, () => {
       this.#scheduled.delete(key);
       this.#queue.add(key);

@@ -156,8 +156,8 @@ export class Heartbeat {
     const { dataDirectory, thresholds, runtimeInfo } = this.#options;
     const measured = await measurePressure(world, { dataDirectory, use: readMachineUsage(), thresholds });
     const condition = (type: string, status: string, reason: string, message: string) => {
-      const known = node.status?.conditions?.find((existing) => existing.type === type);
-      const since = known?.status === status ? (known.lastTransitionTime ?? now) : now;
+      const previousCondition = node.status?.conditions?.find((existing) => existing.type === type);
+      const since = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
       return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
     };
     const status = {

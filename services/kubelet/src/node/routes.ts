@@ -77,9 +77,9 @@ export class NodeRoutes {
   }
 
   async #findLost(): Promise<void> {
-    const known = [...this.#installed];
+    const installedRoutes = [...this.#installed];
     const present = parseRoutes((await readText(this.#options.world, '/proc/net/route')) ?? '');
-    for (const [name, { cidr, via }] of known) {
+    for (const [name, { cidr, via }] of installedRoutes) {
       if (present.some((route) => route.cidr === cidr && route.via === via)) continue;
       this.#lost.add(name);
       this.#queue.add(name);
@@ -93,11 +93,11 @@ export class NodeRoutes {
     const node = this.#nodes.get(name);
     const desiredRoute =
       sharedRange === undefined || isForeignNodeIn(node, sharedRange) ? routeOf(node) : undefined;
-    const known = this.#installed.get(name);
-    const isSame = desiredRoute?.cidr === known?.cidr && desiredRoute?.via === known?.via;
+    const installedRoute = this.#installed.get(name);
+    const isSame = desiredRoute?.cidr === installedRoute?.cidr && desiredRoute?.via === installedRoute?.via;
     if (isSame && !this.#lost.has(name)) return undefined;
-    if (known !== undefined && known.cidr !== desiredRoute?.cidr) {
-      await removeRoute(world, known.cidr);
+    if (installedRoute !== undefined && installedRoute.cidr !== desiredRoute?.cidr) {
+      await removeRoute(world, installedRoute.cidr);
       this.#installed.delete(name);
       this.#lost.delete(name);
     }

@@ -212,8 +212,8 @@ export class PodManager {
 
   #memoryOf(pod: Pod): PodMemory {
     const { uid = '' } = pod.metadata;
-    const known = this.#memory.get(uid);
-    if (known !== undefined) return known;
+    const existingState = this.#memory.get(uid);
+    if (existingState !== undefined) return existingState;
     const knownSinceMs = this.#options.world.clock.monotonicMs();
     const restartsProbes = hasFeature(this.#options.world, 'ChangeContainerStatusOnKubeletRestart');
     const containers = restartsProbes ? new Map() : reportedContainers(pod);
@@ -265,12 +265,12 @@ export class PodManager {
   async #syncPod(
     pod: Pod,
     memory: PodMemory,
-    known: PodSandbox | undefined,
+    existingSandbox: PodSandbox | undefined,
   ): Promise<{ requeueAfterMs: number } | undefined> {
     const { runtime } = this.#options;
     const { name, namespace = 'default', uid = '' } = pod.metadata;
     let sandbox: PodSandbox;
-    if (known === undefined && this.#options.simulatedVolumes === undefined)
+    if (existingSandbox === undefined && this.#options.simulatedVolumes === undefined)
       prefetchVolumeSources(withUsedVolumes(pod), {
         objects: this.#objects,
         tokens: this.#tokens,
@@ -281,7 +281,7 @@ export class PodManager {
       const { annotations = {} } = pod.metadata;
       memory.dns ??= await this.#dnsOf(pod);
       const linux = linuxSandbox(pod, memory.dns);
-      const handler = await runtimeHandlerOf(pod, known, this.#objects, memory.knownSinceMs);
+      const handler = await runtimeHandlerOf(pod, existingSandbox, this.#objects, memory.knownSinceMs);
       const runtimeHandler = handler === '' ? {} : { runtimeHandler: handler };
       const config = { name, namespace, uid, hostNetwork, annotations, linux, ...runtimeHandler };
       sandbox = await this.#starts.run(() => runtime.RunPodSandbox(config));
@@ -353,14 +353,14 @@ export class PodManager {
     const { world, localVolumeDirectory, csi, simulatedVolumes } = this.#options;
     const { labels, annotations } = pod.metadata;
     const inputs = JSON.stringify([labels, annotations, pod.spec?.volumes?.length]);
-    const known = memory.mounted;
-    const isCurrent = known?.inputs === inputs && world.clock.monotonicMs() < known.dueMs;
+    const previousMounts = memory.mounted;
+    const isCurrent = previousMounts?.inputs === inputs && world.clock.monotonicMs() < previousMounts.dueMs;
     // A pod that was killed because its disk was detached must not start again without the disk.
-    if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return known;
+    if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return previousMounts;
     const isInUse = (path: string) => this.#isInUse(path, sandbox);
     const sources = this.#sources(pod, memory, sandbox);
     const warn = (message: string) => {
-      if (known === undefined) this.#event(pod, 'Warning', notEnforcedReason, message);
+      if (previousMounts === undefined) this.#event(pod, 'Warning', notEnforcedReason, message);
     };
     const directories = await (simulatedVolumes?.(pod, sources) ??
       setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi, warn }));

@@ -117,14 +117,14 @@ export function reportedContainers(pod: Pod): Map<string, ContainerMemory> {
   const { initContainerStatuses = [], containerStatuses = [], conditions = [] } = pod.status ?? {};
   // A pod whose node was lost has to pass its readiness probes again.
   const isPodReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
-  const known = new Map<string, ContainerMemory>();
+  const states = new Map<string, ContainerMemory>();
   for (const { name, started, ready, containerID = '' } of [...initContainerStatuses, ...containerStatuses]) {
     const container = containersOf(pod).find((candidate) => candidate.name === name);
     if (container === undefined || started !== true) continue;
     const id = containerID.replace('kubelab://', '');
-    known.set(name, {
+    states.set(name, {
       run: resumedRun(id, container, ready && isPodReady ? ['startup', 'readiness'] : ['startup']),
     });
   }
-  return known;
+  return states;
 }

@@ -235,8 +235,8 @@ export class PodSyncLoop {
     const alreadyStarted = [...this.#states].filter(([, state]) => state !== 'CONTAINER_CREATED');
     const pods = new Set(alreadyStarted.map(([id]) => id.slice(0, id.indexOf('_'))));
     for (const { id, podSandboxId, name, state } of containers) {
-      const known = this.#states.get(id);
-      if (state === 'CONTAINER_CREATED' || (known !== undefined && known !== 'CONTAINER_CREATED')) continue;
+      const previousState = this.#states.get(id);
+      if (state === 'CONTAINER_CREATED' || (previousState !== undefined && previousState !== 'CONTAINER_CREATED')) continue;
       const spec = this.#pods.list().find(({ metadata }) => metadata.uid === podSandboxId)?.spec;
       const isListedIn = (list: readonly { readonly name: string }[] | undefined) =>
         (list ?? []).some((container) => container.name === name);

@@ -20,7 +20,7 @@ export interface SharedNode {
   readonly owns: (sandbox: PodSandbox) => boolean;
 }
 
-interface KnownSandbox extends PodSandbox {
+interface StoredSandbox extends PodSandbox {
   /** The process that holds the pod's namespaces, in runtimes that have one. */
   readonly pause?: ProcessReference | undefined;
 }
@@ -39,7 +39,7 @@ export interface InventoryOptions {
  * disk (`pods/UID/sandbox.json`, `pods/UID/containers/NAME_ATTEMPT/container.json`), so that
  * a restarted kubelet finds them.
  */
-export class Inventory<Sandbox extends KnownSandbox> {
+export class Inventory<Sandbox extends StoredSandbox> {
   readonly #options: InventoryOptions;
   readonly #observe: (id: string, file: ContainerFile) => Promise<ContainerFile>;
   readonly #sandboxes = new Map<string, Sandbox>();
@@ -236,8 +236,8 @@ export class Inventory<Sandbox extends KnownSandbox> {
   }
 
   async status(id: string): Promise<ContainerStatus | undefined> {
-    const known = this.#containers.get(id);
-    return known && statusOf(id, await this.#observe(id, known), this.directory(id));
+    const containerFile = this.#containers.get(id);
+    return containerFile && statusOf(id, await this.#observe(id, containerFile), this.directory(id));
   }
 
   /** Returns the status of the containers of one sandbox, or of all. */

@@ -59,12 +59,12 @@ export class LogWriterProcess {
 
   async #start(): Promise<void> {
     const { disk, processes } = this.#world;
-    const known =
+    const recordedWriter =
       this.#writer ?? (await readRecord<ProcessReference>(this.#world, recordPathOf(this.#dataDirectory)));
-    this.#writer = known;
-    if (known !== undefined && (await processes.isAlive(known))) return;
-    if (known !== undefined)
-      this.#log.warn({ pid: known.pid }, 'the log writer exited and is being restarted');
+    this.#writer = recordedWriter;
+    if (recordedWriter !== undefined && (await processes.isAlive(recordedWriter))) return;
+    if (recordedWriter !== undefined)
+      this.#log.warn({ pid: recordedWriter.pid }, 'the log writer exited and is being restarted');
     await disk.makeDirectory(`${this.#dataDirectory}/logs`);
     if (!(await disk.exists(this.control))) await makePipe(this.#world, this.control);
     const child = await processes.spawn({

@@ -29,8 +29,8 @@ async function recordsOf({ disk }: World, image: Image): Promise<string[]> {
 
 export async function recordPull(world: World, image: Image, auth: AuthConfig | undefined): Promise<void> {
   const recordName = auth === undefined ? anonymous : credentialsHash(auth);
-  const known = await recordsOf(world, image);
-  if (known.includes(recordName) || known.length >= recordsMax) return;
+  const records = await recordsOf(world, image);
+  if (records.includes(recordName) || records.length >= recordsMax) return;
   // Each record is an empty folder, because creating a folder is safe when several nodes do it concurrently.
   await world.disk.makeDirectory(`${folderOf(image)}/${recordName}`);
 }

@@ -80,9 +80,9 @@ export class Cadvisor {
     const before = this.#folderSizes;
     this.#folderSizes = new Map();
     for (const { id, logPath } of running.filter(({ logPath }) => logPath !== '')) {
-      const known = before.get(id);
-      const isFresh = known !== undefined && atMs - known.atMs < diskUsageIntervalMs;
-      this.#folderSizes.set(id, isFresh ? known : { atMs, bytes: await diskUse(posix.dirname(logPath)) });
+      const cachedSize = before.get(id);
+      const isFresh = cachedSize !== undefined && atMs - cachedSize.atMs < diskUsageIntervalMs;
+      this.#folderSizes.set(id, isFresh ? cachedSize : { atMs, bytes: await diskUse(posix.dirname(logPath)) });
     }
   }
 }

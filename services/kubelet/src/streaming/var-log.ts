@@ -15,10 +15,10 @@ export function varLogReader(world: World, list: () => Promise<ReadonlyMap<strin
     const file = files.get(path);
     if (file !== undefined) return readFileTail(world, file);
     const folder = path === '' ? '' : `${path}/`;
-    const pathsInFolder = [...podLogFolders.map((name) => `${name}/`), ...files.keys()].filter((known) =>
-      known.startsWith(folder),
+    const pathsInFolder = [...podLogFolders.map((name) => `${name}/`), ...files.keys()].filter((entryPath) =>
+      entryPath.startsWith(folder),
     );
-    const childNames = pathsInFolder.flatMap((known) => /^[^/]+\/?/.exec(known.slice(folder.length))?.[0] ?? []);
+    const childNames = pathsInFolder.flatMap((entryPath) => /^[^/]+\/?/.exec(entryPath.slice(folder.length))?.[0] ?? []);
     return pathsInFolder.length === 0 ? undefined : [...new Set(childNames)].sort();
   };
 }

@@ -40,7 +40,7 @@ export class LogCollector {
         if (responses.writableEnded) return false;
         const message = (head ?? {}) as KubeletMessage;
         const { id } = message;
-        const cursor = this.messages.findLast((known) => known.id === id)?.cursor ?? null;
+        const cursor = this.messages.findLast((storedMessage) => storedMessage.id === id)?.cursor ?? null;
         if (message.type === 'lines') this.messages.push({ lines: linesOf(payload), ...message });
         else respond(message.type === 'ask' ? { type: 'resume', id, cursor } : { type: 'stored', id });
         return true;

@@ -53,7 +53,7 @@ function simulatedNode({ isWatched = true } = {}) {
     catalogue: {
       follow: (listener) => {
         listeners.add(listener);
-        for (const known of logs.values()) listener(known);
+        for (const containerLog of logs.values()) listener(containerLog);
         return () => void listeners.delete(listener);
       },
       originOf: ({ origin }) => origin,
@@ -74,9 +74,9 @@ function simulatedNode({ isWatched = true } = {}) {
     return done;
   };
   const setState = (pod: string, state: ContainerLog['state']) => {
-    const known = Object.assign(logs.get(pod) ?? logOf(pod), { state });
-    logs.set(pod, known);
-    for (const listener of listeners) listener(known);
+    const containerLog = Object.assign(logs.get(pod) ?? logOf(pod), { state });
+    logs.set(pod, containerLog);
+    for (const listener of listeners) listener(containerLog);
   };
   const append = async (pod: string, data: Uint8Array, part: number) => {
     await nodeWorld.disk.makeDirectory(`/${pod}/log`);

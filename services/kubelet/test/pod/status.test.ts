@@ -263,8 +263,8 @@ t.test('the status of a pod that its kubelet has terminated', async (t) => {
 
 t.test('a condition keeps its transition time while its status stays the same', async (t) => {
   const first = status(pod(), { c: { runs: [run('c', 0)], started: true } });
-  const known = { ...pod(), status: first };
-  const result = status(known, { c: { ...startedAndReady, runs: [run('c', 0)] } }, { nowMs: msAt(40) });
+  const storedPod = { ...pod(), status: first };
+  const result = status(storedPod, { c: { ...startedAndReady, runs: [run('c', 0)] } }, { nowMs: msAt(40) });
   const times = Object.fromEntries(
     (result.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),
   );
@@ -285,11 +285,11 @@ t.test(
       { type: 'PodResizeInProgress', status: 'True' },
       gate,
     ];
-    const known = {
+    const storedPod = {
       status: { conditions: before, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
     };
     const result = status(pod(), { c: { ...startedAndReady, runs: [run('c', 0)] } });
-    const patched = strategicMergePatch(podKind.schema, known, { status: statusPatch(result) });
+    const patched = strategicMergePatch(podKind.schema, storedPod, { status: statusPatch(result) });
     const { conditions, podIPs, hostIPs } = (patched as { status: PodStatus }).status;
     t.strictSame(podIPs, result.podIPs);
     t.strictSame(hostIPs, result.hostIPs);

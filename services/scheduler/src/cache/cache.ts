@@ -42,8 +42,8 @@ export class SchedulerCache {
 
   putNode(node: Node): void {
     const { name } = node.metadata;
-    const known = this.#nodes.get(name);
-    if (known !== undefined) known.setNode(node);
+    const cachedNode = this.#nodes.get(name);
+    if (cachedNode !== undefined) cachedNode.setNode(node);
     else {
       const info = new NodeInfo(node);
       this.#nodes.set(name, info);
@@ -62,14 +62,14 @@ export class SchedulerCache {
 
   /** Adds or updates a bound pod. */
   putPod(info: PodInfo, nodeName: string): void {
-    const known = this.#pods.get(info.key);
-    if (known !== undefined) this.#remove(known);
+    const cachedPod = this.#pods.get(info.key);
+    if (cachedPod !== undefined) this.#remove(cachedPod);
     this.#add({ info, nodeName, assumed: false });
   }
 
   removePod(key: string): void {
-    const known = this.#pods.get(key);
-    if (known !== undefined) this.#remove(known);
+    const cachedPod = this.#pods.get(key);
+    if (cachedPod !== undefined) this.#remove(cachedPod);
   }
 
   /** Returns false if the pod is already in the cache. */
@@ -92,14 +92,14 @@ export class SchedulerCache {
    * the watch before the deadline.
    */
   finishBinding(info: PodInfo, nowMs: number): void {
-    const known = this.#findAssumed(info);
-    if (known !== undefined) this.#pods.set(info.key, { ...known, deadlineMs: nowMs + assumedTtlMs });
+    const assumedPod = this.#findAssumed(info);
+    if (assumedPod !== undefined) this.#pods.set(info.key, { ...assumedPod, deadlineMs: nowMs + assumedTtlMs });
   }
 
   /** Called when the binding failed. Removes the assumption. */
   forget(info: PodInfo): void {
-    const known = this.#findAssumed(info);
-    if (known !== undefined) this.#remove(known);
+    const assumedPod = this.#findAssumed(info);
+    if (assumedPod !== undefined) this.#remove(assumedPod);
   }
 
   /**
@@ -107,8 +107,8 @@ export class SchedulerCache {
    * same key, and may be assumed while the binding of the previous one is still failing.
    */
   #findAssumed({ key, uid }: PodInfo): CachedPod | undefined {
-    const known = this.#pods.get(key);
-    return known?.assumed === true && known.info.uid === uid ? known : undefined;
+    const cachedPod = this.#pods.get(key);
+    return cachedPod?.assumed === true && cachedPod.info.uid === uid ? cachedPod : undefined;
   }
 
   /** Removes and returns the assumed pods that did not appear in time. */

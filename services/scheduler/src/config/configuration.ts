@@ -101,7 +101,7 @@ function parseProfile(reader: ConfigReader, percentage: number | undefined): Pro
   }
   const args = new Map<string, ConfigReader>();
   for (const entry of reader.field('pluginConfig').list()) {
-    const name = knownPlugin(entry.allow('name', 'args').field('name'));
+    const name = parsePluginName(entry.allow('name', 'args').field('name'));
     if (args.has(name)) entry.field('name').fail(`repeated config for plugin ${name}`);
     args.set(name, entry.field('args'));
   }
@@ -120,7 +120,7 @@ function parsePluginSet(reader: ConfigReader): PluginSet {
       .field('enabled')
       .list()
       .map((entry) => ({
-        name: knownPlugin(entry.allow('name', 'weight').field('name')),
+        name: parsePluginName(entry.allow('name', 'weight').field('name')),
         weight: entry.field('weight').optional((weight) => weight.int(0, 1_000_000)),
       })),
     disabled: reader
@@ -130,7 +130,7 @@ function parsePluginSet(reader: ConfigReader): PluginSet {
   };
 }
 
-function knownPlugin(reader: ConfigReader): string {
+function parsePluginName(reader: ConfigReader): string {
   const name = reader.string();
   if (!allPlugins.some((known) => known.name === name)) reader.fail(`there is no plugin "${name}"`);
   return name;

@@ -141,12 +141,12 @@ function allSelectorsMatch(
 const compiled = new WeakMap<DeviceSelector, { program: CelProgram; results: WeakMap<Device, boolean> }>();
 
 function selectorMatches(selector: DeviceSelector, { device, slice }: OfferedDevice): boolean {
-  const known = compiled.get(selector) ?? {
+  const cacheEntry = compiled.get(selector) ?? {
     program: compileDeviceSelector(selector.cel?.expression ?? ''),
     results: new WeakMap<Device, boolean>(),
   };
-  compiled.set(selector, known);
-  const result = known.results.get(device) ?? selectsDevice(known.program, slice.driver, device);
-  known.results.set(device, result);
+  compiled.set(selector, cacheEntry);
+  const result = cacheEntry.results.get(device) ?? selectsDevice(cacheEntry.program, slice.driver, device);
+  cacheEntry.results.set(device, result);
   return result;
 }

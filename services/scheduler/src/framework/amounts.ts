@@ -28,8 +28,8 @@ const parsedUnits = new Map<string, number>();
 const parsedMillis = new Map<string, number>();
 
 function parseCached(cache: Map<string, number>, text: string, unitNanos: bigint): number {
-  const known = cache.get(text);
-  if (known !== undefined) return known;
+  const cached = cache.get(text);
+  if (cached !== undefined) return cached;
   const nanos = parseQuantity(text)?.nanos ?? 0n;
   // Rounds away from zero, like Quantity.Value() and MilliValue().
   const value = Number((nanos + (nanos > 0n ? unitNanos - 1n : 0n)) / unitNanos);

@@ -50,8 +50,8 @@ function refusal(reasons: readonly string[], isUnresolvable: boolean): Status {
 
 function cachedStatus(reasons: readonly string[], isUnresolvable: boolean): Status {
   const key = `${isUnresolvable}|${reasons.join('|')}`;
-  const known = statuses.get(key);
-  if (known !== undefined) return known;
+  const cached = statuses.get(key);
+  if (cached !== undefined) return cached;
   if (statuses.size >= statusesMax) statuses.clear();
   const status: Status = { code: isUnresolvable ? 'unresolvable' : 'unschedulable', reasons, plugin: name };
   statuses.set(key, status);

@@ -15,8 +15,8 @@ const tainted = unresolvable(name, 'node(s) had untolerated taint(s)');
 
 function refusal({ key, value, effect }: Taint): Status {
   const detail = `${key}${value ? `=${value}` : ''}:${effect}`;
-  const known = statuses.get(detail);
-  if (known !== undefined) return known;
+  const cached = statuses.get(detail);
+  if (cached !== undefined) return cached;
   if (statuses.size >= statusesMax) statuses.clear();
   const status = { detail, ...tainted };
   statuses.set(detail, status);

@@ -42,10 +42,10 @@ export class KeyedHeap<T> {
    * Adds an item, or replaces the one with the same key. A replaced item keeps its position among equal ones.
    */
   put(key: string, item: T): void {
-    const known = this.#entries.get(key);
-    if (known !== undefined) {
-      known.item = item;
-      this.#heap.replaceAt(known.index, known);
+    const existingEntry = this.#entries.get(key);
+    if (existingEntry !== undefined) {
+      existingEntry.item = item;
+      this.#heap.replaceAt(existingEntry.index, existingEntry);
       return;
     }
     this.#sequence += 1;

@@ -34,11 +34,11 @@ export class Nominator implements Nominations {
   }
 
   remove(key: string): void {
-    const known = this.#byPod.get(key);
-    if (known === undefined) return;
+    const nomination = this.#byPod.get(key);
+    if (nomination === undefined) return;
     this.#byPod.delete(key);
-    const pods = this.#byNode.get(known.nodeName);
+    const pods = this.#byNode.get(nomination.nodeName);
     pods?.delete(key);
-    if (pods?.size === 0) this.#byNode.delete(known.nodeName);
+    if (pods?.size === 0) this.#byNode.delete(nomination.nodeName);
   }
 }

@@ -33,7 +33,7 @@ function redisReply(
     case 'SET':
       return set(value, 'OK');
     case 'KEYS':
-      return [...values.keys()].filter((known) => matchesWildcards(key, known)).join('\n');
+      return [...values.keys()].filter((storedKey) => matchesWildcards(key, storedKey)).join('\n');
     case 'DEL':
       return values.delete(key) ? '1' : '0';
     case 'INCR': {

@@ -23,9 +23,9 @@ const textResponse = (status: number, line: string): HttpResponse => ({ status, 
 
 /** Returns a simulated `node` program that can run only the given scripts. */
 export function nodeWith(scripts: Readonly<Record<string, Program>>): Program {
-  const known = new Map(Object.entries(scripts));
+  const scriptsByName = new Map(Object.entries(scripts));
   return (task, [path = '', ...args]) => {
-    const script = known.get(path.split('/').at(-1) ?? '');
+    const script = scriptsByName.get(path.split('/').at(-1) ?? '');
     if (script === undefined)
       throw new ProgramError('a simulated pod cannot run JavaScript; this needs a real cluster');
     return script(task, args);

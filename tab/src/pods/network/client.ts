@@ -123,9 +123,9 @@ export class NetworkClient {
   }
 
   async #resolveHost(target: Address): Promise<string> {
-    const known =
+    const mappedHost =
       target.host === 'localhost' ? '127.0.0.1' : (this.#options.hosts?.get(target.host) ?? target.host);
-    if (isIP(known) !== 0) return known;
+    if (isIP(mappedHost) !== 0) return mappedHost;
     const lookup = await this.lookup(target.host, 'A');
     for (const answer of lookup.outcome === 'found' ? lookup.answers : [])
       if (answer.type === 'A') return answer.data;

@@ -33,8 +33,8 @@ export class MachineRuntime implements SimulatedRuntime {
   }
 
   async RunPodSandbox(config: PodSandboxConfig) {
-    const known = this.#machine.sandboxes.get(config.uid);
-    if (known !== undefined) return known;
+    const existingSandbox = this.#machine.sandboxes.get(config.uid);
+    if (existingSandbox !== undefined) return existingSandbox;
     await this.#timers.sleep(delaysMs.sandbox);
     return this.#machine.addSandbox(config);
   }

@@ -43,7 +43,7 @@ const nslookup: Program = async (task, args) => {
   );
   const { client } = task.system;
   const [name, ...chosen] = options.words;
-  const type = recordTypes.find((known) => known === (options.text('type') ?? 'A').toUpperCase());
+  const type = recordTypes.find((recordType) => recordType === (options.text('type') ?? 'A').toUpperCase());
   if (name === undefined || type === undefined)
     throw new ProgramError(`usage: nslookup [-type=${recordTypes.join('|')}] NAME [SERVER]`);
   const servers = chosen.length > 0 ? chosen : client.nameservers;
@@ -68,7 +68,7 @@ const dig: Program = async (task, args) => {
     args.filter((word) => !/^[+@]/.test(word)),
     'x t',
   );
-  const typeOf = (word: string) => recordTypes.find((known) => known === word.toUpperCase());
+  const typeOf = (word: string) => recordTypes.find((recordType) => recordType === word.toUpperCase());
   const name = options.words.find((word) => typeOf(word) === undefined);
   if (name === undefined) throw new ProgramError('usage: dig [@SERVER] [-x] NAME [TYPE] [+short] [+search]');
   const chosen = args.find((word) => word.startsWith('@'));

@@ -45,10 +45,10 @@ const tail: Program = async (task, args) => {
     lines.slice(Math.max(0, options.text('n')?.startsWith('+') ? count - 1 : lines.length - count)),
   );
   while (name !== undefined && (options.has('f') || options.has('F'))) {
-    const known = current() ?? '';
+    const previousText = current() ?? '';
     await sleep(task, followMs);
     const text = current() ?? '';
-    task.stdout(text.startsWith(known) ? text.slice(known.length) : text);
+    task.stdout(text.startsWith(previousText) ? text.slice(previousText.length) : text);
   }
   return 0;
 };

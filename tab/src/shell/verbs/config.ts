@@ -137,7 +137,7 @@ export const configVerbs: readonly TabVerb[] = [
   }),
   writeVerb('unset', 'users.NAME | contexts.NAME[.FIELD] | current-context', [], (config, kubectl) => {
     const [first = '', name, field] = kubectl.newName().split('.');
-    const section = sections.find((known) => `${known}s` === first);
+    const section = sections.find((candidate) => `${candidate}s` === first);
     if (section && name)
       config.set(
         section,

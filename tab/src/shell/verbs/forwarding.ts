@@ -158,7 +158,7 @@ async function proxyToPod(
 async function proxyToApi({ link }: KubectlSession, request: HttpRequest): Promise<HttpResponse> {
   const [path = '/', search] = request.path.split('?');
   const query = Object.fromEntries(new URLSearchParams(search));
-  const method = methods.find((known) => known === request.method.replace('HEAD', 'GET'));
+  const method = methods.find((candidate) => candidate === request.method.replace('HEAD', 'GET'));
   if (method === undefined || /^(true|1)$/.test(query.watch ?? query.follow ?? ''))
     return {
       status: 400,

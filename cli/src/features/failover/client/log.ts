@@ -86,7 +86,7 @@ export class ClientLog {
       return;
     }
     const timeMs = Math.max(Date.parse(time), this.operations.at(-1)?.timeMs ?? 0);
-    const outcome = outcomes.find((known) => known === verb);
+    const outcome = outcomes.find((candidate) => candidate === verb);
     if (outcome !== undefined) this.#addOperation(timeMs, outcome, words);
     else if (verb === 'read') this.#addRead(timeMs, words);
     else this.#reject("'kubelab' must be followed by ok, fail, unknown or read");

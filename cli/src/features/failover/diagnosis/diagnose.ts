@@ -85,9 +85,9 @@ export function causeKey({ id, workload }: Pick<Cause, 'id' | 'workload'>): stri
 function mergeRepeated(findings: readonly Finding[]): Finding[] {
   const merged = new Map<string, Finding>();
   for (const finding of findings) {
-    const known = merged.get(causeKey(finding)) ?? finding;
-    const best = known.certainty !== 'observed' && finding.certainty === 'observed' ? finding : known;
-    const explains = [...new Set([...(known.explains ?? []), ...(finding.explains ?? [])])];
+    const earlierFinding = merged.get(causeKey(finding)) ?? finding;
+    const best = earlierFinding.certainty !== 'observed' && finding.certainty === 'observed' ? finding : earlierFinding;
+    const explains = [...new Set([...(earlierFinding.explains ?? []), ...(finding.explains ?? [])])];
     merged.set(causeKey(finding), { ...best, explains });
   }
   return [...merged.values()];

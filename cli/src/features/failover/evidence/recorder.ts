@@ -96,13 +96,13 @@ export class Recorder {
   }
 
   #addPod(pod: Pod, removedMs?: number): void {
-    const known = this.pods.get(pod.metadata.uid);
-    if (known === undefined && this.pods.size >= podsMax) {
+    const recordedPod = this.pods.get(pod.metadata.uid);
+    if (recordedPod === undefined && this.pods.size >= podsMax) {
       this.gaps.add(`Only the first ${podsMax} pods were recorded.`);
       return;
     }
-    const { changes = [], sockets = [] } = known ?? {};
-    const podIP = pod.status?.podIP ?? known?.pod.status?.podIP;
+    const { changes = [], sockets = [] } = recordedPod ?? {};
+    const podIP = pod.status?.podIP ?? recordedPod?.pod.status?.podIP;
     const latest = { ...pod, status: { ...pod.status, podIP } };
     this.pods.set(pod.metadata.uid, { pod: latest, changes, sockets, removedMs });
     this.#append(changes, podChange(pod, this.#nowMs()), changes.at(-1), changesPerPodMax);

@@ -15,12 +15,12 @@ export interface TestFolder {
   readonly path: string;
 }
 
-/** An absent field counts as an empty map. Without `known`, any key is allowed. */
-export function mapOf(parent: YamlMap, field: string, known?: readonly string[]): YamlMap {
+/** An absent field counts as an empty map. Without `allowedKeys`, any key is allowed. */
+export function mapOf(parent: YamlMap, field: string, allowedKeys?: readonly string[]): YamlMap {
   const node = fieldOf(parent, field) ?? { is: 'map', line: parent.line, fields: new Map() };
   if (node.is !== 'map')
-    throw errorAt(node, `${field} must be a map${known ? ` of ${known.join(', ')}` : ''}`);
-  if (known !== undefined) rejectUnknownFields(node, known, field);
+    throw errorAt(node, `${field} must be a map${allowedKeys ? ` of ${allowedKeys.join(', ')}` : ''}`);
+  if (allowedKeys !== undefined) rejectUnknownFields(node, allowedKeys, field);
   return node;
 }
 

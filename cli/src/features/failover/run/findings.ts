@@ -101,10 +101,10 @@ export function hasPods({ workload, objects }: Application): boolean {
  */
 export function describeMissedFault(
   step: Pick<FaultRecord, 'text' | 'targets'>,
-  known: readonly Pod[],
+  knownPods: readonly Pod[],
   application: Application,
 ): string | undefined {
-  const targets = step.targets.map((key) => known.findLast(({ metadata }) => podKey(metadata) === key));
+  const targets = step.targets.map((key) => knownPods.findLast(({ metadata }) => podKey(metadata) === key));
   if (targets.length === 0 || !hasPods(application)) return undefined;
   if (targets.some((pod) => pod === undefined || isClient(pod) || belongsTo(application, pod)))
     return undefined;

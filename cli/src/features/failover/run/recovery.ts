@@ -136,7 +136,7 @@ function missingIn(pods: readonly Pod[], expectedPods: readonly Pod[]): Pod[] {
 
 function changesSince(before: readonly Pod[], pods: readonly Pod[]): { pod: Pod; restarts: number }[] {
   return pods.flatMap((pod) => {
-    const known = before.find(({ metadata }) => metadata.uid === pod.metadata.uid);
-    return known === undefined ? [] : { pod, restarts: restartsOf(pod) - restartsOf(known) };
+    const baselinePod = before.find(({ metadata }) => metadata.uid === pod.metadata.uid);
+    return baselinePod === undefined ? [] : { pod, restarts: restartsOf(pod) - restartsOf(baselinePod) };
   });
 }

@@ -152,15 +152,15 @@ function addFaults(
   findings.faults.sort((a, b) => a.fromMs - b.fromMs);
 }
 
-/** Falls back to `known` while a fault keeps the API down. No pod can move in that time. */
-async function runningPods({ api }: Session, known: Pod[]): Promise<Pod[]> {
+/** Falls back to `lastKnownPods` while a fault keeps the API down. No pod can move in that time. */
+async function runningPods({ api }: Session, lastKnownPods: Pod[]): Promise<Pod[]> {
   try {
     const { items } = await api
       .for<Pod>(podKind)
-      .list({}, known.length > 0 ? { deadlineMs: listDeadlineMs } : {});
+      .list({}, lastKnownPods.length > 0 ? { deadlineMs: listDeadlineMs } : {});
     return items.filter((pod) => !hasFinished(pod));
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return known;
+    return lastKnownPods;
   }
 }

@@ -62,12 +62,12 @@ export class Targets {
   async next(sparedNode?: string): Promise<Pod | undefined> {
     for (const current of await this.#select()) {
       const remaining = Math.min(this.#case.replicasMax, current.candidates.length);
-      const known = this.#coverage.get(current.workload) ?? {
+      const previousCoverage = this.#coverage.get(current.workload) ?? {
         initial: current,
         tested: new Set(),
         remaining,
       };
-      this.#coverage.set(current.workload, { ...known, current });
+      this.#coverage.set(current.workload, { ...previousCoverage, current });
     }
     const open = [...this.#coverage.values()].filter(({ remaining }) => remaining > 0);
     const untested = open.flatMap(untestedPods);

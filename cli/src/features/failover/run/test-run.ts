@@ -46,9 +46,9 @@ export class TestRun {
       if (this.#options.isTemporary) requireKnownKinds(this.#options.test);
       const dataDirectory = await openCluster((text) => this.#warn(text));
       signal.throwIfAborted();
-      const known = await clusterOf(host, dataDirectory);
-      await requireRunning(host.world, known);
-      await withApiClient(host.wireContext('kubelab'), known, (api) =>
+      const cluster = await clusterOf(host, dataDirectory);
+      await requireRunning(host.world, cluster);
+      await withApiClient(host.wireContext('kubelab'), cluster, (api) =>
         withEngine(host, dataDirectory, {}, (engine) =>
           this.#runIn({ ...this.#options, dataDirectory, api, engine, warn: (text) => this.#warn(text) }),
         ),

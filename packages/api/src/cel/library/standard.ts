@@ -186,12 +186,12 @@ const boolLiterals: Readonly<Record<string, boolean>> = Object.fromEntries([
 ]);
 
 function boolOf(text: string): boolean {
-  const known = Object.hasOwn(boolLiterals, text) ? boolLiterals[text] : undefined;
-  if (known === undefined)
+  const value = Object.hasOwn(boolLiterals, text) ? boolLiterals[text] : undefined;
+  if (value === undefined)
     throw new EvaluationError(
       `type conversion error from 'string' to 'bool': parsing ${JSON.stringify(text)}`,
     );
-  return known;
+  return value;
 }
 
 function decodeUtf8(bytes: Uint8Array): string {

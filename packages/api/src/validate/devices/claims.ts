@@ -47,12 +47,12 @@ export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
       key: (consumer) => consumer.at('uid'),
     });
     checkDeviceStatuses(status);
-    const known = new Set(old.status?.reservedFor?.map(({ uid }) => uid));
+    const oldConsumerUids = new Set(old.status?.reservedFor?.map(({ uid }) => uid));
     if (allocation === undefined)
       status.given('reservedFor')?.forbidden('may not be specified when `allocated` is not set');
     else if (
       old.metadata.deletionTimestamp !== undefined &&
-      consumers.value?.some(({ uid }) => !known.has(uid))
+      consumers.value?.some(({ uid }) => !oldConsumerUids.has(uid))
     )
       consumers.forbidden(
         'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set',
@@ -82,27 +82,27 @@ function requestNames({ requests = [] }: DeviceClaim = {}): ReadonlySet<string> 
   );
 }
 
-function checkRequestName(name: Cursor<string>, known: ReadonlySet<string>): void {
+function checkRequestName(name: Cursor<string>, declaredNames: ReadonlySet<string>): void {
   const parts = name.text.split('/');
   if (parts.length <= 2) for (const part of parts) name.holding(part).format(dnsLabel);
-  if (parts.length > 2 || !known.has(name.text)) name.invalid(unknownRequestText);
+  if (parts.length > 2 || !declaredNames.has(name.text)) name.invalid(unknownRequestText);
 }
 
-function checkRequestNames(names: Cursor<string[]>, known: ReadonlySet<string>): void {
-  checkList(names, (name) => checkRequestName(name, known), { key: (name) => name });
+function checkRequestNames(names: Cursor<string[]>, declaredNames: ReadonlySet<string>): void {
+  checkList(names, (name) => checkRequestName(name, declaredNames), { key: (name) => name });
 }
 
 function checkDeviceClaim(claim: Cursor<DeviceClaim>): void {
-  const known = requestNames(claim.value);
+  const declaredNames = requestNames(claim.value);
   checkList(claim.at('requests'), checkDeviceRequest, { key: (request) => request.at('name') });
   checkList(claim.at('constraints'), (constraint) => {
-    checkRequestNames(constraint.at('requests'), known);
+    checkRequestNames(constraint.at('requests'), declaredNames);
     const attribute = constraint.given('matchAttribute') ?? constraint.need('matchAttribute');
     attribute?.check(checkAttributeName);
     if (attribute?.text && !attribute.text.includes('/')) attribute.invalid('must include a domain');
   });
   checkList(claim.at('config'), (configuration) => {
-    checkRequestNames(configuration.at('requests'), known);
+    checkRequestNames(configuration.at('requests'), declaredNames);
     checkConfiguration(configuration);
   });
 }
@@ -138,14 +138,14 @@ function checkDeviceName(device: Cursor<DeviceName>): void {
   device.at('device').format(dnsLabel);
 }
 
-function checkAllocation(allocation: Cursor<AllocationResult>, known: ReadonlySet<string>): void {
+function checkAllocation(allocation: Cursor<AllocationResult>, declaredNames: ReadonlySet<string>): void {
   checkList(allocation.at('devices').at('results'), (result) => {
-    checkRequestName(result.at('request'), known);
+    checkRequestName(result.at('request'), declaredNames);
     checkDeviceName(result);
   });
   const checkConfig = (configuration: Cursor<DeviceAllocationConfiguration>) => {
     configuration.need('source')?.oneOf(['FromClaim', 'FromClass']);
-    checkRequestNames(configuration.at('requests'), known);
+    checkRequestNames(configuration.at('requests'), declaredNames);
     checkConfiguration(configuration);
   };
   checkList(allocation.at('devices').at('config'), checkConfig, { max: 2 * deviceListMax });

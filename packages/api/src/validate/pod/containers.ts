@@ -148,8 +148,8 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: Read
     if (podClaims.has(name)) continue;
     const listed =
       podClaims.size > listedClaimsMax ? '' : `: ${[...podClaims].sort().join(', ').slice(0, 1_000)}`;
-    const known = podClaims.size === 0 ? ' which is empty' : listed;
-    claim.holding(name).notFound(`must be one of the names in pod.spec.resourceClaims${known}`);
+    const suffix = podClaims.size === 0 ? ' which is empty' : listed;
+    claim.holding(name).notFound(`must be one of the names in pod.spec.resourceClaims${suffix}`);
   }
 }
 

@@ -60,10 +60,10 @@ function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
 }
 
 function checkClaimStatuses(claims: Cursor<PodResourceClaimStatus[]>, { spec }: Pod): void {
-  const [known, seen] = [new Set(spec?.resourceClaims?.map(({ name }) => name)), new Set()];
+  const [claimNames, seen] = [new Set(spec?.resourceClaims?.map(({ name }) => name)), new Set()];
   for (const claim of claims.items()) {
     const name = claim.at('name');
-    if (!known.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`');
+    if (!claimNames.has(name.text)) name.invalid('must match the name of an entry in `spec.resourceClaims`');
     name.unique(seen);
     claim.given('resourceClaimName')?.reportedAt(name).format(dnsSubdomain);
   }

@@ -66,19 +66,19 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
     if (bindings.length === 0) return [];
     const labelsOf = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
-    const known = { labelsOf, equivalents: this.#equivalents };
+    const lookups = { labelsOf, equivalents: this.#equivalents };
     const matches: Bound<P, B>[] = [];
     for (const policy of byName(await this.#lookup.all<P>(this.#policyKind))) {
       const policyBindings = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name);
       const { matchConstraints = {} } = policy.spec ?? {};
       if (policyBindings.length === 0) continue;
-      const as = await selectedKind(attributes, matchCriteriaOf(matchConstraints), known);
+      const as = await selectedKind(attributes, matchCriteriaOf(matchConstraints), lookups);
       if (as === undefined) continue;
       for (const binding of policyBindings) {
         const { matchResources } = binding.spec ?? {};
         if (
           matchResources === undefined ||
-          (await selectedKind(attributes, matchCriteriaOf(matchResources), known)) !== undefined
+          (await selectedKind(attributes, matchCriteriaOf(matchResources), lookups)) !== undefined
         )
           matches.push({ policy, binding, as });
       }

@@ -19,8 +19,8 @@ export class Equivalents {
     const all = this.#groupVersions();
     if (all !== this.#seen) this.#cache = new Map();
     this.#seen = all;
-    const known = this.#cache.get(kind.schema);
-    if (known !== undefined) return known;
+    const cachedKinds = this.#cache.get(kind.schema);
+    if (cachedKinds !== undefined) return cachedKinds;
     const storage = storageOf(kind);
     const otherVersions = all
       .flatMap(({ kinds }) => kinds)

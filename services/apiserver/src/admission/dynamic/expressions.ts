@@ -133,9 +133,9 @@ export class Expressions {
   }
 
   #compile(text: string): CelProgram {
-    const known = this.#programs.get(text);
+    const cachedProgram = this.#programs.get(text);
     this.#programs.delete(text);
-    const program = known ?? this.#parse(text);
+    const program = cachedProgram ?? this.#parse(text);
     this.#programs.set(text, program);
     for (const oldest of this.#programs.keys()) {
       if (this.#programs.size <= programsMax) break;

@@ -68,8 +68,8 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
       snapshotsByObject.set(object, snapshots);
       const first = jsonText(object);
       for (const invocation of invocations) {
-        const known = before?.get(invocation.key);
-        if (again === true && (known === undefined || known === jsonText(object))) continue;
+        const snapshot = before?.get(invocation.key);
+        if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
         const values = await bound.values(attributes, invocation.as);
         const isInvoked = await invoke(attributes, invocation, { values, failures });
         if (isInvoked && invocation.policy.spec?.reinvocationPolicy === 'IfNeeded')

@@ -198,9 +198,9 @@ function denial(
   values: CelVariables,
   budget: Budget,
 ): Denial {
-  const known = reasons.find((candidate) => candidate === reason) ?? 'Invalid';
+  const validReason = reasons.find((candidate) => candidate === reason) ?? 'Invalid';
   const plain = message.trim() === '' ? `failed expression: ${expression.trim()}` : message.trim();
-  return { reason: known, message: evaluateMessage(messageExpression, values, budget) ?? plain };
+  return { reason: validReason, message: evaluateMessage(messageExpression, values, budget) ?? plain };
 }
 
 /**

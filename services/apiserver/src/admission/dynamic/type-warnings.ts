@@ -39,7 +39,7 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
   const params = paramKind === undefined ? undefined : kindOf(served, paramKind.apiVersion, paramKind.kind);
   const checked = kindsIn(matchConstraints?.resourceRules ?? [], served).map((kind) => {
     const object = schemas.ofKind(kind);
-    const known = {
+    const declarations = {
       ...authorizerTypes,
       object,
       oldObject: object,
@@ -47,7 +47,7 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
       namespaceObject: schemas.named('io.k8s.api.core.v1.Namespace'),
       ...(params === undefined ? {} : { params: schemas.ofKind(params) }),
     };
-    return { kind, environment: new CelEnvironment({ variables: withVariables(known, variables) }) };
+    return { kind, environment: new CelEnvironment({ variables: withVariables(declarations, variables) }) };
   });
   const warn = (fieldRef: string, expression = ''): ExpressionWarning[] => {
     const messages = checked.flatMap(({ kind: { group, version, kind }, environment }) => {
@@ -78,18 +78,18 @@ function compile(environment: CelEnvironment, expression: string): Type | Compil
  * that are declared before it.
  */
 function withVariables(
-  known: Readonly<Record<string, Type>>,
+  declarations: Readonly<Record<string, Type>>,
   variables: readonly Variable[],
 ): Readonly<Record<string, Type>> {
   const fields = new Map<string, Field>();
   for (const { name, expression } of variables) {
     const environment = new CelEnvironment({
-      variables: { ...known, variables: structOf('variables', new Map(fields)) },
+      variables: { ...declarations, variables: structOf('variables', new Map(fields)) },
     });
     const type = compile(environment, expression);
     fields.set(name, { type: type instanceof CompileError ? types.dyn : type, property: name });
   }
-  return { ...known, variables: structOf('variables', fields) };
+  return { ...declarations, variables: structOf('variables', fields) };
 }
 
 function kindOf({ customKind }: Served, apiVersion = '', kind = ''): KindInfo | undefined {
@@ -132,24 +132,24 @@ const scalarTypes: Readonly<Record<Scalar, Type>> = {
 
 /** Derives CEL types from the schemas of kinds. */
 class SchemaTypes {
-  readonly #known = new Map<string, Type>();
+  readonly #cache = new Map<string, Type>();
 
   ofKind({ schema }: KindInfo): Type {
     return this.named(schema);
   }
 
   named(schema: string): Type {
-    const known = this.#known.get(schema);
-    if (known !== undefined) return known;
+    const cached = this.#cache.get(schema);
+    if (cached !== undefined) return cached;
     // Register a placeholder first, because a schema may contain itself.
-    this.#known.set(schema, types.dyn);
+    this.#cache.set(schema, types.dyn);
     const fields = new Map<string, Field>();
     for (const { name, type } of objectType(schema).values()) {
       const escaped = escapeName(name);
       if (escaped !== undefined) fields.set(escaped, { type: this.#of(type), property: name });
     }
     const type = fields.size === 0 ? types.dyn : structOf(schema, fields);
-    this.#known.set(schema, type);
+    this.#cache.set(schema, type);
     return type;
   }
 

@@ -240,8 +240,8 @@ export function mutatingWebhooks(dependencies: PluginDependencies): AdmissionPlu
       let changed = false;
       for await (const concerned of hooks.concerned(attributes)) {
         const { hook, as } = concerned;
-        const known = before.get(hook);
-        if (again === true && (known === undefined || known === jsonText(object))) continue;
+        const snapshot = before.get(hook);
+        if (again === true && (snapshot === undefined || snapshot === jsonText(object))) continue;
         const patch = (await hooks.request(attributes, concerned))?.patch;
         const mutated =
           patch !== undefined && (await patchInPlace(bodyKind ?? kind, bodyKind ?? as, object, patch));

@@ -34,9 +34,9 @@ export function policyOf(labels: Labels, mode: Mode): Policy {
   const level = labels?.[`${labelPrefix}${source}`];
   const version =
     labels?.[`${labelPrefix}${mode}-version`] ?? labels?.[`${labelPrefix}${source}-version`] ?? 'latest';
-  const known =
+  const effectiveLevel =
     level === undefined ? 'privileged' : getField(levels, level) === undefined ? 'restricted' : level;
-  return { level: known, version: minorOf(version) === undefined ? 'latest' : version };
+  return { level: effectiveLevel, version: minorOf(version) === undefined ? 'latest' : version };
 }
 
 function minorOf(version: string): number | undefined {

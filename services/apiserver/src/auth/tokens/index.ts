@@ -93,7 +93,7 @@ export class Tokens implements TokenAuthenticator {
 function lookUpIn(storage: Storage): LookUp {
   return async (kind, namespace, name) => {
     const cache = storage.cache(kind);
-    const known = cache.loaded ? cache.get(objectKeyText(kind, namespace, name))?.object : undefined;
-    return known ?? (await storage.get(kind, namespace, name));
+    const cached = cache.loaded ? cache.get(objectKeyText(kind, namespace, name))?.object : undefined;
+    return cached ?? (await storage.get(kind, namespace, name));
   };
 }

@@ -58,8 +58,8 @@ export function serviceAccountTokens(dependencies: ServiceAccountTokenDependenci
   const verified = new Map<string, JwtClaims>();
   const verifiedClaims = (token: string): JwtClaims | undefined => {
     const digest = createHash('sha256').update(token).digest('base64url');
-    const known = verified.get(digest);
-    if (known !== undefined) return known;
+    const cached = verified.get(digest);
+    if (cached !== undefined) return cached;
     const claims = verifyJwt(dependencies.keys.publicKeys, token);
     if (claims === undefined) return undefined;
     const [oldest] = verified.keys();

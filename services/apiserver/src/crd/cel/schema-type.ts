@@ -40,13 +40,13 @@ const formats: Readonly<Record<string, readonly [Type, bytesMin: number, sizeMax
  * shared by all rules of a CRD, so each schema must always be passed with the same name.
  */
 export class SchemaTypes {
-  readonly #known = new Map<Schema, SchemaType | undefined>();
+  readonly #cache = new Map<Schema, SchemaType | undefined>();
 
   /** Returns undefined for schemas without a type. Like in Kubernetes, rules cannot use their values. */
   of(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
-    if (this.#known.has(schema)) return this.#known.get(schema);
+    if (this.#cache.has(schema)) return this.#cache.get(schema);
     const type = this.#nullableOf(schema, isResource, typeName);
-    this.#known.set(schema, type);
+    this.#cache.set(schema, type);
     return type;
   }
 
@@ -116,9 +116,9 @@ export const valueName = (map: string) => `${map}.@elem`;
 export const propertyName = (object: string, property: string) => `${object}.${property}`;
 
 function ofText({ format = '', maxLength, enum: values = [] }: Schema): SchemaType {
-  const known = Object.hasOwn(formats, format) ? formats[format] : undefined;
-  if (known !== undefined) {
-    const [type, bytesMin, sizeMax] = known;
+  const knownFormat = Object.hasOwn(formats, format) ? formats[format] : undefined;
+  if (knownFormat !== undefined) {
+    const [type, bytesMin, sizeMax] = knownFormat;
     return { type: { ...type, sizeMax: (format === 'byte' ? maxLength : undefined) ?? sizeMax }, bytesMin };
   }
   // maxLength counts characters, which have up to four bytes.

@@ -136,8 +136,8 @@ export class MetricsApi {
 
   #query(key: string, node: Node): Promise<Report | undefined> {
     const nowMs = this.#context.world.clock.monotonicMs();
-    const known = this.#cache.get(key);
-    if (known !== undefined && nowMs - known.atMs < cacheTtlMs) return known.report;
+    const cached = this.#cache.get(key);
+    if (cached !== undefined && nowMs - cached.atMs < cacheTtlMs) return cached.report;
     const report = this.#request(node);
     this.#cache.set(key, { atMs: nowMs, report });
     return report;

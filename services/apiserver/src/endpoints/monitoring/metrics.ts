@@ -211,9 +211,9 @@ function labelsOf(request: MeasuredRequest) {
     return { verb, dry_run: dry, component, group: '', version: '', resource: '', subresource, scope: '' };
   }
   const { group, version, resourceName: resource, namespace, name } = info;
-  const isKnown =
+  const isKnownSubresource =
     info.subresource !== '' && kind.subresources.some((known) => known.name === info.subresource);
-  const subresource = isKnown ? info.subresource : '';
+  const subresource = isKnownSubresource ? info.subresource : '';
   const scope =
     name !== '' || info.verb === 'create' ? 'resource' : namespace === '' ? 'cluster' : 'namespace';
   return { verb, dry_run: dry, component: 'apiserver', group, version, resource, subresource, scope };

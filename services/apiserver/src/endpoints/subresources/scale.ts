@@ -149,8 +149,8 @@ function getAt(object: unknown, path: readonly string[]): unknown {
 }
 
 function setAt(object: JsonObject, [name = '', ...rest]: readonly string[], value: number): void {
-  const known = getField(object, name);
-  const inner = isObject(known) ? known : {};
+  const existing = getField(object, name);
+  const inner = isObject(existing) ? existing : {};
   if (rest.length > 0) setAt(inner, rest, value);
   setField(object, name, rest.length > 0 ? inner : value);
 }

@@ -28,10 +28,10 @@ export const claimStrategy: Strategy = {
 function dropUnusedSources(spec: PersistentVolumeClaimSpec): void {
   if (spec.dataSourceRef?.namespace) delete spec.dataSourceRef;
   const { apiGroup = '', kind } = spec.dataSource ?? {};
-  const isKnown = ['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot'].includes(
+  const isSupportedKind = ['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot'].includes(
     `${apiGroup}/${kind}`,
   );
-  if (!isKnown && spec.dataSourceRef === undefined) delete spec.dataSource;
+  if (!isSupportedKind && spec.dataSourceRef === undefined) delete spec.dataSource;
 }
 
 function completeSources(spec: PersistentVolumeClaimSpec): void {

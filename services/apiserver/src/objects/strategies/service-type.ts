@@ -86,8 +86,8 @@ function dropInapplicableFields(spec: ServiceSpec, before: ServiceSpec): void {
     if (deepEqual(spec[name], before[name])) delete spec[name];
   const hasNodePorts = ({ type }: ServiceSpec) => type === 'NodePort' || type === 'LoadBalancer';
   if (!hasNodePorts(before) || hasNodePorts(spec)) return;
-  const known = new Set((before.ports ?? []).map(({ nodePort }) => nodePort));
+  const oldNodePorts = new Set((before.ports ?? []).map(({ nodePort }) => nodePort));
   const { ports = [] } = spec;
-  if (ports.every(({ nodePort }) => nodePort === undefined || known.has(nodePort)))
+  if (ports.every(({ nodePort }) => nodePort === undefined || oldNodePorts.has(nodePort)))
     for (const port of ports) delete port.nodePort;
 }

@@ -88,14 +88,14 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
   const volumeId = isDiskName(name) ? name : createHash('sha256').update(name).digest('hex');
   const source = contentSource?.volume?.volumeId;
   const capacityBytes = chooseSize(capacityRange);
-  const known = await disks.find(volumeId);
-  if (known !== undefined) {
+  const existingDisk = await disks.find(volumeId);
+  if (existingDisk !== undefined) {
     const { requiredBytes = 0, limitBytes = 0 } = capacityRange ?? {};
     const fits =
-      known.capacityBytes >= requiredBytes && (limitBytes === 0 || known.capacityBytes <= limitBytes);
-    if (known.capacityBytes > 0 && (!fits || known.source !== source))
+      existingDisk.capacityBytes >= requiredBytes && (limitBytes === 0 || existingDisk.capacityBytes <= limitBytes);
+    if (existingDisk.capacityBytes > 0 && (!fits || existingDisk.source !== source))
       throw new GrpcError(grpcCode.alreadyExists, `disk ${volumeId} exists with another size or source`);
-    return { volume: { volumeId, capacityBytes: known.capacityBytes, contentSource } };
+    return { volume: { volumeId, capacityBytes: existingDisk.capacityBytes, contentSource } };
   }
   if (source !== undefined) {
     if ((await requireDisk(disks, source)).capacityBytes > capacityBytes)

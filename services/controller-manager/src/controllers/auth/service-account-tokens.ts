@@ -91,8 +91,8 @@ async function accountOf(
   namespace: string | undefined,
   name: string,
 ): Promise<ServiceAccount | undefined> {
-  const known = context.informer<ServiceAccount>(serviceAccountKind).get(`${namespace}/${name}`);
-  if (known !== undefined) return known;
+  const cachedAccount = context.informer<ServiceAccount>(serviceAccountKind).get(`${namespace}/${name}`);
+  if (cachedAccount !== undefined) return cachedAccount;
   try {
     return await context.client.for<ServiceAccount>(serviceAccountKind).get(namespace, name);
   } catch (error) {
@@ -109,14 +109,14 @@ function withTokenData(
 ): Secret | undefined {
   const { namespace = '', name, annotations } = secret.metadata;
   const { uid = '' } = account.metadata;
-  const known = secret.data ?? {};
+  const currentData = secret.data ?? {};
   const base64 = (text: string) => Buffer.from(text).toString('base64');
-  const data: Record<string, string> = { ...known, 'ca.crt': base64(caPem) };
-  if ((known.namespace ?? '') === '') data.namespace = base64(namespace);
+  const data: Record<string, string> = { ...currentData, 'ca.crt': base64(caPem) };
+  if ((currentData.namespace ?? '') === '') data.namespace = base64(namespace);
   const serviceAccount = { name: account.metadata.name, uid };
-  if ((known.token ?? '') === '' && tokenKey !== undefined)
+  if ((currentData.token ?? '') === '' && tokenKey !== undefined)
     data.token = base64(signLegacyToken(tokenKey, { namespace, secretName: name, serviceAccount }));
-  const isComplete = Object.entries(data).every(([key, value]) => known[key] === value);
+  const isComplete = Object.entries(data).every(([key, value]) => currentData[key] === value);
   if (isComplete && annotations?.[uidAnnotation] === uid) return undefined;
   return {
     ...secret,

@@ -25,10 +25,10 @@ export const trustBundlePublisher: Controller = {
     return async (_key, call) => {
       const hash = createHash('sha256').update(spec.trustBundle).digest('hex').slice(0, 24);
       const name = `${signerName.replace('/', ':')}:${hash}`;
-      const known = bundles.get(name);
+      const existingBundle = bundles.get(name);
       const head = { apiVersion: 'certificates.k8s.io/v1', kind: trustBundleKind.kind, metadata: { name } };
-      if (known === undefined) await client.create({ ...head, spec }, call);
-      else if (known.spec.trustBundle !== spec.trustBundle) await client.update({ ...known, spec }, call);
+      if (existingBundle === undefined) await client.create({ ...head, spec }, call);
+      else if (existingBundle.spec.trustBundle !== spec.trustBundle) await client.update({ ...existingBundle, spec }, call);
       for (const { metadata } of bundles.list().filter(hasOurSigner))
         if (metadata.name !== name) await ignoringNotFound(client.delete(metadata, {}, call));
       return undefined;

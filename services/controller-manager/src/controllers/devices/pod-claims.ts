@@ -58,7 +58,7 @@ async function createClaims(
   // status has yet.
   const { items } = await context.client.for(resourceClaimKind).list({ namespace }, call);
   const ownedClaims = items.filter((claim) => isOwnedBy(claim, pod));
-  const statuses = new Map(pod.status?.resourceClaimStatuses?.map((known) => [known.name, known]));
+  const statuses = new Map(pod.status?.resourceClaimStatuses?.map((claimStatus) => [claimStatus.name, claimStatus]));
   for (const entry of entries) {
     const claim =
       ownedClaims.find(({ metadata }) => metadata.annotations?.[entryAnnotation] === entry.name) ??

@@ -94,11 +94,11 @@ async function stillNeeds(
   call: CallContext,
 ): Promise<boolean> {
   if (apiGroup !== '' || resource !== 'pods') return true;
-  const known = context.informer<Pod>(podKind).get(`${namespace}/${name}`);
+  const cachedPod = context.informer<Pod>(podKind).get(`${namespace}/${name}`);
   // Ask the apiserver about an unknown pod: the scheduler may have seen it before this informer did.
   const pod =
-    known?.metadata.uid === uid
-      ? known
+    cachedPod?.metadata.uid === uid
+      ? cachedPod
       : await ignoringNotFound(context.client.for<Pod>(podKind).get(namespace, name, call));
   return pod?.metadata.uid === uid && !isDone(pod);
 }

@@ -48,8 +48,8 @@ export function countPods(job: Job, pods: readonly Pod[], ending?: EndingConditi
     succeeded: (before.succeeded ?? 0) + wasSucceeded.length - succeeded.length,
     failed: (before.failed ?? 0) + wasFailed.length - failed.length,
   };
-  const known = new Set([...succeeded, ...failed]);
-  const isNew = (pod: Pod) => !known.has(uidOf(pod)) && hasValidIndex(job, pod);
+  const uncountedUids = new Set([...succeeded, ...failed]);
+  const isNew = (pod: Pod) => !uncountedUids.has(uidOf(pod)) && hasValidIndex(job, pod);
   // Pods that a successful job deletes do not count as failed.
   const isFinished = (pod: Pod) =>
     isSucceeded(pod) || (isFailed(job, pod) && !(ending === 'SuccessCriteriaMet' && isTerminating(pod)));

@@ -11,10 +11,10 @@ const causesMax = 3;
  * Returns undefined for other outcomes, and if the failure was already recorded.
  */
 export function failureStep(job: Job, pods: readonly Pod[], { type, reason }: JobOutcome): Step | undefined {
-  const isKnown = job.status?.conditions?.some((known) => known.type === 'FailureTarget');
+  const isAlreadyReported = job.status?.conditions?.some((condition) => condition.type === 'FailureTarget');
   const createdMs = ({ metadata }: Pod) => Date.parse(metadata.creationTimestamp ?? '');
   const failed = pods.filter(hasFailed).sort((a, b) => createdMs(b) - createdMs(a));
-  if (type !== 'FailureTarget' || isKnown || failed.length === 0) return undefined;
+  if (type !== 'FailureTarget' || isAlreadyReported || failed.length === 0) return undefined;
   return {
     kind: 'job.failed',
     subject: `job/${keyOf(job)}`,

@@ -258,10 +258,10 @@ class JobManager {
     if (sameStatus(jobKind, status, job.status)) return;
     const { metadata } = await this.#context.client.for<Job>(jobKind).updateStatus({ ...job, status }, call);
     if (metadata.resourceVersion !== job.metadata.resourceVersion) this.#outdated.add(job);
-    const known = job.status?.conditions;
+    const oldConditions = job.status?.conditions;
     for (const condition of status.conditions ?? []) {
       const event = eventOf(condition);
-      const isNew = known?.find(({ type }) => type === condition.type)?.status !== condition.status;
+      const isNew = oldConditions?.find(({ type }) => type === condition.type)?.status !== condition.status;
       if (event !== undefined && isNew) this.#context.events.record(job, { ...event, trace: call.trace });
     }
   }

@@ -46,7 +46,7 @@ const okConditions: readonly (readonly [type: string, reason: string, message: s
  * describe namespace`. Pure.
  */
 export function namespaceConditions(
-  known: Conditions | undefined,
+  currentConditions: Conditions | undefined,
   { kinds, finalizers, failures, undiscovered = [] }: NamespaceContent,
   nowMs: number,
 ): Conditions {
@@ -73,7 +73,7 @@ export function namespaceConditions(
     const message = `Some content in the namespace has finalizers remaining: ${formatCounts(finalizers, 'in')}`;
     problems.set('NamespaceFinalizersRemaining', ['SomeFinalizersRemain', message]);
   }
-  let conditions = known ?? [];
+  let conditions = currentConditions ?? [];
   for (const [type, ...ok] of okConditions) {
     const [reason, message] = problems.get(type) ?? ok;
     const status = problems.has(type) ? 'True' : 'False';

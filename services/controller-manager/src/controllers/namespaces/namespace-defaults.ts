@@ -78,16 +78,16 @@ export const rootCaPublisher: Controller = {
     return async (namespace, call) => {
       if (context.informer<Namespace>(namespaceKind).get(namespace) === undefined) return undefined;
       const data = { 'ca.crt': context.options.caPem };
-      const known = maps.get(`${namespace}/${rootCaName}`);
+      const existingConfigMap = maps.get(`${namespace}/${rootCaName}`);
       const client = context.client.for<ConfigMap>(configMapKind);
-      const annotations = { ...known?.metadata.annotations, [descriptionAnnotation]: rootCaDescription };
-      const metadata = { ...known?.metadata, name: rootCaName, namespace, annotations };
-      if (known === undefined)
+      const annotations = { ...existingConfigMap?.metadata.annotations, [descriptionAnnotation]: rootCaDescription };
+      const metadata = { ...existingConfigMap?.metadata, name: rootCaName, namespace, annotations };
+      if (existingConfigMap === undefined)
         return ignoreExpectedErrors(
           client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, call),
         );
-      if (!deepEqual(known.data, data) || !known.metadata.annotations?.[descriptionAnnotation])
-        await client.update({ ...known, metadata, data }, call);
+      if (!deepEqual(existingConfigMap.data, data) || !existingConfigMap.metadata.annotations?.[descriptionAnnotation])
+        await client.update({ ...existingConfigMap, metadata, data }, call);
       return undefined;
     };
   },

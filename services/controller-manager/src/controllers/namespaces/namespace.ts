@@ -192,9 +192,9 @@ async function writeConditions(
   content: NamespaceContent,
   call: CallContext,
 ): Promise<Namespace> {
-  const known = namespace.status?.conditions;
-  const conditions = namespaceConditions(known, content, context.world.clock.nowMs());
-  if (deepEqual(conditions, known)) return namespace;
+  const currentConditions = namespace.status?.conditions;
+  const conditions = namespaceConditions(currentConditions, content, context.world.clock.nowMs());
+  if (deepEqual(conditions, currentConditions)) return namespace;
   const next = { ...namespace, status: { ...namespace.status, conditions } };
   return (
     (await ignoringNotFound(context.client.for<Namespace>(namespaceKind).updateStatus(next, call))) ?? next

@@ -158,16 +158,16 @@ export class NodeHeartbeats {
     const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
     const key = `${host}:${port}`;
     if (this.#addresses.get(name) !== key) this.#unwatch(name);
-    const known = this.#kubelets.get(key);
+    const watchedKubelet = this.#kubelets.get(key);
     const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubelets.size < watchesMax;
-    if (known === undefined && !canWatch) return undefined;
+    if (watchedKubelet === undefined && !canWatch) return undefined;
     const ended = () => {
       const kubelet = this.#kubelets.get(key);
       for (const lost of kubelet?.watch.hasResponded === true ? kubelet.nodes : []) this.#onExit?.(lost);
     };
-    const watch = known?.watch ?? this.#context.watchProcess?.({ address: { host, port }, to: name, ended });
+    const watch = watchedKubelet?.watch ?? this.#context.watchProcess?.({ address: { host, port }, to: name, ended });
     if (watch === undefined) return undefined;
-    const kubelet = known ?? { watch, nodes: new Set() };
+    const kubelet = watchedKubelet ?? { watch, nodes: new Set() };
     kubelet.nodes.add(name);
     this.#kubelets.set(key, kubelet);
     this.#addresses.set(name, key);

@@ -110,7 +110,7 @@ async function markUnknown(
   call: CallContext,
 ): Promise<Node> {
   const now = timestamp(context.world.clock.nowMs());
-  const known = node.status?.conditions ?? [];
+  const currentConditions = node.status?.conditions ?? [];
   const unknown = { status: 'Unknown', lastTransitionTime: now };
   const stopped = {
     ...unknown,
@@ -124,7 +124,7 @@ async function markUnknown(
   };
   const lastHeartbeatTime = node.metadata.creationTimestamp ?? now;
   const conditions: NodeCondition[] = [
-    ...known.map((condition) =>
+    ...currentConditions.map((condition) =>
       conditionTypes.includes(condition.type) ? { ...condition, ...stopped } : condition,
     ),
     ...conditionTypes

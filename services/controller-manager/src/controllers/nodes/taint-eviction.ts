@@ -58,9 +58,9 @@ export const taintEvictionController: Controller = {
       planned.delete(keyOf(pod)) && recordEvent(context, pod, 'Cancelling deletion of');
     nodes.handle({
       changed: (node, old, trace) => {
-        const known = firstSeen.get(node.metadata.name);
+        const previousTimes = firstSeen.get(node.metadata.name);
         const nowMs = context.world.clock.nowMs();
-        const times = noExecute(node).map(({ key }) => [key, known?.get(key) ?? nowMs] as const);
+        const times = noExecute(node).map(({ key }) => [key, previousTimes?.get(key) ?? nowMs] as const);
         if (times.length === 0) firstSeen.delete(node.metadata.name);
         else firstSeen.set(node.metadata.name, new Map(times));
         if (deepEqual(noExecute(node), noExecute(old))) return;

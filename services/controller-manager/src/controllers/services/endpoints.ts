@@ -206,12 +206,12 @@ async function reconcileEndpoints(
   call: CallContext,
 ): Promise<undefined> {
   const service = context.informer<Service>(serviceKind).get(key);
-  const known = context.informer<Endpoints>(endpointsKind).get(key);
+  const existingEndpoints = context.informer<Endpoints>(endpointsKind).get(key);
   const client = context.client.for<Endpoints>(endpointsKind);
   if (service === undefined) {
-    if (known !== undefined)
+    if (existingEndpoints !== undefined)
       await ignoringNotFound(
-        client.delete(splitKey(key), { preconditions: { uid: known.metadata.uid } }, call),
+        client.delete(splitKey(key), { preconditions: { uid: existingEndpoints.metadata.uid } }, call),
       );
     return undefined;
   }
@@ -227,24 +227,24 @@ async function reconcileEndpoints(
   });
   const capacity = isTruncated ? 'truncated' : undefined;
   // As in Kubernetes, the headless label alone causes no write.
-  const storedLabels = definedEntries({ ...known?.metadata.labels, [headlessLabel]: headless });
-  const stored = [known?.subsets ?? [], storedLabels, known?.metadata.annotations?.[overCapacity]];
+  const storedLabels = definedEntries({ ...existingEndpoints?.metadata.labels, [headlessLabel]: headless });
+  const stored = [existingEndpoints?.subsets ?? [], storedLabels, existingEndpoints?.metadata.annotations?.[overCapacity]];
   if (deepEqual(stored, [subsets, labels, capacity])) return undefined;
   const annotations = definedEntries({
-    ...known?.metadata.annotations,
+    ...existingEndpoints?.metadata.annotations,
     [overCapacity]: capacity,
     [triggerTimeAnnotation]: triggerTime,
   });
   const { namespace = '', name } = service.metadata;
-  const metadata = { ...known?.metadata, namespace, name, labels, annotations };
+  const metadata = { ...existingEndpoints?.metadata, namespace, name, labels, annotations };
   const desiredEndpoints: Endpoints = { apiVersion: 'v1', kind: 'Endpoints', metadata, subsets };
   try {
-    await (known === undefined ? client.create(desiredEndpoints, call) : client.update(desiredEndpoints, call));
+    await (existingEndpoints === undefined ? client.create(desiredEndpoints, call) : client.update(desiredEndpoints, call));
   } catch (error) {
-    const [reason, action] = known
+    const [reason, action] = existingEndpoints
       ? ['FailedToUpdateEndpoint', 'update endpoint']
       : ['FailedToCreateEndpoint', 'create endpoint for service'];
-    const subject = known ?? { apiVersion: 'v1', kind: 'Endpoints', metadata: { name } };
+    const subject = existingEndpoints ?? { apiVersion: 'v1', kind: 'Endpoints', metadata: { name } };
     if (isRefusal(error))
       context.events.record(subject, {
         type: 'Warning',

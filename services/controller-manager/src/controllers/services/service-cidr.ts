@@ -80,8 +80,8 @@ async function report(
   state: typeof ready,
   call: CallContext,
 ): Promise<void> {
-  const known = range.status?.conditions?.find(({ type }) => type === 'Ready');
-  if (known?.status === state.status && known.message === state.message) return;
+  const currentCondition = range.status?.conditions?.find(({ type }) => type === 'Ready');
+  if (currentCondition?.status === state.status && currentCondition.message === state.message) return;
   const conditions = withCondition([], { type: 'Ready', ...state }, world.clock.nowMs());
   const { name } = range.metadata;
   const applied = {

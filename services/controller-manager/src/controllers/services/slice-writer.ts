@@ -107,8 +107,8 @@ export class SliceWriter {
     const { namespace = '', name, deletionTimestamp } = owner.metadata;
     const key = keyOf(owner);
     const labels = definedEntries({ ...marks.labels, [serviceLabel]: name, [managedByLabel]: manager });
-    const annotationsOf = (known: MetadataMap | undefined, time?: string) =>
-      definedEntries({ ...known, [triggerTimeAnnotation]: time });
+    const annotationsOf = (baseAnnotations: MetadataMap | undefined, time?: string) =>
+      definedEntries({ ...baseAnnotations, [triggerTimeAnnotation]: time });
     const isIdle = (slice: EndpointSlice) => isEmpty(slice) && groups.every(isEmpty);
     // As in Kubernetes, the headless label alone causes no write of an empty slice.
     const labelsOf = (slice: EndpointSlice) =>

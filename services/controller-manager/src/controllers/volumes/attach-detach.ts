@@ -278,10 +278,10 @@ class AttachDetach {
         .map(({ spec }) => spec.nodeName)
         .filter((holder) => holder !== nodeName);
     if (!allowsSeveralNodes(volume)) {
-      const known = holdersIn(this.#attachmentsByVolume.get(persistentVolumeName));
+      const cachedNodes = holdersIn(this.#attachmentsByVolume.get(persistentVolumeName));
       // If the informer has no attachment to another node, ask the apiserver: an attachment may just have
       // been created.
-      const holders = known.length > 0 ? known : holdersIn((await client.list({}, call)).items);
+      const holders = cachedNodes.length > 0 ? cachedNodes : holdersIn((await client.list({}, call)).items);
       if (holders.length > 0) return holders;
     }
     const spec = { attacher: driver, nodeName, source: { persistentVolumeName } };

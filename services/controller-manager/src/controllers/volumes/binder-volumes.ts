@@ -69,8 +69,8 @@ export async function setPhase(
 
 async function claimOf(context: ControllerContext, volume: PersistentVolume, call: CallContext) {
   const { namespace, name = '', uid } = volume.spec?.claimRef ?? {};
-  const known = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(claimKeyOf(volume));
-  if (known?.metadata.uid === uid) return known;
+  const cachedClaim = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind).get(claimKeyOf(volume));
+  if (cachedClaim?.metadata.uid === uid) return cachedClaim;
   // Ask the apiserver before the volume is reclaimed, because the watch may be behind.
   const live = await ignoringNotFound(
     context.client.for<PersistentVolumeClaim>(persistentVolumeClaimKind).get(namespace, name, call),

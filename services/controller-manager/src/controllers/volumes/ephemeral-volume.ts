@@ -43,10 +43,10 @@ async function ensureClaim(
     const message = `ephemeral volume ${volume.name}: ${problem}`;
     context.events.record(pod, { type: 'Warning', reason: 'FailedBinding', message, trace: call.trace });
   };
-  const known = context.informer(persistentVolumeClaimKind).get(claimKeyOf(pod, volume));
-  if (known !== undefined) {
-    if (!isOwnedBy(known, pod))
-      warn(`PVC ${keyOf(known)} was not created for pod ${keyOf(pod)} (pod is not owner)`);
+  const existingClaim = context.informer(persistentVolumeClaimKind).get(claimKeyOf(pod, volume));
+  if (existingClaim !== undefined) {
+    if (!isOwnedBy(existingClaim, pod))
+      warn(`PVC ${keyOf(existingClaim)} was not created for pod ${keyOf(pod)} (pod is not owner)`);
     return;
   }
   const template = volume.ephemeral?.volumeClaimTemplate;

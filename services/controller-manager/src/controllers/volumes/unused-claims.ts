@@ -47,11 +47,11 @@ export const unusedClaimController: Controller = {
       const claim = claims.get(key);
       if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;
       const desiredCondition = users.get(key).every(isFinished) ? unused : used;
-      const known = claim.status?.conditions;
-      if (known?.find((condition) => condition.type === type)?.status === desiredCondition.status) return undefined;
+      const conditions = claim.status?.conditions;
+      if (conditions?.find((condition) => condition.type === type)?.status === desiredCondition.status) return undefined;
       const status = {
         ...claim.status,
-        conditions: withCondition(known, desiredCondition, context.world.clock.nowMs()),
+        conditions: withCondition(conditions, desiredCondition, context.world.clock.nowMs()),
       };
       await ignoringNotFound(
         context.client.for(persistentVolumeClaimKind).updateStatus({ ...claim, status }, call),

@@ -168,16 +168,16 @@ class DaemonManager {
     const slot = `${key} ${pod.spec?.nodeName}`;
     const nowMs = this.#context.world.clock.monotonicMs();
     if (this.#failures.get(slot)?.generation !== generation) this.#failures.delete(slot);
-    const known = this.#failures.get(slot) ?? { count: 0, untilMs: 0 };
-    if (known.untilMs > nowMs) {
-      this.#queue.addAfter(key, known.untilMs - nowMs);
+    const backoff = this.#failures.get(slot) ?? { count: 0, untilMs: 0 };
+    if (backoff.untilMs > nowMs) {
+      this.#queue.addAfter(key, backoff.untilMs - nowMs);
       return true;
     }
-    const delayMs = Math.min(failedBackoffMaxMs, failedBackoffMinMs * 2 ** Math.min(known.count, 20));
-    const isLongAgo = known.untilMs > 0 && nowMs - known.untilMs > 2 * failedBackoffMaxMs;
+    const delayMs = Math.min(failedBackoffMaxMs, failedBackoffMinMs * 2 ** Math.min(backoff.count, 20));
+    const isLongAgo = backoff.untilMs > 0 && nowMs - backoff.untilMs > 2 * failedBackoffMaxMs;
     this.#failures.set(slot, {
       generation,
-      count: isLongAgo ? 0 : known.count + 1,
+      count: isLongAgo ? 0 : backoff.count + 1,
       untilMs: nowMs + delayMs,
     });
     return false;

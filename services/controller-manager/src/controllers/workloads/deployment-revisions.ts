@@ -70,18 +70,18 @@ export function missingAnnotations(
   current: ReplicaSet | undefined,
   old: readonly ReplicaSet[],
 ): Record<string, string> {
-  const known = current?.metadata.annotations ?? {};
+  const currentAnnotations = current?.metadata.annotations ?? {};
   const missing = Object.fromEntries(
     Object.entries(deployment.metadata.annotations ?? {}).filter(
-      ([key, value]) => !notCopied.has(key) && (getField(known, key) ?? '') !== value,
+      ([key, value]) => !notCopied.has(key) && (getField(currentAnnotations, key) ?? '') !== value,
     ),
   );
   const before = current === undefined ? 0n : revisionOf(current);
   const next = highestRevision(old) + 1n;
-  if (before >= next || known[revisionAnnotation] === String(next)) return missing;
+  if (before >= next || currentAnnotations[revisionAnnotation] === String(next)) return missing;
   missing[revisionAnnotation] = String(next);
   if (before === 0n) return missing;
-  const history = known[historyAnnotation] ? `${known[historyAnnotation]},${before}` : String(before);
+  const history = currentAnnotations[historyAnnotation] ? `${currentAnnotations[historyAnnotation]},${before}` : String(before);
   const excess = history.length - historyLengthMax;
   missing[historyAnnotation] = excess > 0 ? history.slice(history.indexOf(',', excess - 1) + 1) : history;
   return missing;

@@ -51,9 +51,9 @@ function renewCondition(
   newCondition: DeploymentCondition,
   nowMs: number,
 ): DeploymentStatus {
-  const known = findCondition(status, newCondition.type);
+  const existingCondition = findCondition(status, newCondition.type);
   const lastUpdateTime = timestamp(nowMs);
-  const since = known?.status === newCondition.status ? known.lastTransitionTime : undefined;
+  const since = existingCondition?.status === newCondition.status ? existingCondition.lastTransitionTime : undefined;
   const { conditions = [] } = withoutCondition(status, newCondition.type);
   return {
     ...status,
@@ -67,8 +67,8 @@ function ensureCondition(
   newCondition: DeploymentCondition,
   nowMs: number,
 ): DeploymentStatus {
-  const known = findCondition(status, newCondition.type);
-  return known?.status === newCondition.status && known.reason === newCondition.reason
+  const existingCondition = findCondition(status, newCondition.type);
+  return existingCondition?.status === newCondition.status && existingCondition.reason === newCondition.reason
     ? status
     : renewCondition(status, newCondition, nowMs);
 }
@@ -91,11 +91,11 @@ export function withPauseAndStart(
   current: ReplicaSet | undefined,
   nowMs: number,
 ): Deployment {
-  const known = findCondition(deployment.status, progressing);
-  if (known?.reason === timedOut) return deployment;
+  const existingCondition = findCondition(deployment.status, progressing);
+  if (existingCondition?.reason === timedOut) return deployment;
   if (deployment.spec?.paused === true) return withProgress(deployment, paused, nowMs);
-  if (known?.reason === paused.reason) return withProgress(deployment, resumed, nowMs);
-  if (known !== undefined || current === undefined) return deployment;
+  if (existingCondition?.reason === paused.reason) return withProgress(deployment, resumed, nowMs);
+  if (existingCondition !== undefined || current === undefined) return deployment;
   const message = `Found new replica set "${current.metadata.name}"`;
   return withProgress(deployment, { status: 'True', reason: 'FoundNewReplicaSet', message }, nowMs);
 }

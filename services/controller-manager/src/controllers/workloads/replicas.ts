@@ -208,13 +208,13 @@ class ReplicaManager<T extends Replicated> {
    * immediately, in an endless loop.
    */
   #conditions(set: T, count: number, failure: ApiError | undefined, adjusts: boolean) {
-    const known = set.status?.conditions ?? [];
+    const currentConditions = set.status?.conditions ?? [];
     if (failure === undefined || isNamespaceTerminating(failure))
-      return adjusts ? known.filter((condition) => condition.type !== 'ReplicaFailure') : known;
-    if (isTrue(known, 'ReplicaFailure')) return known;
+      return adjusts ? currentConditions.filter((condition) => condition.type !== 'ReplicaFailure') : currentConditions;
+    if (isTrue(currentConditions, 'ReplicaFailure')) return currentConditions;
     const reason = count < (set.spec?.replicas ?? 1) ? 'FailedCreate' : 'FailedDelete';
     const failureCondition = { type: 'ReplicaFailure', status: 'True', reason, message: failure.message };
     const nowMs = this.#context.world.clock.nowMs();
-    return withCondition(known, { ...failureCondition, lastTransitionTime: timestamp(nowMs) }, nowMs);
+    return withCondition(currentConditions, { ...failureCondition, lastTransitionTime: timestamp(nowMs) }, nowMs);
   }
 }

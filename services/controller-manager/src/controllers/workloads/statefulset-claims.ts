@@ -55,10 +55,10 @@ export async function ensureClaims(
   const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
   for (const template of set.spec?.volumeClaimTemplates ?? []) {
     const name = claimName(set, template, ordinal);
-    const known = claims.get(`${namespace}/${name}`);
-    if (known?.metadata.deletionTimestamp !== undefined)
+    const existingClaim = claims.get(`${namespace}/${name}`);
+    if (existingClaim?.metadata.deletionTimestamp !== undefined)
       throw apiError('Conflict', `pvc ${name} is being deleted`);
-    if (known !== undefined) continue;
+    if (existingClaim !== undefined) continue;
     const { status: _status, ...rest } = template;
     const owners = retentionOwners(set, undefined, false);
     const claim: PersistentVolumeClaim = {
@@ -124,12 +124,12 @@ export async function syncClaimOwners(
   const { namespace, uid: setUid } = set.metadata;
   let isChanged = false;
   for (const claim of existingClaims(context, set, ordinal)) {
-    const known = claim.metadata.ownerReferences ?? [];
-    const managed = known.filter(
+    const currentOwners = claim.metadata.ownerReferences ?? [];
+    const managed = currentOwners.filter(
       (reference) =>
         reference.uid === setUid || (reference.kind === 'Pod' && reference.name === pod.metadata.name),
     );
-    const others = known.filter((reference) => !managed.includes(reference));
+    const others = currentOwners.filter((reference) => !managed.includes(reference));
     // An object has at most one controller, so the policy does not apply to another controller's claim.
     const desiredOwners = others.some(({ controller }) => controller === true)
       ? []

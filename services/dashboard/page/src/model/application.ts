@@ -131,9 +131,9 @@ function podsByLabel(pods: readonly PodCell[]): Map<string, PodCell[]> {
   const byLabel = new Map<string, PodCell[]>();
   for (const pod of pods)
     for (const value of Object.values(pod.labels)) {
-      const known = byLabel.get(value);
-      if (known === undefined) byLabel.set(value, [pod]);
-      else if (known.at(-1) !== pod) known.push(pod);
+      const podsWithValue = byLabel.get(value);
+      if (podsWithValue === undefined) byLabel.set(value, [pod]);
+      else if (podsWithValue.at(-1) !== pod) podsWithValue.push(pod);
     }
   return byLabel;
 }

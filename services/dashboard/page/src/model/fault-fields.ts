@@ -67,7 +67,7 @@ export function withPresentNames(text: string, instanceNames: readonly string[])
   return text.replace(/([a-z-]+-)\d+/g, (name, prefix: string) => {
     const other = instanceNames.includes(name)
       ? name
-      : instanceNames.find((known) => known.startsWith(prefix) && !used.has(known));
+      : instanceNames.find((candidate) => candidate.startsWith(prefix) && !used.has(candidate));
     used.add(other ?? name);
     return other ?? name;
   });

@@ -216,8 +216,8 @@ export class ActivityLog {
       // The component's stop was part of its removal, not a failure.
       if (outage !== undefined && atMs - outage.atMs < removalMs)
         this.#list = this.#list.filter((other) => other !== outage);
-      for (const known of [this.#outages, this.#members, this.#preVotingSinceMs, this.#cutOff])
-        known.delete(name);
+      for (const collection of [this.#outages, this.#members, this.#preVotingSinceMs, this.#cutOff])
+        collection.delete(name);
       this.add({ atMs, name, text: 'was removed from the cluster', tone: 'accent' });
     }
   }

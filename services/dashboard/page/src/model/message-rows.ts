@@ -10,11 +10,11 @@ const rowsMax = 80;
  * and sender.
  */
 export function withMessages(
-  known: readonly ListedMessage[],
+  existingMessages: readonly ListedMessage[],
   more: readonly ListedMessage[],
 ): ListedMessage[] {
   const seen = new Set<string | number>();
-  return [...more, ...known]
+  return [...more, ...existingMessages]
     .sort((a, b) => b.timeMs - a.timeMs || b.id - a.id)
     .filter((message) => {
       const identity = isRoutineMessage(message) ? `${message.from} ${message.kind}` : message.id;

@@ -128,10 +128,10 @@ export class Playback {
 function accumulateStatuses(
   statuses: readonly Timed<readonly RecordedStatus[]>[],
 ): Timed<readonly RecordedStatus[]>[] {
-  const known = new Map<string, RecordedStatus>();
+  const statusByName = new Map<string, RecordedStatus>();
   return statuses.map(({ t, value }) => {
-    for (const status of value) known.set(status.name, status);
-    return { t, value: [...known.values()] };
+    for (const status of value) statusByName.set(status.name, status);
+    return { t, value: [...statusByName.values()] };
   });
 }
 

@@ -14,7 +14,7 @@ export interface PodMove {
  * deleted a moment ago.
  */
 export class PodMoves {
-  #known: ReadonlyMap<string, PodCell> | undefined;
+  #previousPods: ReadonlyMap<string, PodCell> | undefined;
   /** Lost pods without a replacement, by uid, with the time at which they were last seen. */
   readonly #lost = new Map<string, { readonly pod: PodCell; seenMs: number }>();
   /** Maps the UID of each unscheduled replacement to the pod that it replaces. */
@@ -29,11 +29,11 @@ export class PodMoves {
     nowMs: number,
     owners: readonly { uid: string; desired: number }[] = [],
   ): PodMove[] {
-    const before = this.#known;
-    const known = new Map(pods.map((pod) => [pod.uid, pod]));
-    this.#known = known;
+    const before = this.#previousPods;
+    const currentPods = new Map(pods.map((pod) => [pod.uid, pod]));
+    this.#previousPods = currentPods;
     if (before === undefined) return [];
-    this.#findLost(before, known, nowMs);
+    this.#findLost(before, currentPods, nowMs);
     const missingPods = new Map(owners.map(({ uid, desired }) => [uid, desired]));
     for (const pod of pods) {
       const count = missingPods.get(pod.owner);
@@ -42,7 +42,7 @@ export class PodMoves {
     // If the owner still has all its desired pods, the pod was scaled down and gets no replacement.
     for (const [uid, { pod }] of this.#lost)
       if ((missingPods.get(pod.owner) ?? 1) <= 0) this.#lost.delete(uid);
-    for (const uid of this.#waiting.keys()) if (!known.has(uid)) this.#waiting.delete(uid);
+    for (const uid of this.#waiting.keys()) if (!currentPods.has(uid)) this.#waiting.delete(uid);
     return pods.flatMap((to) => {
       const from = before.has(to.uid) ? this.#waiting.get(to.uid) : this.#takePredecessor(to);
       if (from === undefined) return [];
@@ -55,13 +55,13 @@ export class PodMoves {
     });
   }
 
-  #findLost(before: ReadonlyMap<string, PodCell>, known: ReadonlyMap<string, PodCell>, nowMs: number): void {
+  #findLost(before: ReadonlyMap<string, PodCell>, currentPods: ReadonlyMap<string, PodCell>, nowMs: number): void {
     for (const [uid, entry] of this.#lost) {
       if (before.has(uid)) entry.seenMs = nowMs;
       else if (nowMs - entry.seenMs > replaceableMs) this.#lost.delete(uid);
     }
     for (const pod of before.values()) {
-      const now = known.get(pod.uid);
+      const now = currentPods.get(pod.uid);
       if (pod.owner !== '' && pod.node !== '' && !isLost(pod) && (now === undefined || isLost(now)))
         this.#lost.set(pod.uid, { pod, seenMs: nowMs });
     }

@@ -169,9 +169,9 @@ export function Age({ since }: { readonly since: number }) {
  * and for screen readers. Redrawn only when a pod has changed.
  */
 export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[]; readonly max?: number }) {
-  const known = useRef(pods);
-  if (!areSame(known.current, pods)) known.current = pods;
-  const drawn = known.current;
+  const previousPods = useRef(pods);
+  if (!areSame(previousPods.current, pods)) previousPods.current = pods;
+  const drawn = previousPods.current;
   return useMemo(
     () => (
       <ul class="o-cells">

@@ -191,8 +191,8 @@ export class PeerLinks {
 
   #dial(to: MemberId): PeerConnection | undefined {
     const peer = this.#peers.get(to);
-    const known = this.#connections.get(to);
-    if (peer === undefined || known !== undefined) return known;
+    const existingConnection = this.#connections.get(to);
+    if (peer === undefined || existingConnection !== undefined) return existingConnection;
     const { address, name } = peer;
     const client = dialWire(this.#context, {
       addresses: [address],
@@ -281,7 +281,7 @@ function readChanges(head: unknown): readonly MembershipChange[] {
   const invalidError = new WireError('invalidArgument', 'expected a list of membership changes');
   if (!Array.isArray(head)) throw invalidError;
   return head.map((change: unknown) => {
-    const type = changeTypes.find((known) => known === propertiesOf(change).type);
+    const type = changeTypes.find((changeType) => changeType === propertiesOf(change).type);
     const { id } = propertiesOf(change);
     if (type === undefined || typeof id !== 'string') throw invalidError;
     return { type, id };

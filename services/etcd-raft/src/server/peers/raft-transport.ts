@@ -88,16 +88,16 @@ export function createRaftTransport(
   const refusalListeners = new Set<(member: MemberId) => void>();
   const clients = new Map<MemberId, Peer & { readonly client: WireClient }>();
   const disconnect = (peer: MemberId) => {
-    const known = clients.get(peer);
+    const connection = clients.get(peer);
     clients.delete(peer);
-    return known?.client.close();
+    return connection?.client.close();
   };
   return {
     setPeers: (peers) => {
-      for (const [peer, known] of clients) {
+      for (const [peer, connection] of clients) {
         const updated = peers.get(peer);
         const same =
-          updated?.address.host === known.address.host && updated.address.port === known.address.port;
+          updated?.address.host === connection.address.host && updated.address.port === connection.address.port;
         if (!same) void disconnect(peer);
       }
       for (const [peer, { name, address }] of peers) {
@@ -124,9 +124,9 @@ export function createRaftTransport(
       }
     },
     send: (message) => {
-      const known = clients.get(message.to);
-      if (known === undefined) unknown?.(message.to);
-      else known.client.datagram(messageMethod, toWire(encodeMessage(message)));
+      const connection = clients.get(message.to);
+      if (connection === undefined) unknown?.(message.to);
+      else connection.client.datagram(messageMethod, toWire(encodeMessage(message)));
     },
     onRefused: (listener) => void refusalListeners.add(listener),
     sendSnapshot: async (to, { term, index, bytes, checksum }, pieces) => {

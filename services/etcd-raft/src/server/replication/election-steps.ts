@@ -61,7 +61,7 @@ export class ElectionSteps {
     const subject =
       `${this.#ballotSubject(message.term, message.to)}/${this.#dependencies.nameOf(message.from)}` as const;
     const kind = isPreVote ? 'raft.preVote' : 'raft.vote';
-    if (!this.#grants.some((known) => known.subject === subject)) this.#grants.push({ kind, subject });
+    if (!this.#grants.some((grant) => grant.subject === subject)) this.#grants.push({ kind, subject });
   }
 
   /**

@@ -47,29 +47,29 @@ export async function recover(dependencies: {
   // Only a directory without any snapshot may start as a new cluster. If a snapshot exists but is damaged, as
   // in a restored cluster, data would be lost.
   const isBootstrap = isNew && bootstrap !== undefined && (await snapshots.isEmpty());
-  const known = state ?? (isBootstrap ? bootstrapState(stateMachine, bootstrap) : undefined);
+  const baseState = state ?? (isBootstrap ? bootstrapState(stateMachine, bootstrap) : undefined);
   const missingSnapshotError = new UnusableDataError(
     `${dependencies.directory}: the log begins after entry ${logBaseIndex(contents)} and no intact snapshot covers the entries before. ${lostDataRemedy('NAME')}`,
   );
-  if (known === undefined) throw missingSnapshotError;
+  if (baseState === undefined) throw missingSnapshotError;
   const termAt = new Map(contents.entries.map(({ index, term }) => [index, term]));
   // Prefer the term recorded in a snapshot: the log may hold an entry at its index that was never committed.
   const term =
-    [newest?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === known.index)?.term ??
-    termAt.get(known.index) ??
-    (known.index === bootstrapIndex ? bootstrapTerm : undefined);
-  if (term === undefined || logBaseIndex(contents) > known.index) throw missingSnapshotError;
-  const metadata = { ...known, term };
-  if (termAt.get(known.index) === term) return recoverWholeLog(contents, metadata);
-  if (contents.snapshot?.index === known.index)
+    [newest?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === baseState.index)?.term ??
+    termAt.get(baseState.index) ??
+    (baseState.index === bootstrapIndex ? bootstrapTerm : undefined);
+  if (term === undefined || logBaseIndex(contents) > baseState.index) throw missingSnapshotError;
+  const metadata = { ...baseState, term };
+  if (termAt.get(baseState.index) === term) return recoverWholeLog(contents, metadata);
+  if (contents.snapshot?.index === baseState.index)
     return {
       hardState: contents.hardState,
       log: logFrom(contents, metadata),
-      configuration: known.configuration,
+      configuration: baseState.configuration,
     };
   // The process crashed between writing the snapshot and recording it in the log. The log ends before the
   // snapshot, or has another entry at its index.
-  if (newest === undefined || newest.metadata.index < known.index)
+  if (newest === undefined || newest.metadata.index < baseState.index)
     await snapshots.write(metadata, stateMachine.snapshot());
   return resetTo(wal, contents.hardState, metadata);
 }

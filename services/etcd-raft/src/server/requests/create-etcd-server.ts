@@ -322,12 +322,12 @@ class Publisher {
 
   #publish(): void {
     const { state, node, name, memberId, telemetry } = this.#dependencies;
-    const known = state.members.get(memberId);
-    if (known === undefined || this.#isPublishing || node.status().leader === undefined) return;
+    const storedMember = state.members.get(memberId);
+    if (storedMember === undefined || this.#isPublishing || node.status().leader === undefined) return;
     const urls = this.#clientUrls;
     const same =
-      known.clientUrls.length === urls.length && known.clientUrls.every((url, index) => url === urls[index]);
-    if (known.name === name && same) {
+      storedMember.clientUrls.length === urls.length && storedMember.clientUrls.every((url, index) => url === urls[index]);
+    if (storedMember.name === name && same) {
       this.close();
       return;
     }

@@ -20,7 +20,7 @@ export class LeaderMonitor implements KnownLeader {
   constructor(world: World, node: RaftNode, electionTimeoutMs: number) {
     this.#node = node;
     const checkLeader = () => {
-      if (this.known) {
+      if (this.isKnown) {
         this.#lostTimer?.cancel();
         this.#lostTimer = undefined;
         this.#lost = false;
@@ -34,7 +34,7 @@ export class LeaderMonitor implements KnownLeader {
     checkLeader();
   }
 
-  get known(): boolean {
+  get isKnown(): boolean {
     return this.#node.status().leader !== undefined;
   }
 

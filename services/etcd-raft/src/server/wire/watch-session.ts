@@ -15,8 +15,8 @@ type Response = Parameters<WatchSink['deliver']>[0];
 const encoded = new WeakMap<Response, Uint8Array>();
 
 function encodeOnce(response: Response): Uint8Array {
-  const known = encoded.get(response);
-  if (known !== undefined) return known;
+  const cachedPayload = encoded.get(response);
+  if (cachedPayload !== undefined) return cachedPayload;
   const { header, events, fragment } = response;
   const payload = encodeWatchResponse({ header, events, ...(fragment ? { fragment } : {}) });
   encoded.set(response, payload);

@@ -145,8 +145,8 @@ class Grouping {
    * election events, which may also belong to a newer incident.
    */
   #infer(event: Event, recorded: readonly Link[]): Link[] {
-    const known = recorded.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause));
-    if (known.length > 0 && !isElection(event)) return [];
+    const knownIncidents = recorded.flatMap(({ cause }) => this.#openIncidentsByEvent.list(cause));
+    if (knownIncidents.length > 0 && !isElection(event)) return [];
     const context: RuleContext = {
       model: this.#model,
       graphs: this.#openGraphs,
@@ -162,7 +162,7 @@ class Grouping {
       return cause !== undefined && this.#isPlausible(event, cause, recorded) ? cause : undefined;
     });
     return links.filter(
-      ({ cause }) => !this.#openIncidentsByEvent.list(cause).some((graph) => known.includes(graph)),
+      ({ cause }) => !this.#openIncidentsByEvent.list(cause).some((graph) => knownIncidents.includes(graph)),
     );
   }
 

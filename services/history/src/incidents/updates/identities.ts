@@ -14,8 +14,8 @@ const withdrawalNote =
  * exists is marked as merged into another incident, or as withdrawn. Returns whether a new ID was assigned.
  */
 export async function applyUpdate(archive: Archive, { incidents, originMs, atMs }: Update): Promise<boolean> {
-  const known = archive.allEntries();
-  const candidates = known.filter(
+  const archivedEntries = archive.allEntries();
+  const candidates = archivedEntries.filter(
     ({ summary, finalMs = forever }) => summary.startMs >= originMs && finalMs >= atMs,
   );
   const recent = incidents.filter(({ incident }) => incident.startMs >= originMs);
@@ -47,7 +47,7 @@ export async function applyUpdate(archive: Archive, { incidents, originMs, atMs 
       { marks: entry.marks, mergedInto },
     );
   }
-  for (const { summary, marks } of known) {
+  for (const { summary, marks } of archivedEntries) {
     // An open incident whose first steps have expired cannot be recomputed, so its state becomes unknown.
     const lost = summary.startMs < originMs && isOpen(summary) ? await archive.read(summary.id) : undefined;
     if (lost !== undefined) archive.put({ ...lost, state: 'unknown' }, { marks });

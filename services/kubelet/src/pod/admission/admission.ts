@@ -72,8 +72,8 @@ export class Admission {
     const matches = await this.#matchesNode(pod);
     // Count the pods that a previous kubelet started: they run, but have no allocation yet.
     for (const { namespace, name, uid } of await runtime.ListPodSandbox()) {
-      const known = this.#activePod(`${namespace}/${name}`, uid);
-      if (known !== undefined) allocations.adopt(known);
+      const runningPod = this.#activePod(`${namespace}/${name}`, uid);
+      if (runningPod !== undefined) allocations.adopt(runningPod);
     }
     // No other pod can be admitted between the check and the allocation, because both are synchronous.
     const problem =

@@ -64,11 +64,11 @@ export class Allocations {
   take(pod: Pod): Pod {
     const { uid = '', namespace = 'default', name } = pod.metadata;
     const key = `${namespace}/${name}`;
-    const known = this.#pods.get(uid) ?? this.#initialAllocation(pod, key);
+    const currentAllocation = this.#pods.get(uid) ?? this.#initialAllocation(pod, key);
     const differs = ({ name: of, resources = {} }: Container) =>
-      !deepEqual(known.containers.get(of) ?? {}, resources);
+      !deepEqual(currentAllocation.containers.get(of) ?? {}, resources);
     if (!resizableContainers(pod).some(differs)) {
-      this.#pods.set(uid, known.pending === undefined ? known : { ...known, pending: undefined });
+      this.#pods.set(uid, currentAllocation.pending === undefined ? currentAllocation : { ...currentAllocation, pending: undefined });
       return pod;
     }
     const others = [...this.#pods]
@@ -78,8 +78,8 @@ export class Allocations {
       ? infeasible('In-place resize of static-pods is not supported')
       : resizeProblem(podRequestsOf(pod), { others, allocatable: this.#allocatable });
     if (pending !== undefined) {
-      this.#pods.set(uid, { ...known, pending });
-      return withAmounts(pod, known.containers);
+      this.#pods.set(uid, { ...currentAllocation, pending });
+      return withAmounts(pod, currentAllocation.containers);
     }
     this.#pods.set(uid, { key, containers: amountsOf(pod), used: podRequestsOf(pod), pending: undefined });
     this.#retryWaiting(uid);

@@ -36,8 +36,8 @@ class RecentResponses<T> {
       if (nowMs - atMs <= ageMaxMs) break;
       this.#requests.delete(old);
     }
-    const known = this.#requests.get(key);
-    if (known !== undefined && known.atMs >= knownSinceMs) return known.answer;
+    const cachedRequest = this.#requests.get(key);
+    if (cachedRequest !== undefined && cachedRequest.atMs >= knownSinceMs) return cachedRequest.answer;
     const answer: Promise<T | undefined> = load().catch((error: unknown) => {
       if (this.#requests.get(key)?.answer === answer) this.#requests.delete(key);
       if (isNotFound(error)) return undefined;

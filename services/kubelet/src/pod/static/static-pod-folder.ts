@@ -90,8 +90,8 @@ export class StaticPodFolder {
   #parse({ path, name }: { readonly path: string; readonly name: string }, bytes: Uint8Array): PodFile {
     const { nodeName, world, log } = this.#options;
     const hash = createHash('sha256').update(`${nodeName}/${name}/`).update(bytes).digest('hex').slice(0, 32);
-    const known = this.#files.get(name);
-    if (known?.hash === hash) return known;
+    const cachedFile = this.#files.get(name);
+    if (cachedFile?.hash === hash) return cachedFile;
     const warn = (warning: string) => log.warn({ path, warning }, 'a static pod runs despite a fault');
     const context = { world, warn, nodeName, hash, nowIso: timestamp(world.clock.nowMs()) };
     try {

@@ -227,8 +227,8 @@ function condition(
 
 function withTimes(conditions: readonly PodCondition[], pod: Pod, nowMs: number): PodCondition[] {
   return conditions.map((newCondition) => {
-    const known = pod.status?.conditions?.find(({ type }) => type === newCondition.type);
-    const since = known?.status === newCondition.status ? known.lastTransitionTime : undefined;
+    const previousCondition = pod.status?.conditions?.find(({ type }) => type === newCondition.type);
+    const since = previousCondition?.status === newCondition.status ? previousCondition.lastTransitionTime : undefined;
     return { ...newCondition, ...observedGenerationOf(pod), lastTransitionTime: since ?? timestamp(nowMs) };
   });
 }

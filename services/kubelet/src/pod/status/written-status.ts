@@ -6,9 +6,9 @@ import { deepEqual, type Pod, type PodStatus } from '@kubelab/api';
  * kubelet would never set Ready back to True. A stale cache only causes a redundant write.
  */
 export function isCurrent(pod: Pod, { conditions = [] }: PodStatus): boolean {
-  const known = pod.status?.conditions ?? [];
+  const storedConditions = pod.status?.conditions ?? [];
   return conditions.every(({ type, status }) => {
-    const storedCondition = known.find((condition) => condition.type === type);
+    const storedCondition = storedConditions.find((condition) => condition.type === type);
     return storedCondition === undefined || storedCondition.status === status;
   });
 }

@@ -57,21 +57,21 @@ export class HollowRuntime implements SimulatedRuntime {
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
-    const known = this.#sandboxes.get(config.uid);
-    if (known === undefined)
+    const existingSandbox = this.#sandboxes.get(config.uid);
+    if (existingSandbox === undefined)
       return this.#addSandbox(config, config.hostNetwork ? this.#options.nodeIp : this.#takeAddress());
-    if (!deepEqual(known.sandbox.annotations, config.annotations))
-      this.#reconfigure(known, config.annotations);
-    return known.sandbox;
+    if (!deepEqual(existingSandbox.sandbox.annotations, config.annotations))
+      this.#reconfigure(existingSandbox, config.annotations);
+    return existingSandbox.sandbox;
   }
 
   /**
    * Applies changed settings to the running containers. Durations are still measured from each container's
    * original start.
    */
-  #reconfigure(known: HollowSandbox, annotations: Annotations): void {
-    known.sandbox = { ...known.sandbox, annotations };
-    for (const container of known.containers.values()) {
+  #reconfigure(existingSandbox: HollowSandbox, annotations: Annotations): void {
+    existingSandbox.sandbox = { ...existingSandbox.sandbox, annotations };
+    for (const container of existingSandbox.containers.values()) {
       const { status, startedMs } = container;
       if (status.state !== 'CONTAINER_RUNNING') continue;
       container.life = lifecycleOf(annotations, status.name, status.attempt);

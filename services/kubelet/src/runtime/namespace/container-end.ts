@@ -26,19 +26,19 @@ const idErrorPattern = /invalid argument|operation not permitted/i;
 export interface ExitDependencies {
   readonly world: World;
   /** The node's sandboxes and containers. */
-  readonly known: Inventory<SandboxFile>;
+  readonly inventory: Inventory<SandboxFile>;
   readonly cgroups: Cgroups | undefined;
 }
 
 /** Implements ContainerRuntime.StopContainer. */
 export async function stopContainer(
-  { world, known }: ExitDependencies,
+  { world, inventory }: ExitDependencies,
   id: string,
   timeoutMs: number,
 ): Promise<void> {
-  const running = async () => (await known.status(id))?.state === 'CONTAINER_RUNNING';
+  const running = async () => (await inventory.status(id))?.state === 'CONTAINER_RUNNING';
   if (!(await running())) return;
-  const directory = known.directory(id);
+  const directory = inventory.directory(id);
   const untilMs = world.clock.monotonicMs() + timeoutMs;
   const bundle = timeoutMs > 0 ? await readBundle(world, directory) : undefined;
   const init = await firstProcessOf(world, directory);
@@ -64,12 +64,12 @@ export async function stopContainer(
  * the exit.
  */
 export async function observeExit(
-  { world, known, cgroups }: ExitDependencies,
+  { world, inventory, cgroups }: ExitDependencies,
   id: string,
   file: ContainerFile,
 ): Promise<ContainerFile> {
   const { config, podSandboxId, process: shim } = file;
-  const directory = known.directory(id);
+  const directory = inventory.directory(id);
   const alive = shim !== undefined && (await world.processes.isAlive(shim));
   const text = await readText(world, `${directory}/exit`);
   if (text === undefined && alive) return file;
@@ -77,7 +77,7 @@ export async function observeExit(
   await killRecordedProcesses(world, directory, text === undefined ? undefined : [monitorFiles.record]);
   // When PID 1 exits, the kernel kills all processes in its PID namespace. A container that shares a PID
   // namespace can leave processes behind.
-  const { pid = 'CONTAINER' } = known.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
+  const { pid = 'CONTAINER' } = inventory.findSandbox(podSandboxId)?.linux?.namespaceOptions ?? {};
   if (pid !== 'CONTAINER' || config.linux?.securityContext.pidTarget !== undefined)
     await killContainerProcesses(directory);
   await killExecs(world, directory, 'SIGTERM');
@@ -89,7 +89,7 @@ export async function observeExit(
     exitCode !== 0 &&
     hasSingleId() &&
     idErrorPattern.test(await logTail(world, `${directory}/log`, logLinesMax));
-  const current = known.findContainer(id) ?? file;
+  const current = inventory.findContainer(id) ?? file;
   if (current.exitCode !== undefined) return current; // A concurrent check has already recorded the exit.
   const exited: ContainerFile = {
     ...current,
@@ -99,6 +99,6 @@ export async function observeExit(
     interrupted,
     ...(lacksIds ? { endMessage: singleIdMessage(config) } : {}),
   };
-  await known.save(id, exited);
+  await inventory.save(id, exited);
   return exited;
 }

@@ -201,12 +201,12 @@ export class NamespaceRuntime implements ContainerRuntime {
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const { world, nodeIp, log } = this.#options;
-    const known = this.#inventory.findSandbox(config.uid);
-    if (known?.pause !== undefined && (await world.processes.isAlive(known.pause))) return known;
+    const existingSandbox = this.#inventory.findSandbox(config.uid);
+    if (existingSandbox?.pause !== undefined && (await world.processes.isAlive(existingSandbox.pause))) return existingSandbox;
     const refusal = refusalOfSysctls(config, world) ?? refusalOfUserNamespace(config, userIdCount());
     if (refusal !== undefined) throw new RuntimeError(refusal);
     const directory = `${this.#inventory.pods}/${config.uid}`;
-    const record = known ?? {
+    const record = existingSandbox ?? {
       ...config,
       id: config.uid,
       ip: config.hostNetwork ? nodeIp : this.#inventory.freeAddress(),
@@ -216,10 +216,10 @@ export class NamespaceRuntime implements ContainerRuntime {
     };
     const sandbox: SandboxFile = { ...record, additionalIps: this.#additionalIps(record) };
     this.#inventory.hold(sandbox); // Reserve the address before the first await.
-    if (known?.pause !== undefined) {
+    if (existingSandbox?.pause !== undefined) {
       // The process that holds the pod's namespaces was killed. The pod's containers are stopped too, and the
       // sandbox is recreated (SandboxChanged).
-      log.warn({ pod: config.name, pid: known.pause.pid }, 'the pod sandbox changed and is created again');
+      log.warn({ pod: config.name, pid: existingSandbox.pause.pid }, 'the pod sandbox changed and is created again');
       await this.StopPodSandbox(config.uid);
     }
     await world.disk.makeDirectory(`${directory}/containers`);
@@ -433,7 +433,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   get #exitDependencies(): ExitDependencies {
-    return { world: this.#options.world, known: this.#inventory, cgroups: this.#cgroups };
+    return { world: this.#options.world, inventory: this.#inventory, cgroups: this.#cgroups };
   }
 
   ExecSync(containerId: string, command: readonly string[], timeoutMs: number): Promise<ExecResult> {

@@ -93,10 +93,10 @@ function planOf(sandbox: PodSandbox, architecture: Architecture): Uint8Array {
 export async function killPauseProcess(
   world: World,
   directory: string,
-  known: ProcessReference | undefined,
+  savedPause: ProcessReference | undefined,
 ): Promise<void> {
   const recorded = await recordedProcess(world, `${directory}/pause`);
-  for (const pause of [known, recorded]) if (pause !== undefined) await killGroup(world, pause);
+  for (const pause of [savedPause, recorded]) if (pause !== undefined) await killGroup(world, pause);
 }
 
 /** Resolves with true when the process has exited, or with false if SIGKILL had no effect. */

@@ -76,7 +76,7 @@ const loadError = (name: string, why: string, cause?: unknown) =>
  */
 export function defaultProfile(architecture: Architecture, capabilities: readonly string[]): SeccompProfile {
   const tables = architectures[architecture];
-  const known = new Set(tables.flatMap(({ syscalls }) => [...syscalls.keys()]));
+  const knownSyscalls = new Set(tables.flatMap(({ syscalls }) => [...syscalls.keys()]));
   const has = (capability: string) => capabilities.includes(`CAP_${capability.toUpperCase()}`);
   const split = (names: string) => names.split(' ');
   const denied = new Set(deniedSyscalls.flatMap(([, names]) => split(names)));
@@ -89,7 +89,7 @@ export function defaultProfile(architecture: Architecture, capabilities: readonl
     args: [{ index: 0, op, value, valueTwo }],
   });
   const allowed = [
-    { names: [...known].filter((name) => !denied.has(name) && !filteredByArgument.includes(name)) },
+    { names: [...knownSyscalls].filter((name) => !denied.has(name) && !filteredByArgument.includes(name)) },
     // crun and runc cannot combine two conditions on one argument, so three rules allow the families below,
     // between and above the two refused ones.
     withArgument('socket', 'SCMP_CMP_LT', deniedSocketFamilies.alg),

@@ -123,8 +123,8 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
-    const known = this.#inventory.findSandbox(config.uid);
-    if (known !== undefined) return known;
+    const existingSandbox = this.#inventory.findSandbox(config.uid);
+    if (existingSandbox !== undefined) return existingSandbox;
     const refusal = refusalOfSandbox(config);
     if (refusal !== undefined) throw new RuntimeError(refusal);
     const { world, nodeIp } = this.#options;

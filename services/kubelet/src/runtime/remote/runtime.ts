@@ -56,14 +56,14 @@ const callTimeoutMs = 120_000;
 const sandboxTimeoutMs = 240_000;
 const pullTimeoutMs = 3_600_000;
 
-interface KnownPod {
+interface CachedPod {
   readonly sandbox: PodSandbox;
   readonly remoteId: string;
   readonly isReady: boolean;
   readonly namespacePath: string | undefined;
 }
 
-interface KnownContainer {
+interface CachedContainer {
   readonly remoteId: string;
   /** The annotation with the container's inputs: `stdin`, `tty`, both or neither. */
   readonly inputs: string;
@@ -89,9 +89,9 @@ export class RemoteRuntime implements ContainerRuntime {
   readonly #options: RemoteRuntimeOptions;
   readonly #channel: GrpcChannel;
   #cgroupParent = '';
-  #pods = new Map<string, KnownPod>();
+  #pods = new Map<string, CachedPod>();
   /** The runtime's containers by our ids. */
-  #containers = new Map<string, KnownContainer>();
+  #containers = new Map<string, CachedContainer>();
   /** The status of each container since its state last changed. */
   readonly #statuses = new Map<string, RemoteStatus>();
 
@@ -124,22 +124,22 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
-    const known = this.#pods.get(config.uid);
-    if (known?.isReady === true) return known.sandbox;
+    const cachedPod = this.#pods.get(config.uid);
+    if (cachedPod?.isReady === true) return cachedPod.sandbox;
     if (config.linux?.namespaceOptions.userns === 'POD')
       throw new RuntimeError('hostUsers: false is not supported with --container-runtime-endpoint');
     const { world, dataDirectory } = this.#options;
     const directory = `${dataDirectory}/pods/${config.uid}`;
-    if (known === undefined && (await world.disk.exists(directory)))
+    if (cachedPod === undefined && (await world.disk.exists(directory)))
       await this.#removeStaleSandboxes(config.uid);
     await world.disk.makeDirectory(`${directory}/containers`);
     // The previous sandbox has stopped, for example in a reboot. Its containers are kept, because restart
     // counts continue from them.
-    if (known !== undefined) await this.#call(calls.stopPodSandbox, { podSandboxId: known.remoteId });
+    if (cachedPod !== undefined) await this.#call(calls.stopPodSandbox, { podSandboxId: cachedPod.remoteId });
     const placement = {
       node: dataDirectory,
       logDirectory: directory,
-      attempt: (known?.sandbox.attempt ?? -1) + 1,
+      attempt: (cachedPod?.sandbox.attempt ?? -1) + 1,
     };
     const request = {
       config: toSandboxConfig(config, { cgroupParent: this.#cgroupParent, ...placement }),
@@ -168,10 +168,10 @@ export class RemoteRuntime implements ContainerRuntime {
   }
 
   async StopPodSandbox(podSandboxId: string): Promise<void> {
-    const known = this.#pods.get(podSandboxId);
-    if (known?.isReady !== true) return;
-    await this.#call(calls.stopPodSandbox, { podSandboxId: known.remoteId }, sandboxTimeoutMs);
-    this.#pods.set(podSandboxId, { ...known, isReady: false });
+    const cachedPod = this.#pods.get(podSandboxId);
+    if (cachedPod?.isReady !== true) return;
+    await this.#call(calls.stopPodSandbox, { podSandboxId: cachedPod.remoteId }, sandboxTimeoutMs);
+    this.#pods.set(podSandboxId, { ...cachedPod, isReady: false });
   }
 
   async RemovePodSandbox(podSandboxId: string): Promise<void> {
@@ -193,15 +193,15 @@ export class RemoteRuntime implements ContainerRuntime {
       const { uid = '', attempt = 0 } = sandbox.metadata ?? {};
       if (attempt >= (latest.get(uid)?.metadata?.attempt ?? 0)) latest.set(uid, sandbox);
     }
-    const known = await Promise.all([...latest].map(([uid, sandbox]) => this.#toKnownPod(uid, sandbox)));
-    this.#pods = new Map(known.map((pod) => [pod.sandbox.uid, pod]));
-    return known.map(({ sandbox }) => sandbox);
+    const cachedPods = await Promise.all([...latest].map(([uid, sandbox]) => this.#toCachedPod(uid, sandbox)));
+    this.#pods = new Map(cachedPods.map((pod) => [pod.sandbox.uid, pod]));
+    return cachedPods.map(({ sandbox }) => sandbox);
   }
 
-  async #toKnownPod(
+  async #toCachedPod(
     uid: string,
     { id, metadata, state, createdAt, annotations }: Sandbox,
-  ): Promise<KnownPod> {
+  ): Promise<CachedPod> {
     const isReady = state === 'SANDBOX_READY';
     const before = this.#pods.get(uid);
     if (before?.remoteId === id) return { ...before, isReady };
@@ -307,8 +307,8 @@ export class RemoteRuntime implements ContainerRuntime {
 
   /** Requests the details of a container only after its state has changed. */
   async #cachedStatus({ id, state }: Container): Promise<RemoteStatus | undefined> {
-    const known = this.#statuses.get(id);
-    if (known?.state === state) return known;
+    const cachedStatus = this.#statuses.get(id);
+    if (cachedStatus?.state === state) return cachedStatus;
     try {
       const { status } = await this.#call(calls.containerStatus, { containerId: id });
       if (status !== undefined) this.#statuses.set(id, status);
@@ -453,10 +453,10 @@ export class RemoteRuntime implements ContainerRuntime {
     return `${this.#options.dataDirectory}/${subPathsFolder}/${id.replace('_', '/')}`;
   }
 
-  #pod(uid: string): KnownPod {
-    const known = this.#pods.get(uid);
-    if (known === undefined) throw new RuntimeError(`sandbox "${uid}" not found`);
-    return known;
+  #pod(uid: string): CachedPod {
+    const cachedPod = this.#pods.get(uid);
+    if (cachedPod === undefined) throw new RuntimeError(`sandbox "${uid}" not found`);
+    return cachedPod;
   }
 
   #remoteId(containerId: string): string {

@@ -9,19 +9,19 @@ import type { RemotePodStats, RemoteStats } from './messages.js';
 type RemoteIds = Iterable<readonly [id: string, { readonly remoteId: string }]>;
 
 /** Pairs the runtime's records with the kubelet's ids, and drops records that have no kubelet id. */
-function withKnownIds<T extends { readonly attributes?: { readonly id: string } | undefined }>(
+function pairWithKubeletIds<T extends { readonly attributes?: { readonly id: string } | undefined }>(
   records: readonly T[],
-  known: RemoteIds,
+  remoteIds: RemoteIds,
 ): (readonly [id: string, record: T])[] {
-  const ids = new Map([...known].map(([id, { remoteId }]) => [remoteId, id]));
+  const ids = new Map([...remoteIds].map(([id, { remoteId }]) => [remoteId, id]));
   return records.flatMap((record) => {
     const id = ids.get(record.attributes?.id ?? '');
     return id === undefined ? [] : [[id, record] as const];
   });
 }
 
-export function toStats(records: readonly RemoteStats[], known: RemoteIds): ContainerStats[] {
-  return withKnownIds(records, known).map(([id, { cpu, memory, writableLayer }]) => {
+export function toStats(records: readonly RemoteStats[], remoteIds: RemoteIds): ContainerStats[] {
+  return pairWithKubeletIds(records, remoteIds).map(([id, { cpu, memory, writableLayer }]) => {
     const [podSandboxId = '', name = ''] = id.split('_');
     return {
       id,
@@ -41,8 +41,8 @@ export function toStats(records: readonly RemoteStats[], known: RemoteIds): Cont
   });
 }
 
-export function toSandboxStats(records: readonly RemotePodStats[], known: RemoteIds): PodSandboxStats[] {
-  return withKnownIds(records, known).flatMap(([podSandboxId, { linux }]) => {
+export function toSandboxStats(records: readonly RemotePodStats[], remoteIds: RemoteIds): PodSandboxStats[] {
+  return pairWithKubeletIds(records, remoteIds).flatMap(([podSandboxId, { linux }]) => {
     const usage = linux?.network?.defaultInterface;
     if (usage === undefined) return [];
     const received = { bytes: usage.rxBytes?.value ?? 0, errors: usage.rxErrors?.value ?? 0 };

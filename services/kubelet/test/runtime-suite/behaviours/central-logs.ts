@@ -31,9 +31,9 @@ export const centralLogs: readonly Behaviour[] = [
       try {
         await waitForLine('o caf\xe9 au lait');
         const ephemeralContainers = [{ image: 'busybox', ...script('echo debug', { name: 'debugger' }) }];
-        node.api.changePod(pod.name, (known) => ({
-          ...known,
-          spec: { containers: [], ...known.spec, ephemeralContainers },
+        node.api.changePod(pod.name, (currentPod) => ({
+          ...currentPod,
+          spec: { containers: [], ...currentPod.spec, ephemeralContainers },
         }));
         await waitForLine('o debug');
         await disconnect();

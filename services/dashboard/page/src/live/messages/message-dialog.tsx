@@ -26,8 +26,8 @@ function useMessageDetails(messageRef: MessageRef) {
   useEffect(() => {
     let rounds = 0;
     return poll(async () => {
-      const known = opened.peek();
-      const isAwaited = known?.expectsAnswer === true && known.answer === undefined && error.peek() === '';
+      const previousDetails = opened.peek();
+      const isAwaited = previousDetails?.expectsAnswer === true && previousDetails.answer === undefined && error.peek() === '';
       rounds += 1;
       if (rounds > roundsMin && !isAwaited) return;
       try {

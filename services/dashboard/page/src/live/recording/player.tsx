@@ -138,13 +138,13 @@ function linksOf(playback: Playback, t: number): LinkRate[] {
   for (const { from, to, messages, bytes } of playback.flows(t - rateWindowMs, t)) {
     const key = linkKey(from, to);
     const [a = '', b = ''] = key.split('|');
-    const known = links.get(key);
+    const previousRate = links.get(key);
     links.set(key, {
       key,
       a,
       b,
-      perSecond: (known?.perSecond ?? 0) + messages,
-      bytesPerSecond: (known?.bytesPerSecond ?? 0) + bytes,
+      perSecond: (previousRate?.perSecond ?? 0) + messages,
+      bytesPerSecond: (previousRate?.bytesPerSecond ?? 0) + bytes,
     });
   }
   return [...links.values()];

@@ -189,8 +189,8 @@ export class FlowCanvas {
   }
 
   #line(key: string): Line | undefined {
-    const known = this.#lines.get(key);
-    if (known !== undefined || this.#layout === undefined) return known;
+    const cachedLine = this.#lines.get(key);
+    if (cachedLine !== undefined || this.#layout === undefined) return cachedLine;
     const [a = '', b = ''] = key.split('|');
     const [start, end] = [this.#layout.places.get(a), this.#layout.places.get(b)];
     if (start === undefined || end === undefined) return undefined;

@@ -22,10 +22,10 @@ export function Pod(props: {
   const { pod, look, box, isLost } = props;
   const { uid, namespace, name, status, tone, restarts } = pod;
   const isUnknown = isLost && tone !== 'deleting' && tone !== 'done';
-  const known = tone === 'starting' && status === 'Running' ? 'Running, not ready' : status;
+  const statusText = tone === 'starting' && status === 'Running' ? 'Running, not ready' : status;
   const problem = tone === 'ready' || tone === 'starting' ? podProblems.value.get(pod.key) : undefined;
   const isUnconfirmed = props.isUnconfirmed === true && (tone === 'ready' || tone === 'starting');
-  const reported = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${known}`;
+  const reported = isUnknown ? `${pod.node} is NotReady` : `${isUnconfirmed ? 'was ' : ''}${statusText}`;
   const state = `${problem?.state ?? reported}${restarts > 0 ? `, ${counted(restarts, 'restart')}` : ''}`;
   // Always show the name's suffix, which distinguishes the pods of a workload. Only the prefix is truncated.
   const end = name.slice(name.lastIndexOf('-') + 1).slice(-6);

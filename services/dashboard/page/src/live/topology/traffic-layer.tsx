@@ -99,7 +99,7 @@ function pathOf({ route }: ConnectionRoute): string {
 
 /** Caches routes, so that connections with the same hops and results share them. */
 function memoizeRoutes(chart: Chart): (connection: Connection) => readonly ConnectionRoute[] {
-  const known = new Map<string, ConnectionRoute[]>();
+  const cache = new Map<string, ConnectionRoute[]>();
   return (connection) => {
     const { hops, outcome, service } = connection;
     const parts = hops.map((hop) => [
@@ -109,9 +109,9 @@ function memoizeRoutes(chart: Chart): (connection: Connection) => readonly Conne
       hop.attempts.map(({ name, result }) => name + result),
     ]);
     const key = `${service} ${outcome} ${parts}`;
-    const ways = known.get(key) ?? connectionRoutes(connection, chart);
-    if (known.size >= cachedRoutesMax) known.clear();
-    known.set(key, ways);
+    const ways = cache.get(key) ?? connectionRoutes(connection, chart);
+    if (cache.size >= cachedRoutesMax) cache.clear();
+    cache.set(key, ways);
     return ways;
   };
 }

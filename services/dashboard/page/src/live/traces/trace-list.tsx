@@ -42,12 +42,12 @@ export function TraceList() {
     { routine: routine.value, untilMs, search, failed },
     () => refreshMs,
   );
-  const known = list?.traces ?? [];
+  const traces = list?.traces ?? [];
   return (
     <>
       <header class="view-head">
         <h1>Traces</h1>
-        <span class="badge number">{known.length}</span>
+        <span class="badge number">{traces.length}</span>
         <span class="spacer" />
         <CollapsibleFilters values={[failed, routine.value, search]}>
           <Check
@@ -78,13 +78,13 @@ export function TraceList() {
       )}
       {list === undefined ? (
         error === undefined && <div class="loading" aria-busy="true" />
-      ) : known.length === 0 ? (
+      ) : traces.length === 0 ? (
         <Notice title={search === '' && !failed ? 'There are no traces yet' : 'No trace matches'}>
           Writes by clients are always traced. Other requests are sampled at 1%. “Trace a Deployment” creates
           a small Deployment and shows its trace, as does <code>kubelab trace apply</code>.
         </Notice>
       ) : (
-        <TraceTable traces={known} />
+        <TraceTable traces={traces} />
       )}
       <p class="view-head trace-older">
         <UntilField untilMs={untilMs} onChange={(until) => setQuery({ until })} />
@@ -92,7 +92,7 @@ export function TraceList() {
           <button
             type="button"
             class="button"
-            onClick={() => setQuery({ until: String(known.at(-1)?.startMs) })}
+            onClick={() => setQuery({ until: String(traces.at(-1)?.startMs) })}
           >
             Show older traces
           </button>

@@ -10,8 +10,8 @@ import { wordsOf } from './table.js';
 /** Adds the changes of a poll to earlier ones, without duplicates and in order. Keeps the newest `max`. */
 export function mergeChanges(old: readonly Change[], more: readonly Change[], max: number): Change[] {
   const keyOf = (change: Change) => `${change.revision} ${change.timeMs} ${changeKey(change)}`;
-  const known = new Set(old.map(keyOf));
-  const all = sortChanges([...old, ...more.filter((change) => !known.has(keyOf(change)))]);
+  const knownKeys = new Set(old.map(keyOf));
+  const all = sortChanges([...old, ...more.filter((change) => !knownKeys.has(keyOf(change)))]);
   return all.length > max ? all.slice(all.length - max) : all;
 }
 

@@ -63,8 +63,8 @@ export async function hostDevices(folder = '/dev'): Promise<string[]> {
  */
 export function sendStopSignal(pid: number, name: string): void {
   const [, base = '', offset = '0'] = /^(?:SIG)?([A-Z]\w*|\d+)([+-]\d+)?$/.exec(name.toUpperCase()) ?? [];
-  const known: Readonly<Record<string, number>> = { ...system.signals, SIGRTMIN: 34, SIGRTMAX: 64 };
-  const number = (known[`SIG${base}`] ?? Number(base)) + Number(offset);
+  const signalNumbers: Readonly<Record<string, number>> = { ...system.signals, SIGRTMIN: 34, SIGRTMAX: 64 };
+  const number = (signalNumbers[`SIG${base}`] ?? Number(base)) + Number(offset);
   try {
     kill(pid, number >= 1 && number <= 64 ? number : 'SIGTERM');
   } catch (error) {

@@ -32,16 +32,16 @@ export class RegistryOutages {
    * its reason immediately, and runs `check` in the background to refresh the cache.
    */
   async reason(registry: string, check: () => Promise<string | undefined>): Promise<string | undefined> {
-    const known = this.#outages.get(registry);
-    if (known === undefined || this.#clock.monotonicMs() - known.checkedAtMs > rememberedMs)
+    const outage = this.#outages.get(registry);
+    if (outage === undefined || this.#clock.monotonicMs() - outage.checkedAtMs > rememberedMs)
       return this.#check(registry, check);
-    if (!known.isChecking) {
-      known.isChecking = true;
+    if (!outage.isChecking) {
+      outage.isChecking = true;
       // If the background check throws, forget the outage, so that the next caller checks again and gets the
       // error.
       this.#check(registry, check).catch(() => this.#outages.delete(registry));
     }
-    return known.reason;
+    return outage.reason;
   }
 
   async #check(registry: string, check: () => Promise<string | undefined>): Promise<string | undefined> {
